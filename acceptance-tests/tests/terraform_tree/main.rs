@@ -10,6 +10,7 @@
 
 mod account;
 mod adding_regions;
+mod attributes;
 mod bootstrap;
 mod clouds;
 mod costs;
@@ -19,6 +20,7 @@ mod environments;
 mod fixtures;
 mod generated;
 mod hashicorp;
+mod layers;
 mod mirror;
 mod module_tests;
 mod modules;

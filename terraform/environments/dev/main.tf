@@ -31,19 +31,27 @@ module "stack" {
   node_generations = var.regions[each.key].node_generations
   ca_generation    = var.regions[each.key].ca_generation
 
+  max_disruption  = var.max_disruption
+  drain_timeout   = var.drain_timeout
+  timeouts        = var.timeouts
+  region_timeouts = var.region_timeouts
+  tags            = var.tags
+
+  cert_sans = var.regions[each.key].cert_sans
+
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
   image              = var.talos_image
-  config_patches = [
+  config_patches = concat([
     file("${local.patches}/common/sysctls.yaml"),
     file("${local.patches}/common/logs.yaml"),
     file("${local.patches}/${var.regions[each.key].talos_patches}/common/kubelet.yaml"),
-  ]
-  control_plane_patches = [
+  ], var.config_patches)
+  control_plane_patches = concat([
     file("${local.patches}/common/cilium.yaml"),
     file("${local.patches}/${var.regions[each.key].talos_patches}/common/no-flannel.yaml"),
     file("${local.patches}/${var.regions[each.key].talos_patches}/dev/single-node.yaml"),
-  ]
+  ], var.control_plane_patches)
 
   image_repository = var.image_repository
   settings         = var.settings

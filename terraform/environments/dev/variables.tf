@@ -1,5 +1,5 @@
 variable "regions" {
-  description = "The region `local`, with the CIDR blocks of its network, pods and services. The Docker host must not use them. `ports` are the host ports of the ingress. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
+  description = "The region `local`, with the CIDR blocks of its network, pods and services. The Docker host must not use them. `ports` are the host ports of the ingress. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs. The module `regional-stack` describes the other attributes."
   type = map(object({
     cidr_block       = string
     pod_cidr         = optional(string, "10.105.0.0/16")
@@ -8,6 +8,8 @@ variable "regions" {
     talos_patches    = optional(string, "since-v1.14")
     node_generations = optional(map(number))
     ca_generation    = optional(number)
+
+    cert_sans = optional(list(string))
   }))
 
   validation {
@@ -27,11 +29,15 @@ variable "control_plane" {
 variable "worker_pools" {
   description = "Worker pools by name."
   type = map(object({
-    count        = number
-    machine_type = string
-    labels       = optional(map(string), {})
-    taints       = optional(list(string))
-    order        = optional(number, 0)
+    count           = number
+    machine_type    = string
+    labels          = optional(map(string), {})
+    taints          = optional(list(string))
+    order           = optional(number, 0)
+    annotations     = optional(map(string))
+    config_patches  = optional(list(string))
+    max_surge       = optional(number)
+    max_unavailable = optional(number)
   }))
 }
 
@@ -60,6 +66,58 @@ variable "load_balancer_image" {
   description = "Image of the load balancers. Defaults to the official HAProxy image."
   type        = string
   default     = null
+}
+
+variable "config_patches" {
+  description = "Talos machine config patches for all nodes, as YAML. They are applied after those in terraform/talos."
+  type        = list(string)
+  default     = []
+}
+
+variable "control_plane_patches" {
+  description = "Talos machine config patches for control-plane nodes, as YAML. They are applied last."
+  type        = list(string)
+  default     = []
+}
+
+variable "tags" {
+  description = "Tags for the objects of regions, clusters and backup stores."
+  type        = map(string)
+  default     = {}
+}
+
+variable "max_disruption" {
+  description = "Most that an update may do to running nodes: `none`, `reboot` or `replace`. Defaults to `replace`."
+  type        = string
+  default     = null
+}
+
+variable "drain_timeout" {
+  description = "Maximum time to drain a node, such as `30m`. Defaults to `15m`."
+  type        = string
+  default     = null
+}
+
+variable "timeouts" {
+  description = "Timeouts of the operations on a cluster, such as `4h`. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
+}
+
+variable "region_timeouts" {
+  description = "Timeouts of the operations on a region. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
 }
 
 variable "image_repository" {

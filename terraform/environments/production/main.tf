@@ -45,6 +45,11 @@ module "region" {
   public_ingress         = local.has[each.key].private ? true : null
   ingress_proxy_protocol = true # the gateway admits and limits clients by their address
   dns                    = local.region_values[each.key].has_dns_record ? local.dns[each.key] : null
+  tags                   = var.tags
+  timeouts               = var.region_timeouts
+
+  ingress_size_unit            = local.region_values[each.key].ingress_size_unit
+  ingress_idle_timeout_seconds = local.region_values[each.key].ingress_idle_timeout_seconds
 }
 
 moved {
@@ -82,7 +87,7 @@ module "stack" {
   delete_volumes    = local.region_values[each.key].force_destroy
 
   aws_account_id                = data.aws_caller_identity.this.account_id
-  aws                           = each.value.provider_type == "aws" ? { permissions_boundary = local.permissions_boundary } : null
+  aws                           = each.value.provider_type == "aws" ? merge(local.region_values[each.key].aws, { permissions_boundary = local.permissions_boundary }) : null
   digitalocean_controller_token = each.value.provider_type == "digitalocean" ? var.digitalocean_controller_token : null
 
   control_plane       = local.nodes[each.key].control_plane
@@ -100,24 +105,37 @@ module "stack" {
   node_generations = local.region_values[each.key].node_generations
   ca_generation    = local.region_values[each.key].ca_generation
 
+  max_disruption = var.max_disruption
+  drain_timeout  = var.drain_timeout
+  timeouts       = var.timeouts
+  tags           = var.tags
+
+  cert_sans            = local.region_values[each.key].cert_sans
+  api_hostname         = local.region_values[each.key].api_hostname
+  image                = local.region_values[each.key].image
+  registry_credentials = local.region_values[each.key].registry_credentials
+  gcp                  = local.region_values[each.key].gcp
+
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
-  config_patches = [
+  extensions         = var.extensions
+  schematic_id       = var.schematic_id
+  config_patches = concat([
     file("${local.patches}/common/sysctls.yaml"),
     file("${local.patches}/common/logs.yaml"),
     file("${local.patches}/machines/sysctls.yaml"),
     file("${local.patches}/production/hardening.yaml"),
     file("${local.patches}/${local.region_values[each.key].talos_patches}/common/kubelet.yaml"),
     file("${local.patches}/${local.region_values[each.key].talos_patches}/production/kubelet.yaml"),
-  ]
-  control_plane_patches = [
+  ], var.config_patches)
+  control_plane_patches = concat([
     file("${local.patches}/common/cilium.yaml"),
     file("${local.patches}/${local.region_values[each.key].talos_patches}/common/no-flannel.yaml"),
     file("${local.patches}/${local.region_values[each.key].talos_patches}/${local.environment}/audit.yaml"),
     file("${local.patches}/${local.region_values[each.key].talos_patches}/production/pod-security.yaml"),
     file("${local.patches}/${local.region_values[each.key].talos_patches}/production/metrics.yaml"),
     file("${local.patches}/production/talos-api-access.yaml"),
-  ]
+  ], var.control_plane_patches)
 
   active_region        = { name = local.active_region, service_cidr = local.region_values[local.active_region].service_cidr }
   allowed_client_cidrs = var.allowed_client_cidrs

@@ -17,11 +17,13 @@ locals {
       control_plane = merge(var.control_plane, {
         machine_type = try(var.machine_types[cloud].control_plane, var.control_plane.machine_type)
         disk_size    = local.has[name].disks ? var.control_plane.disk_size : null
+        disk_type    = cloud == "aws" ? var.control_plane.disk_type : null
       })
       worker_pools = {
         for key, pool in local.worker_pools : key => merge(pool, {
           machine_type = try(var.machine_types[cloud][key], pool.machine_type)
           disk_size    = local.has[name].disks ? pool.disk_size : null
+          disk_type    = cloud == "aws" ? pool.disk_type : null
           count        = local.has[name].groups ? pool.count : try(pool.autoscaling.min, pool.count)
           autoscaling  = local.has[name].groups ? pool.autoscaling : null
           spot         = local.has[name].groups && pool.spot != null ? { for option, value in pool.spot : option => local.has[name].spot_options ? value : null } : null

@@ -22,6 +22,15 @@ locals {
         node_generations = null
         ca_generation    = null
         restore_from     = null
+
+        cert_sans                    = null
+        api_hostname                 = null
+        image                        = null
+        registry_credentials         = null
+        gcp                          = null
+        ingress_size_unit            = null
+        ingress_idle_timeout_seconds = null
+        aws                          = null
       })
     },
   )

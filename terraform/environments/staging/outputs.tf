@@ -5,6 +5,7 @@ output "regions" {
       region_id       = stack.region_id
       cluster_id      = stack.cluster_id
       endpoint        = stack.endpoint
+      talos_endpoint  = stack.talos_endpoint
       ingress_address = stack.ingress_address
       nat_addresses   = stack.nat_addresses
       fqdn            = stack.fqdn

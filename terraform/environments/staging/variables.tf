@@ -5,7 +5,7 @@ variable "allowed_account_ids" {
 }
 
 variable "regions" {
-  description = "Regions to create, by their names in `regions.tf`. The CIDR blocks of networks, pods and services must not overlap with those of any region. `failover` is `PRIMARY` or `SECONDARY`. `force_destroy` deletes volumes, backups, logs, traces and metrics with the region. Apply it before you remove the region. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. `restore_from` is the etcd snapshot from which a new cluster is created. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
+  description = "Regions to create, by their names in `regions.tf`. The CIDR blocks of networks, pods and services must not overlap with those of any region. `failover` is `PRIMARY` or `SECONDARY`. `force_destroy` deletes volumes, backups, logs, traces and metrics with the region. Apply it before you remove the region. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. `restore_from` is the etcd snapshot from which a new cluster is created. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs. The module `regional-stack` describes the other attributes."
   type = map(object({
     cidr_block       = string
     pod_cidr         = string
@@ -15,11 +15,31 @@ variable "regions" {
     talos_patches    = optional(string, "since-v1.14")
     node_generations = optional(map(number))
     ca_generation    = optional(number)
-    oidc_issuer_url  = optional(string)
+
+    cert_sans            = optional(list(string))
+    api_hostname         = optional(string)
+    image                = optional(string)
+    registry_credentials = optional(bool)
+    gcp = optional(object({
+      control_plane_service_account = optional(string)
+      worker_service_account        = optional(string)
+      disk_kms_key_name             = optional(string)
+    }))
+    ingress_size_unit            = optional(number)
+    ingress_idle_timeout_seconds = optional(number)
+    aws = optional(object({
+      control_plane_instance_profile = optional(string)
+      worker_instance_profile        = optional(string)
+      autoscaling_role_arn           = optional(string)
+      disk_kms_key_arn               = optional(string)
+    }))
+
+    oidc_issuer_url = optional(string)
     restore_from = optional(object({
-      bucket      = string
-      key         = string
-      secrets_key = optional(string)
+      bucket                = string
+      key                   = string
+      secrets_key           = optional(string)
+      expected_bucket_owner = optional(string)
     }))
   }))
 
@@ -139,23 +159,29 @@ variable "permissions_boundary" {
 }
 
 variable "control_plane" {
-  description = "Control-plane nodes of each region."
+  description = "Control-plane nodes of each region. `disk_type` applies only on AWS."
   type = object({
     count        = number
     machine_type = string
     disk_size    = optional(number)
+    disk_type    = optional(string)
   })
 }
 
 variable "worker_pools" {
-  description = "Worker pools of each region. `database` is reserved for FoundationDB, `stateless` is for pods that tolerate Spot Instances, and `general` is for everything else. Give new pools a higher `order` than existing ones."
+  description = "Worker pools of each region. `database` is reserved for FoundationDB, `stateless` is for pods that tolerate Spot Instances, and `general` is for everything else. Give new pools a higher `order` than existing ones. `disk_type` applies only on AWS."
   type = map(object({
-    count        = optional(number)
-    machine_type = string
-    disk_size    = optional(number)
-    labels       = optional(map(string), {})
-    taints       = optional(list(string))
-    order        = optional(number, 0)
+    count           = optional(number)
+    machine_type    = string
+    disk_size       = optional(number)
+    disk_type       = optional(string)
+    labels          = optional(map(string), {})
+    taints          = optional(list(string))
+    order           = optional(number, 0)
+    annotations     = optional(map(string))
+    config_patches  = optional(list(string))
+    max_surge       = optional(number)
+    max_unavailable = optional(number)
     spot = optional(object({
       on_demand_base = optional(number)
       instance_types = optional(list(string))
@@ -199,21 +225,29 @@ variable "sizes" {
 variable "backup" {
   description = "Buckets for FoundationDB backups, or `null` for none. See the module `fdb-backup`."
   type = object({
-    noncurrent_days    = number
-    archive_after_days = optional(number)
-    retention_days     = optional(number)
-    replicate          = optional(bool, true)
-    force_destroy      = optional(bool, false)
+    noncurrent_days       = number
+    archive_after_days    = optional(number)
+    retention_days        = optional(number)
+    replicate             = optional(bool, true)
+    abort_incomplete_days = optional(number)
+    timeouts = optional(object({
+      create = optional(string)
+      read   = optional(string)
+      update = optional(string)
+      delete = optional(string)
+    }))
+    force_destroy = optional(bool, false)
   })
 }
 
 variable "etcd_snapshots" {
   description = "Existing bucket for the clusters' secrets and for snapshots of etcd, or `null` for none. Without the secrets, no snapshot can be restored. The guide \"Disaster recovery\" describes the bucket."
   type = object({
-    bucket      = string
-    prefix      = optional(string)
-    keep        = optional(number, 10)
-    kms_key_arn = optional(string)
+    bucket                = string
+    prefix                = optional(string)
+    keep                  = optional(number, 10)
+    expected_bucket_owner = optional(string)
+    kms_key_arn           = optional(string)
   })
   default = null
 
@@ -253,6 +287,70 @@ variable "active_region" {
     condition     = var.active_region == null ? true : contains(concat(keys(var.regions), keys(var.drill_regions)), var.active_region)
     error_message = "`active_region` must be one of `regions`."
   }
+}
+
+variable "extensions" {
+  description = "Names of Talos system extensions, such as `siderolabs/iscsi-tools`."
+  type        = set(string)
+  default     = null
+}
+
+variable "schematic_id" {
+  description = "ID of an Image Factory schematic of your own. Set it instead of `extensions`."
+  type        = string
+  default     = null
+}
+
+variable "config_patches" {
+  description = "Talos machine config patches for all nodes, as YAML. They are applied after those in terraform/talos."
+  type        = list(string)
+  default     = []
+}
+
+variable "control_plane_patches" {
+  description = "Talos machine config patches for control-plane nodes, as YAML. They are applied last."
+  type        = list(string)
+  default     = []
+}
+
+variable "tags" {
+  description = "Tags for the objects of regions, clusters and backup stores."
+  type        = map(string)
+  default     = {}
+}
+
+variable "max_disruption" {
+  description = "Most that an update may do to running nodes: `none`, `reboot` or `replace`. Defaults to `replace`."
+  type        = string
+  default     = null
+}
+
+variable "drain_timeout" {
+  description = "Maximum time to drain a node, such as `30m`. Defaults to `15m`."
+  type        = string
+  default     = null
+}
+
+variable "timeouts" {
+  description = "Timeouts of the operations on a cluster, such as `4h`. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
+}
+
+variable "region_timeouts" {
+  description = "Timeouts of the operations on a region. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
 }
 
 variable "image_repository" {

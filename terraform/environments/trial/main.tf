@@ -31,7 +31,7 @@ module "stack" {
 
   cloud_integration = true
   oidc_issuer_url   = var.regions[each.key].oidc_issuer_url
-  aws               = { permissions_boundary = local.permissions_boundary }
+  aws               = merge(var.regions[each.key].aws, { permissions_boundary = local.permissions_boundary })
   delete_volumes    = true
 
   control_plane       = var.control_plane
@@ -42,21 +42,34 @@ module "stack" {
   node_generations = var.regions[each.key].node_generations
   ca_generation    = var.regions[each.key].ca_generation
 
+  max_disruption  = var.max_disruption
+  drain_timeout   = var.drain_timeout
+  timeouts        = var.timeouts
+  region_timeouts = var.region_timeouts
+  tags            = var.tags
+
+  cert_sans            = var.regions[each.key].cert_sans
+  api_hostname         = var.regions[each.key].api_hostname
+  image                = var.regions[each.key].image
+  registry_credentials = var.regions[each.key].registry_credentials
+
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
-  config_patches = [
+  extensions         = var.extensions
+  schematic_id       = var.schematic_id
+  config_patches = concat([
     file("${local.patches}/common/sysctls.yaml"),
     file("${local.patches}/common/logs.yaml"),
     file("${local.patches}/machines/sysctls.yaml"),
     file("${local.patches}/production/hardening.yaml"),
     file("${local.patches}/${var.regions[each.key].talos_patches}/common/kubelet.yaml"),
     file("${local.patches}/${var.regions[each.key].talos_patches}/production/kubelet.yaml"),
-  ]
-  control_plane_patches = [
+  ], var.config_patches)
+  control_plane_patches = concat([
     file("${local.patches}/common/cilium.yaml"),
     file("${local.patches}/${var.regions[each.key].talos_patches}/common/no-flannel.yaml"),
     file("${local.patches}/${var.regions[each.key].talos_patches}/production/pod-security.yaml"),
-  ]
+  ], var.control_plane_patches)
 
   allowed_client_cidrs = var.allowed_client_cidrs
   image_repository     = var.image_repository

@@ -5,6 +5,7 @@ output "regions" {
       region_id       = stack.region_id
       cluster_id      = stack.cluster_id
       endpoint        = stack.endpoint
+      talos_endpoint  = stack.talos_endpoint
       ingress_address = stack.ingress_address
       nodes           = { for name, node in stack.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
     }

@@ -5,7 +5,7 @@ variable "allowed_account_ids" {
 }
 
 variable "regions" {
-  description = "The region, by its name in `regions.tf`, with the CIDR blocks of its network, pods and services. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
+  description = "The region, by its name in `regions.tf`, with the CIDR blocks of its network, pods and services. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs. The module `regional-stack` describes the other attributes."
   type = map(object({
     cidr_block       = string
     pod_cidr         = string
@@ -13,7 +13,19 @@ variable "regions" {
     talos_patches    = optional(string, "since-v1.14")
     node_generations = optional(map(number))
     ca_generation    = optional(number)
-    oidc_issuer_url  = optional(string)
+
+    cert_sans            = optional(list(string))
+    api_hostname         = optional(string)
+    image                = optional(string)
+    registry_credentials = optional(bool)
+    aws = optional(object({
+      control_plane_instance_profile = optional(string)
+      worker_instance_profile        = optional(string)
+      autoscaling_role_arn           = optional(string)
+      disk_kms_key_arn               = optional(string)
+    }))
+
+    oidc_issuer_url = optional(string)
   }))
 
   validation {
@@ -64,15 +76,24 @@ variable "control_plane" {
     count        = number
     machine_type = string
     disk_size    = optional(number)
+    disk_type    = optional(string)
   })
 }
 
 variable "worker_pools" {
   description = "Worker pools by name."
   type = map(object({
-    count        = number
-    machine_type = string
-    disk_size    = optional(number)
+    count           = number
+    machine_type    = string
+    disk_size       = optional(number)
+    disk_type       = optional(string)
+    labels          = optional(map(string), {})
+    taints          = optional(list(string))
+    order           = optional(number, 0)
+    annotations     = optional(map(string))
+    config_patches  = optional(list(string))
+    max_surge       = optional(number)
+    max_unavailable = optional(number)
   }))
 }
 
@@ -89,6 +110,70 @@ variable "talos_version" {
 variable "kubernetes_version" {
   description = "Kubernetes version."
   type        = string
+}
+
+variable "extensions" {
+  description = "Names of Talos system extensions, such as `siderolabs/iscsi-tools`."
+  type        = set(string)
+  default     = null
+}
+
+variable "schematic_id" {
+  description = "ID of an Image Factory schematic of your own. Set it instead of `extensions`."
+  type        = string
+  default     = null
+}
+
+variable "config_patches" {
+  description = "Talos machine config patches for all nodes, as YAML. They are applied after those in terraform/talos."
+  type        = list(string)
+  default     = []
+}
+
+variable "control_plane_patches" {
+  description = "Talos machine config patches for control-plane nodes, as YAML. They are applied last."
+  type        = list(string)
+  default     = []
+}
+
+variable "tags" {
+  description = "Tags for the objects of regions, clusters and backup stores."
+  type        = map(string)
+  default     = {}
+}
+
+variable "max_disruption" {
+  description = "Most that an update may do to running nodes: `none`, `reboot` or `replace`. Defaults to `replace`."
+  type        = string
+  default     = null
+}
+
+variable "drain_timeout" {
+  description = "Maximum time to drain a node, such as `30m`. Defaults to `15m`."
+  type        = string
+  default     = null
+}
+
+variable "timeouts" {
+  description = "Timeouts of the operations on a cluster, such as `4h`. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
+}
+
+variable "region_timeouts" {
+  description = "Timeouts of the operations on a region. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
 }
 
 variable "image_repository" {

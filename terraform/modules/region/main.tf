@@ -12,6 +12,9 @@ resource "inferadb_region" "this" {
   ports                  = var.ports
   tags                   = var.tags
 
+  ingress_size_unit            = var.ingress_size_unit
+  ingress_idle_timeout_seconds = var.ingress_idle_timeout_seconds
+
   dynamic "network" {
     for_each = var.network[*]
 

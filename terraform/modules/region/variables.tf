@@ -105,6 +105,18 @@ variable "ingress_proxy_protocol" {
   default     = null
 }
 
+variable "ingress_size_unit" {
+  description = "Number of nodes of the ingress load balancer. Defaults to 1. Only supported on DigitalOcean."
+  type        = number
+  default     = null
+}
+
+variable "ingress_idle_timeout_seconds" {
+  description = "Seconds after which the ingress load balancer closes an idle connection. Defaults to 600. Only supported on DigitalOcean."
+  type        = number
+  default     = null
+}
+
 variable "ports" {
   description = "Host ports for ports `80` and `443` of the ingress load balancer, such as `{ \"80\" = 8080, \"443\" = 8443 }`. Only supported on `docker`. Defaults to the provider's choice."
   type        = map(number)

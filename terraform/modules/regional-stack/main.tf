@@ -17,7 +17,11 @@ module "region" {
   ingress_proxy_protocol = var.ingress_proxy_protocol
   ports                  = var.ports
   dns                    = var.dns
+  timeouts               = var.region_timeouts
   tags                   = var.tags
+
+  ingress_size_unit            = var.ingress_size_unit
+  ingress_idle_timeout_seconds = var.ingress_idle_timeout_seconds
 }
 
 moved {
@@ -72,6 +76,8 @@ module "cluster" {
 
   config_patches               = var.config_patches
   public_endpoint              = var.public_endpoint
+  api_hostname                 = var.api_hostname
+  cert_sans                    = var.cert_sans
   kubernetes_api_allowed_cidrs = var.kubernetes_api_allowed_cidrs
   talos_api_allowed_cidrs      = var.talos_api_allowed_cidrs
   credentials_in_state         = var.credentials_in_state
@@ -83,6 +89,9 @@ module "cluster" {
 
   node_generations = var.node_generations
   ca_generation    = var.ca_generation
+  max_disruption   = var.max_disruption
+  drain_timeout    = var.drain_timeout
+  timeouts         = var.timeouts
 }
 
 module "backup" {
@@ -98,6 +107,7 @@ module "backup" {
   archive_after_days    = var.backup.archive_after_days
   retention_days        = var.backup.retention_days
   force_destroy         = var.backup.force_destroy
+  timeouts              = var.backup.timeouts
   deletion_protection   = var.deletion_protection
   tags                  = var.tags
 

@@ -13,6 +13,11 @@ output "endpoint" {
   value       = module.cluster.endpoint
 }
 
+output "talos_endpoint" {
+  description = "Address of the Talos API. It is also the target for the record of `api_hostname`."
+  value       = module.cluster.talos_endpoint
+}
+
 output "ingress_address" {
   description = "DNS name or IP address of the ingress load balancer."
   value       = local.region.ingress_address

@@ -119,6 +119,18 @@ variable "ingress_proxy_protocol" {
   default     = null
 }
 
+variable "ingress_size_unit" {
+  description = "Number of nodes of the ingress load balancer. Defaults to 1. Only supported on DigitalOcean."
+  type        = number
+  default     = null
+}
+
+variable "ingress_idle_timeout_seconds" {
+  description = "Seconds after which the ingress load balancer closes an idle connection. Defaults to 600. Only supported on DigitalOcean."
+  type        = number
+  default     = null
+}
+
 variable "ports" {
   description = "Host ports for ports `80` and `443` of the ingress load balancer, such as `{ \"80\" = 8080, \"443\" = 8443 }`. Only supported on `docker`. Defaults to the provider's choice."
   type        = map(number)
@@ -126,7 +138,7 @@ variable "ports" {
 }
 
 variable "existing_region" {
-  description = "Outputs of a module `region` to use instead of creating the region. `network`, `topology`, `single_nat_gateway`, `public_ingress`, `ingress_allowed_cidrs`, `ingress_proxy_protocol` and `ports` then have no effect, and `dns` only sets `cluster_settings`."
+  description = "Outputs of a module `region` to use instead of creating the region. `network`, `topology`, `single_nat_gateway`, `public_ingress`, `ingress_*`, `region_timeouts` and `ports` then have no effect, and `dns` only sets `cluster_settings`."
   type = object({
     id              = string
     account_id      = string
@@ -143,6 +155,18 @@ variable "existing_region" {
 variable "wait_for" {
   description = "Any value that is known once Terraform can reach a private region, such as the ID of a subnet router. The cluster is created after it."
   type        = any
+  default     = null
+}
+
+variable "api_hostname" {
+  description = "DNS name of the Kubernetes API for clients. Create its record yourself, and point it to the output `talos_endpoint`."
+  type        = string
+  default     = null
+}
+
+variable "cert_sans" {
+  description = "Additional DNS names and IP addresses for the certificates of the Kubernetes and Talos APIs."
+  type        = list(string)
   default     = null
 }
 
@@ -183,16 +207,18 @@ variable "control_plane" {
 variable "worker_pools" {
   description = "Worker pools by name. See the module `talos-cluster`. The pool `database` is reserved for FoundationDB. Without it, FoundationDB shares the other pools."
   type = map(object({
-    count          = optional(number)
-    machine_type   = optional(string, "medium")
-    disk_size      = optional(number)
-    disk_type      = optional(string)
-    zones          = optional(list(string))
-    labels         = optional(map(string), {})
-    annotations    = optional(map(string))
-    taints         = optional(list(string))
-    config_patches = optional(list(string))
-    order          = optional(number, 0)
+    count           = optional(number)
+    machine_type    = optional(string, "medium")
+    disk_size       = optional(number)
+    disk_type       = optional(string)
+    zones           = optional(list(string))
+    labels          = optional(map(string), {})
+    annotations     = optional(map(string))
+    taints          = optional(list(string))
+    config_patches  = optional(list(string))
+    order           = optional(number, 0)
+    max_surge       = optional(number)
+    max_unavailable = optional(number)
     spot = optional(object({
       on_demand_base = optional(number)
       instance_types = optional(list(string))
@@ -270,6 +296,18 @@ variable "extensions" {
 
 variable "schematic_id" {
   description = "ID of an Image Factory schematic of your own. Set it instead of `extensions`."
+  type        = string
+  default     = null
+}
+
+variable "max_disruption" {
+  description = "Most that an update may do to running nodes: `none`, `reboot` or `replace`. Defaults to `replace`."
+  type        = string
+  default     = null
+}
+
+variable "drain_timeout" {
+  description = "Maximum time to drain a node, such as `30m`. Defaults to `15m`."
   type        = string
   default     = null
 }
@@ -360,6 +398,12 @@ variable "backup" {
     permissions_boundary  = optional(string)
     replica_name          = optional(string)
     force_destroy         = optional(bool, false)
+    timeouts = optional(object({
+      create = optional(string)
+      read   = optional(string)
+      update = optional(string)
+      delete = optional(string)
+    }))
   })
   default = {}
 }
@@ -487,6 +531,28 @@ variable "deletion_protection" {
   description = "Prevents the cluster and the backup store from being destroyed or replaced. Set it to `false` and apply before you destroy them."
   type        = bool
   default     = false
+}
+
+variable "timeouts" {
+  description = "Timeouts of the operations on a cluster, such as `4h`. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
+}
+
+variable "region_timeouts" {
+  description = "Timeouts of the operations on a region. Defaults to the provider's timeouts."
+  type = object({
+    create = optional(string)
+    read   = optional(string)
+    update = optional(string)
+    delete = optional(string)
+  })
+  default = null
 }
 
 variable "tags" {

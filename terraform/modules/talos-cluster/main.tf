@@ -23,6 +23,7 @@ resource "inferadb_cluster" "this" {
   pod_cidr                     = var.pod_cidr
   service_cidr                 = var.service_cidr
   public_endpoint              = var.public_endpoint
+  api_hostname                 = var.api_hostname
   kubernetes_api_allowed_cidrs = var.kubernetes_api_allowed_cidrs
   talos_api_allowed_cidrs      = var.talos_api_allowed_cidrs
   cert_sans                    = var.cert_sans
@@ -34,6 +35,8 @@ resource "inferadb_cluster" "this" {
 
   node_generations = var.node_generations
   ca_generation    = var.ca_generation
+  max_disruption   = var.max_disruption
+  drain_timeout    = var.drain_timeout
 
   dynamic "aws" {
     for_each = var.aws[*]
@@ -88,6 +91,9 @@ resource "inferadb_cluster" "this" {
       annotations    = var.worker_pools[worker_pool.value].annotations
       taints         = var.worker_pools[worker_pool.value].taints
       config_patches = var.worker_pools[worker_pool.value].config_patches
+
+      max_surge       = var.worker_pools[worker_pool.value].max_surge
+      max_unavailable = var.worker_pools[worker_pool.value].max_unavailable
 
       dynamic "spot" {
         for_each = var.worker_pools[worker_pool.value].spot[*]

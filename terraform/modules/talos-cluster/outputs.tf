@@ -13,6 +13,11 @@ output "endpoint" {
   value       = inferadb_cluster.this.endpoint
 }
 
+output "talos_endpoint" {
+  description = "Address of the Talos API. It is also the target for the record of `api_hostname`."
+  value       = inferadb_cluster.this.talos_endpoint
+}
+
 output "nodes" {
   description = "Nodes by name, with role, pool, instance, zone, addresses and versions."
   value       = inferadb_cluster.this.nodes

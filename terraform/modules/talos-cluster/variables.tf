@@ -97,16 +97,18 @@ variable "control_plane" {
 variable "worker_pools" {
   description = "Worker pools by name. Nodes have the label `inferadb.com/pool=NAME`. `zones` defaults to the region's zones. `config_patches` are applied after the cluster's. With `spot` or `autoscaling`, the pool consists of the cloud's instance groups, and its nodes are not in the output `nodes`. Pools are sorted by `order`, then by name. Give new pools a higher `order`, so that the plan does not show existing pools as changed."
   type = map(object({
-    count          = optional(number)
-    machine_type   = optional(string, "medium")
-    disk_size      = optional(number)
-    disk_type      = optional(string)
-    zones          = optional(list(string))
-    labels         = optional(map(string), {})
-    annotations    = optional(map(string))
-    taints         = optional(list(string))
-    config_patches = optional(list(string))
-    order          = optional(number, 0)
+    count           = optional(number)
+    machine_type    = optional(string, "medium")
+    disk_size       = optional(number)
+    disk_type       = optional(string)
+    zones           = optional(list(string))
+    labels          = optional(map(string), {})
+    annotations     = optional(map(string))
+    taints          = optional(list(string))
+    config_patches  = optional(list(string))
+    order           = optional(number, 0)
+    max_surge       = optional(number)
+    max_unavailable = optional(number)
     spot = optional(object({
       on_demand_base = optional(number)
       instance_types = optional(list(string))
@@ -145,6 +147,18 @@ variable "worker_pools" {
     condition     = alltrue(flatten([for pool in values(var.worker_pools) : [for taint in coalesce(pool.taints, []) : can(regex("^[^:=]+(=[^:=]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$", taint))]]))
     error_message = "`taints` must have the form `KEY=VALUE:EFFECT` or `KEY:EFFECT`. `EFFECT` is `NoSchedule`, `PreferNoSchedule` or `NoExecute`."
   }
+}
+
+variable "max_disruption" {
+  description = "Most that an update may do to running nodes: `none`, `reboot` or `replace`. Defaults to `replace`."
+  type        = string
+  default     = null
+}
+
+variable "drain_timeout" {
+  description = "Maximum time to drain a node, such as `30m`. Defaults to `15m`."
+  type        = string
+  default     = null
 }
 
 variable "config_patches" {
@@ -188,6 +202,12 @@ variable "service_cidr" {
     condition     = try(cidrhost("${split("/", var.pod_cidr)[0]}/${min(split("/", var.pod_cidr)[1], split("/", var.service_cidr)[1])}", 0) != cidrhost("${split("/", var.service_cidr)[0]}/${min(split("/", var.pod_cidr)[1], split("/", var.service_cidr)[1])}", 0), true)
     error_message = "`pod_cidr` and `service_cidr` overlap. Choose separate CIDR blocks, such as `10.110.0.0/16` and `10.210.0.0/16`."
   }
+}
+
+variable "api_hostname" {
+  description = "DNS name of the Kubernetes API for clients. Create its record yourself, and point it to the output `talos_endpoint`."
+  type        = string
+  default     = null
 }
 
 variable "public_endpoint" {

@@ -1,0 +1,126 @@
+//! Every attribute of the provider can be set in each layer of modules, unless `omissions.yaml` says
+//! why not. Terraform silently drops what the type of a variable lacks.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use acceptance_tests::terraform::workspace::Install;
+use acceptance_tests::terraform::{Kind, Tool, Workspace};
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use crate::layers::{Layer, Path};
+use crate::tree::{directories, read};
+
+const OMISSIONS: &str = "acceptance-tests/tests/terraform_tree/omissions.yaml";
+
+/// Each resource, its module, and the name under which `regional-stack` calls that.
+const RESOURCES: [(&str, &str, &str); 3] = [
+    ("inferadb_cluster", "talos-cluster", "cluster"),
+    ("inferadb_fdb_backup", "fdb-backup", "backup"),
+    ("inferadb_region", "region", "region"),
+];
+
+#[derive(Deserialize)]
+struct Omission {
+    layers: Vec<String>,
+    attributes: Vec<String>,
+}
+
+async fn schemas() -> Json {
+    let workspace = Workspace::new(
+        Tool::find(Kind::Terraform).unwrap(),
+        Install::Override,
+        Vec::new(),
+    )
+    .unwrap();
+    workspace
+        .write("versions.tf", &read("examples/quickstart/versions.tf"))
+        .unwrap();
+    let output = workspace
+        .run(&["providers", "schema", "-json"])
+        .await
+        .unwrap()
+        .succeeds();
+    let mut all: Json = serde_json::from_str(&output.stdout).unwrap();
+    all["provider_schemas"]["registry.terraform.io/inferadb/inferadb"]["resource_schemas"].take()
+}
+
+fn arguments(schema: &Json) -> Vec<Path> {
+    let entries = |key: &str| schema["block"][key].as_object().into_iter().flatten();
+    let own = entries("attributes")
+        .filter(|(_, it)| it["optional"] == true || it["required"] == true)
+        .map(|(name, _)| vec![name.clone()]);
+    let nested = entries("block_types").flat_map(|(name, block)| {
+        arguments(block)
+            .into_iter()
+            .map(move |path| [vec![name.clone()], path].concat())
+    });
+    own.chain(nested).collect()
+}
+
+/// Returns each attribute with the first layers in which it cannot be set.
+fn gaps(schemas: &Json) -> BTreeSet<(String, String)> {
+    assert_eq!(schemas.as_object().unwrap().len(), RESOURCES.len());
+    let stack = Layer::read("modules/regional-stack");
+    let environments: Vec<_> = directories("terraform/environments")
+        .into_iter()
+        .map(|name| (Layer::read(&format!("environments/{name}")), name))
+        .collect();
+    let mut gaps = BTreeSet::new();
+    for (resource, module_name, call) in RESOURCES {
+        let module = Layer::read(&format!("modules/{module_name}"));
+        for path in arguments(&schemas[resource]) {
+            let mut add =
+                |layer: &str| gaps.insert((layer.to_owned(), format!("{call}.{}", path.join("."))));
+            let Some(in_module) = module.input_for(resource, &path) else {
+                add(module_name);
+                continue;
+            };
+            let Some(in_stack) = stack.input_for(call, &in_module) else {
+                add("regional-stack");
+                continue;
+            };
+            for (environment, name) in &environments {
+                // Some environments create their regions themselves.
+                let input = if environment.call(call).is_some() {
+                    environment.input_for(call, &in_module)
+                } else {
+                    environment.input_for("stack", &in_stack)
+                };
+                if input.is_none() {
+                    add(name);
+                }
+            }
+        }
+    }
+    gaps
+}
+
+#[tokio::test]
+#[ignore = "needs terraform"]
+async fn every_attribute_can_be_set_in_each_layer() {
+    let mut gaps = gaps(&schemas().await);
+    let omissions: BTreeMap<String, Omission> = serde_saphyr::from_str(&read(OMISSIONS)).unwrap();
+    let mut problems = Vec::new();
+    for Omission { layers, attributes } in omissions.values() {
+        for layer in layers {
+            for attribute in attributes {
+                let before = gaps.len();
+                gaps.retain(|(other, path)| {
+                    other != layer || !format!("{path}.").starts_with(&format!("{attribute}."))
+                });
+                if gaps.len() == before {
+                    problems.push(format!("{layer} does not omit {attribute}"));
+                }
+            }
+        }
+    }
+    problems.extend(
+        gaps.iter()
+            .map(|(layer, path)| format!("{layer} cannot set {path}")),
+    );
+    assert!(
+        problems.is_empty(),
+        "correct the modules or omissions.yaml: {problems:#?}"
+    );
+}
