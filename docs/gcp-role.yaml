@@ -89,6 +89,7 @@ includedPermissions:
   - compute.networks.get
   - compute.networks.updatePolicy
   - compute.networks.use
+  - compute.projects.get
   - compute.regionBackendServices.create
   - compute.regionBackendServices.delete
   - compute.regionBackendServices.get
