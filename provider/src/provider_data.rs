@@ -10,8 +10,10 @@ use tf_provider::{Diagnostic, Value, path};
 use tokio::sync::OnceCell;
 
 use crate::cloud_settings::CloudSettings;
+use crate::destructive_plans::Destructions;
 use crate::diagnostics;
 use crate::planned_resources::PlannedResources;
+use crate::safeguards::Safeguards;
 use crate::tags::Tags;
 
 /// The public Image Factory of Sidero Labs.
@@ -27,6 +29,8 @@ pub(crate) struct ProviderData {
     connections: Mutex<BTreeMap<CloudRegion, Arc<OnceCell<Connection>>>>,
     /// What this run plans.
     pub(crate) planned: PlannedResources,
+    pub(crate) destructions: Destructions,
+    pub(crate) safeguards: Safeguards,
     /// What the clusters of a region share in a refresh, by the ID of its anchor.
     pub(crate) regions: SharedReads<Option<RefreshedRegion>>,
 }
@@ -64,6 +68,8 @@ impl ProviderData {
             settings,
             connections: Mutex::default(),
             planned: PlannedResources::default(),
+            destructions: Destructions::default(),
+            safeguards: Safeguards::default(),
             regions: SharedReads::default(),
         }
     }

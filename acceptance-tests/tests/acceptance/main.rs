@@ -13,6 +13,7 @@
 )]
 
 mod across_clouds;
+mod automation;
 mod backup;
 mod backup_protection;
 mod cloud_clients;
@@ -26,6 +27,7 @@ mod groups;
 mod harness;
 mod integration;
 mod interruptions;
+mod new_accounts;
 mod nodes;
 mod ownership;
 mod region;

@@ -23,12 +23,12 @@ mod validators;
 
 use std::time::Duration;
 
-use clouds::shared_read;
+use clouds::{ResourceKind, shared_read};
 use tf_provider::{
     ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
 };
 
-use crate::ownership::ReplacementKey;
+use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
 use model::BackupModel;
 
@@ -84,11 +84,12 @@ impl Resource for BackupResource {
 
     async fn plan_destroy(
         &self,
-        _cx: &PlanContext<ProviderData>,
+        cx: &PlanContext<ProviderData>,
         _private: Option<&()>,
         prior: &BackupModel,
     ) -> Result<ReplacementKey, Diagnostics> {
         plan::check_protection(prior)?;
+        ownership::plan_destroy(cx, ResourceKind::Backup, prior.id.require("id")?)?;
         Ok(ReplacementKey::default())
     }
 
@@ -104,12 +105,13 @@ impl Resource for BackupResource {
     async fn read(
         &self,
         cx: &ReadContext<ProviderData>,
-        _private: Option<()>,
+        private: Option<()>,
         state: BackupModel,
     ) -> Result<Option<(BackupModel, Option<()>)>, Diagnostics> {
+        // Terraform counts other private data as drift.
         Ok(shared_read::refresh(Box::pin(read::read(cx, state)))
             .await?
-            .map(|model| (model, None)))
+            .map(|model| (model, private)))
     }
 
     async fn update(

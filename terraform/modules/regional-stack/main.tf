@@ -17,7 +17,11 @@ module "region" {
   ingress_proxy_protocol = var.ingress_proxy_protocol
   ports                  = var.ports
   dns                    = var.dns
+  timeouts               = var.region_timeouts
   tags                   = var.tags
+
+  ingress_size_unit            = var.ingress_size_unit
+  ingress_idle_timeout_seconds = var.ingress_idle_timeout_seconds
 }
 
 moved {
@@ -73,6 +77,8 @@ module "cluster" {
 
   config_patches               = var.config_patches
   public_endpoint              = var.public_endpoint
+  api_hostname                 = var.api_hostname
+  cert_sans                    = var.cert_sans
   kubernetes_api_allowed_cidrs = var.kubernetes_api_allowed_cidrs
   talos_api_allowed_cidrs      = var.talos_api_allowed_cidrs
   firewall_rules               = var.firewall_rules
@@ -85,6 +91,9 @@ module "cluster" {
 
   node_generations = var.node_generations
   ca_generation    = var.ca_generation
+  max_disruption   = var.max_disruption
+  drain_timeout    = var.drain_timeout
+  timeouts         = var.timeouts
 }
 
 module "backup" {
@@ -102,6 +111,7 @@ module "backup" {
   retention_days        = var.backup.retention_days
   force_destroy         = var.backup.force_destroy
   keep_backups          = var.backup.keep_backups
+  timeouts              = var.backup.timeouts
   deletion_protection   = var.deletion_protection
   tags                  = var.tags
 

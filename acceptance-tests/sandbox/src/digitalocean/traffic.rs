@@ -77,6 +77,8 @@ pub(super) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
                 .min(state.config.max_check_time),
                 reject,
                 targets: targets.collect(),
+                idle_timeout: state.config.idle_timeout,
+                startup_delay: state.config.balancer_delay,
             };
             ports.insert(
                 SocketAddrV4::new(address, number(&rule["entry_port"])),

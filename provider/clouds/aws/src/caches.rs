@@ -8,7 +8,7 @@ use aws_sdk_ec2::types::{Instance, InternetGateway, RouteTable, SecurityGroup, S
 use aws_sdk_elasticloadbalancingv2::types::{LoadBalancer, TargetGroup};
 use clouds::shared_read::{SharedRead, SharedReads};
 use clouds::tags::Tags;
-use clouds::{MachineType, VcpuQuota};
+use clouds::{MachineType, Quota};
 use tokio::sync::{Mutex, OnceCell};
 
 use super::concurrency::Api;
@@ -58,8 +58,8 @@ pub(crate) struct Caches {
     pub(crate) buckets: SharedRead<Vec<String>>,
     /// Names of the account's instance profiles that have a role.
     pub(crate) instance_profiles: SharedRead<Vec<String>>,
-    pub(crate) on_demand_quota: SharedRead<Option<VcpuQuota>>,
-    pub(crate) spot_quota: SharedRead<Option<VcpuQuota>>,
+    pub(crate) on_demand_quota: SharedRead<Option<Quota>>,
+    pub(crate) spot_quota: SharedRead<Option<Quota>>,
 }
 
 impl Caches {

@@ -1,13 +1,16 @@
 //! Checks that need only the configuration and the state.
 
 use clouds::{ArchiveClass, ProviderType};
-use tf_provider::{Diagnostic, Diagnostics, path};
+use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
 use crate::backup::model::BackupModel;
 use crate::backup::state::member_id;
 use crate::backup::validators::COMPLIANCE;
 use crate::capabilities;
 use crate::deletion_protection;
+
+/// Default of `noncurrent_days` and `abort_incomplete_days`, which the state has on every cloud.
+const DEFAULT_DAYS: i64 = 7;
 
 /// Checks combinations of attributes.
 pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagnostics) {
@@ -74,6 +77,7 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
         Some(COMPLIANCE) => supported.compliance_locks,
         _ => supported.backup_locks,
     };
+    let is_custom = |days: &Value<i64>| days.known().is_some_and(|days| *days != DEFAULT_DAYS);
     for (support, is_set, attribute) in [
         (locks, !config.lock_mode.is_null(), path!("lock_mode")),
         (
@@ -83,12 +87,12 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
         ),
         (
             supported.durable_backups,
-            !config.noncurrent_days.is_null(),
+            is_custom(&config.noncurrent_days),
             path!("noncurrent_days"),
         ),
         (
             supported.durable_backups,
-            !config.abort_incomplete_days.is_null(),
+            is_custom(&config.abort_incomplete_days),
             path!("abort_incomplete_days"),
         ),
         (
@@ -113,7 +117,7 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
 
 /// Refuses to destroy or replace a backup store with `deletion_protection`.
 pub(in crate::backup) fn check_protection(prior: &BackupModel) -> Result<(), Diagnostic> {
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     deletion_protection::check_state(
         &format!("Backup store `{name}`"),
         &prior.deletion_protection,

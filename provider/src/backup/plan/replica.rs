@@ -154,7 +154,7 @@ fn new_replica_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
     if plan.replica.is_null() || location(prior) == location(plan) {
         return None;
     }
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     Some(
         Diagnostic::warning("The replica does not get existing objects")
             .detail(format!(
@@ -170,7 +170,7 @@ fn kept_bucket_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
     // The bucket of another account does not become a former replica.
     let is_own = owner(prior)?.is_null();
     let (region, bucket) = location(prior).filter(|_| is_own)?;
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     let change = match (&plan.replica, location(plan)) {
         (Value::Null, _) => {
             let role = prior

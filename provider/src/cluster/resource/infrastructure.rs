@@ -34,7 +34,7 @@ pub(super) fn cluster_spec(
                 })
             };
             allowed_cidrs(list)
-                .unwrap_or_default()
+                .ok_or_else(|| unknown_at_apply(attribute))?
                 .iter()
                 .map(parse)
                 .collect()
@@ -56,7 +56,7 @@ pub(super) fn cluster_spec(
             worker_identity: plan.setting(Setting::WorkerIdentity).into_known(),
             permissions_boundary: plan.setting(Setting::PermissionsBoundary).into_known(),
         }),
-        tags: string_map(&plan.tags_all).unwrap_or_default(),
+        tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
     })
 }
 

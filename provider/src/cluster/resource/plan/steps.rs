@@ -5,11 +5,12 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 
 use super::nodes::PlannedNodes;
 use super::replacements::check_hostname;
+use super::rollout::plan_rollout;
 use super::warnings::{warn_about_generations, warn_about_result, warn_about_workloads};
 use super::zones::{current_zones, read_zones};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::execute::refusals::explain_refusal;
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, Rollout};
 use crate::cluster::observe::compare::Comparison;
 use crate::cluster::observe::journal::Journal;
 use crate::cluster::spec::cluster::Spec;
@@ -89,8 +90,11 @@ pub(super) async fn plan_steps(
     check_hostnames(spec, keyring, &steps)?;
     warn_about_generations(cx, spec, prior_spec.as_ref(), observed);
     let extensions = &spec.installation.describe_extensions();
+    let mut approval = Approval::of(observed, &steps);
+    approval.outline = steps.outline(&target, observed, extensions);
     if !steps.steps.is_empty() {
         let detail = steps.describe(&target, observed, extensions);
+        plan_rollout(cx, &steps, &approval, &detail, prior, plan)?;
         cx.warn(
             Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name))
                 .detail(detail),
@@ -125,16 +129,13 @@ pub(super) async fn plan_steps(
             .map(|(name, node)| (name, node.into()))
             .collect(),
     );
-    if steps.steps.is_empty() {
-        return Ok(None);
+    if steps.steps.is_empty() && plan != prior {
+        plan.rollout = Rollout::empty(&prior.rollout).into();
     }
-    // Terraform applies only plans in which an attribute changes.
-    if plan.nodes == prior.nodes && plan.drift == prior.drift {
-        plan.drift = Value::unknown();
+    if zones.is_none() && !is_unchanged {
+        plan.rollout = Value::unknown();
     }
-    let mut approval = Approval::of(observed, &steps);
-    approval.outline = steps.outline(&target, observed, extensions);
-    Ok(Some(approval))
+    Ok((!steps.steps.is_empty()).then_some(approval))
 }
 
 /// Checks the zones of a new cluster.
@@ -177,7 +178,9 @@ fn refuse(
     ) {
         return Err(explain_refusal(spec, refusal, Diagnostic::error).into());
     }
-    cx.warn(explain_refusal(spec, refusal, Diagnostic::warning));
+    let warning = explain_refusal(spec, refusal, Diagnostic::warning);
+    let refused = Rollout::refused(&prior.rollout, warning.summary());
+    cx.warn(warning);
     // To replace the cluster, users must be able to disable its protection. The apply then does
     // only that.
     if prior.deletion_protection.known() == Some(&true)
@@ -194,9 +197,11 @@ fn refuse(
         plan.drift = drift;
         plan.kubeconfig = kubeconfig;
         plan.talosconfig = talosconfig;
+        plan.rollout = Rollout::empty(&prior.rollout).into();
         return Ok(None);
     }
     set_unknown(private, plan);
+    plan.rollout = refused.into();
     let unhealthy = private
         .and_then(|private| private.facts.as_ref())
         .into_iter()
@@ -211,7 +216,7 @@ fn refuse(
 fn without_steps(prior: &ClusterModel, detail: &str) -> Diagnostic {
     Diagnostic::warning(format!(
         "Cannot show the steps for cluster `{}`",
-        prior.name.as_str().unwrap_or_default()
+        prior.name.display()
     ))
     .detail(detail)
 }
@@ -226,6 +231,7 @@ fn renew(credentials: &mut Value<String>) {
 /// Marks all attributes as unknown that steps can change.
 fn set_unknown(private: Option<&ClusterPrivate>, plan: &mut ClusterModel) {
     plan.nodes = Value::unknown();
+    plan.rollout = Value::unknown();
     plan.drift = Value::unknown();
     renew(&mut plan.talosconfig);
     if private
