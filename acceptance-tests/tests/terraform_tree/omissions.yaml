@@ -79,6 +79,7 @@ Docker does not support it:
     - cluster.control_plane.disk_size
     - cluster.control_plane.disk_type
     - cluster.extensions
+    - cluster.firewall_rules
     - cluster.kubernetes_api_allowed_cidrs
     - cluster.oidc_issuer_url
     - cluster.registry_credentials
@@ -86,4 +87,5 @@ Docker does not support it:
     - cluster.talos_api_allowed_cidrs
     - cluster.worker_pool.disk_size
     - cluster.worker_pool.disk_type
+    - cluster.worker_pool.extensions
     - region.ingress_allowed_cidrs

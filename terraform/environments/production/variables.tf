@@ -193,6 +193,8 @@ variable "worker_pools" {
     config_patches  = optional(list(string))
     max_surge       = optional(number)
     max_unavailable = optional(number)
+    talos_version   = optional(string)
+    extensions      = optional(set(string))
     spot = optional(object({
       on_demand_base = optional(number)
       instance_types = optional(list(string))
@@ -336,6 +338,18 @@ variable "tags" {
   description = "Tags for the objects of regions, clusters and backup stores."
   type        = map(string)
   default     = {}
+}
+
+variable "accept_volume_loss" {
+  description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node."
+  type        = set(string)
+  default     = null
+}
+
+variable "unchecked_disruption_budgets" {
+  description = "PodDisruptionBudgets that an apply does not wait for before it deletes nodes, as `NAMESPACE/NAME` or `NAMESPACE/*`. Drains still respect them."
+  type        = set(string)
+  default     = null
 }
 
 variable "max_disruption" {

@@ -107,10 +107,12 @@ module "stack" {
   node_generations = local.region_values[each.key].node_generations
   ca_generation    = local.region_values[each.key].ca_generation
 
-  max_disruption = var.max_disruption
-  drain_timeout  = var.drain_timeout
-  timeouts       = var.timeouts
-  tags           = var.tags
+  max_disruption               = var.max_disruption
+  accept_volume_loss           = var.accept_volume_loss
+  unchecked_disruption_budgets = var.unchecked_disruption_budgets
+  drain_timeout                = var.drain_timeout
+  timeouts                     = var.timeouts
+  tags                         = var.tags
 
   cert_sans            = local.region_values[each.key].cert_sans
   api_hostname         = local.region_values[each.key].api_hostname

@@ -43,11 +43,13 @@ module "stack" {
   node_generations = var.regions[each.key].node_generations
   ca_generation    = var.regions[each.key].ca_generation
 
-  max_disruption  = var.max_disruption
-  drain_timeout   = var.drain_timeout
-  timeouts        = var.timeouts
-  region_timeouts = var.region_timeouts
-  tags            = var.tags
+  max_disruption               = var.max_disruption
+  accept_volume_loss           = var.accept_volume_loss
+  unchecked_disruption_budgets = var.unchecked_disruption_budgets
+  drain_timeout                = var.drain_timeout
+  timeouts                     = var.timeouts
+  region_timeouts              = var.region_timeouts
+  tags                         = var.tags
 
   cert_sans            = var.regions[each.key].cert_sans
   api_hostname         = var.regions[each.key].api_hostname

@@ -89,11 +89,13 @@ module "cluster" {
   etcd_snapshots = one([for store in var.etcd_snapshots[*] : merge(store, { cloud_region = local.bucket_region })])
   restore_from   = one([for store in var.restore_from[*] : merge(store, { cloud_region = local.bucket_region })])
 
-  node_generations = var.node_generations
-  ca_generation    = var.ca_generation
-  max_disruption   = var.max_disruption
-  drain_timeout    = var.drain_timeout
-  timeouts         = var.timeouts
+  node_generations             = var.node_generations
+  ca_generation                = var.ca_generation
+  max_disruption               = var.max_disruption
+  accept_volume_loss           = var.accept_volume_loss
+  unchecked_disruption_budgets = var.unchecked_disruption_budgets
+  drain_timeout                = var.drain_timeout
+  timeouts                     = var.timeouts
 }
 
 module "backup" {

@@ -34,10 +34,12 @@ resource "inferadb_cluster" "this" {
   deletion_protection  = var.deletion_protection
   tags                 = var.tags
 
-  node_generations = var.node_generations
-  ca_generation    = var.ca_generation
-  max_disruption   = var.max_disruption
-  drain_timeout    = var.drain_timeout
+  node_generations             = var.node_generations
+  ca_generation                = var.ca_generation
+  max_disruption               = var.max_disruption
+  accept_volume_loss           = var.accept_volume_loss
+  unchecked_disruption_budgets = var.unchecked_disruption_budgets
+  drain_timeout                = var.drain_timeout
 
   dynamic "aws" {
     for_each = var.aws[*]
@@ -95,6 +97,8 @@ resource "inferadb_cluster" "this" {
 
       max_surge       = var.worker_pools[worker_pool.value].max_surge
       max_unavailable = var.worker_pools[worker_pool.value].max_unavailable
+      talos_version   = var.worker_pools[worker_pool.value].talos_version
+      extensions      = var.worker_pools[worker_pool.value].extensions
 
       dynamic "spot" {
         for_each = var.worker_pools[worker_pool.value].spot[*]

@@ -109,6 +109,8 @@ variable "worker_pools" {
     order           = optional(number, 0)
     max_surge       = optional(number)
     max_unavailable = optional(number)
+    talos_version   = optional(string)
+    extensions      = optional(set(string))
     spot = optional(object({
       on_demand_base = optional(number)
       instance_types = optional(list(string))
@@ -147,6 +149,18 @@ variable "worker_pools" {
     condition     = alltrue(flatten([for pool in values(var.worker_pools) : [for taint in coalesce(pool.taints, []) : can(regex("^[^:=]+(=[^:=]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$", taint))]]))
     error_message = "`taints` must have the form `KEY=VALUE:EFFECT` or `KEY:EFFECT`. `EFFECT` is `NoSchedule`, `PreferNoSchedule` or `NoExecute`."
   }
+}
+
+variable "accept_volume_loss" {
+  description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node."
+  type        = set(string)
+  default     = null
+}
+
+variable "unchecked_disruption_budgets" {
+  description = "PodDisruptionBudgets that an apply does not wait for before it deletes nodes, as `NAMESPACE/NAME` or `NAMESPACE/*`. Drains still respect them."
+  type        = set(string)
+  default     = null
 }
 
 variable "max_disruption" {

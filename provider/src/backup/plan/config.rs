@@ -9,8 +9,9 @@ use crate::backup::validators::COMPLIANCE;
 use crate::capabilities;
 use crate::deletion_protection;
 
-/// Default of `noncurrent_days` and `abort_incomplete_days`, which the state has on every cloud.
-const DEFAULT_DAYS: i64 = 7;
+// A configuration that was generated from the state has the defaults on every cloud.
+const DEFAULT_NONCURRENT_DAYS: i64 = 30;
+const DEFAULT_ABORT_DAYS: i64 = 7;
 
 /// Checks combinations of attributes.
 pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagnostics) {
@@ -77,7 +78,7 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
         Some(COMPLIANCE) => supported.compliance_locks,
         _ => supported.backup_locks,
     };
-    let is_custom = |days: &Value<i64>| days.known().is_some_and(|days| *days != DEFAULT_DAYS);
+    let is_custom = |days: &Value<i64>, default| days.known().is_some_and(|days| *days != default);
     for (support, is_set, attribute) in [
         (locks, !config.lock_mode.is_null(), path!("lock_mode")),
         (
@@ -87,12 +88,12 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
         ),
         (
             supported.durable_backups,
-            is_custom(&config.noncurrent_days),
+            is_custom(&config.noncurrent_days, DEFAULT_NONCURRENT_DAYS),
             path!("noncurrent_days"),
         ),
         (
             supported.durable_backups,
-            is_custom(&config.abort_incomplete_days),
+            is_custom(&config.abort_incomplete_days, DEFAULT_ABORT_DAYS),
             path!("abort_incomplete_days"),
         ),
         (

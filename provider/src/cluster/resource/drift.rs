@@ -10,6 +10,7 @@ use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
 use super::infrastructure::cluster_spec;
+use super::unchecked;
 use crate::cluster::model::{ClusterModel, firewall_rules, firewall_rules_value};
 use crate::firewall::allowed_cidrs;
 use crate::provider_data::{ProviderData, RefreshedRegion};
@@ -85,13 +86,13 @@ pub(super) async fn of_objects(
     // An error would also prevent the apply that repairs the region.
     let Some(region) = region else {
         let detail = "Its region does not exist, or has lost its tags. Plan its `inferadb_region`.";
-        cx.warn(Diagnostic::warning(summary).detail(detail));
+        unchecked::report(cx, &summary, detail)?;
         return Ok(Vec::new());
     };
     let spec = match cluster_spec(anchor.scope.clone(), &region.state, &anchor.name, state) {
         Ok(spec) => spec,
         Err(errors) => {
-            cx.warn(Diagnostic::warning(summary).detail(errors.to_string()));
+            unchecked::report(cx, &summary, &errors.to_string())?;
             return Ok(Vec::new());
         }
     };
