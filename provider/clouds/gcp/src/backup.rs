@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use crate::anchors::{self, Anchor, Record};
 use crate::client::Gcp;
 use crate::failure::{deleted, if_exists};
-use crate::rest::items;
+use crate::rest::{items, text};
 use crate::storage::StorageBucket;
 
 const SECONDS_PER_DAY: u64 = 86_400;
@@ -205,7 +205,10 @@ impl BackupApi for Gcp {
         let state = describe(self, &anchor, &current);
         let mut desired = settings(spec);
         cx.observer.observe(&state);
-        bucket.revoke_foreign_members(self.project()).await?;
+        let number = text(&current["projectNumber"]);
+        bucket
+            .revoke_foreign_members(self.project(), &number)
+            .await?;
         if state != describe(self, &anchor, &desired) || anchor.labels != spec.tags {
             for key in anchor
                 .labels
@@ -238,9 +241,10 @@ impl BackupApi for Gcp {
             return Ok(None);
         };
         let mut state = describe(self, &anchor, &settings);
+        let number = text(&settings["projectNumber"]);
         state
             .drift
-            .extend(bucket.policy_drift(self.project()).await?);
+            .extend(bucket.policy_drift(self.project(), &number).await?);
         Ok(Some(state))
     }
 

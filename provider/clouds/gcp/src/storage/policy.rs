@@ -8,20 +8,23 @@ use super::bucket::StorageBucket;
 use crate::rest::{items, text};
 
 /// A new bucket grants access to the project's basic roles, and backup agents need a grant for
-/// their service account.
-fn is_of_project(member: &str, project: &str) -> bool {
+/// their service account, or for their pods in a workload identity pool.
+fn is_of_project(member: &str, project: &str, number: &str) -> bool {
     match member.split_once(':') {
         Some(("projectOwner" | "projectEditor" | "projectViewer", id)) => id == project,
         Some(("serviceAccount", email)) => {
             email.ends_with(&format!("@{project}.iam.gserviceaccount.com"))
         }
+        Some(("principal" | "principalSet", path)) => path.starts_with(&format!(
+            "//iam.googleapis.com/projects/{number}/locations/global/workloadIdentityPools/"
+        )),
         _ => false,
     }
 }
 
 impl StorageBucket {
     /// Returns the policy without the foreign members, and those members.
-    async fn split_policy(&self, project: &str) -> Result<(Value, Vec<String>)> {
+    async fn split_policy(&self, project: &str, number: &str) -> Result<(Value, Vec<String>)> {
         // An older version would drop conditions.
         let request = self
             .request("storage.buckets.getIamPolicy", Method::GET)
@@ -34,7 +37,7 @@ impl StorageBucket {
             let (own, others): (Vec<_>, Vec<_>) = items(&binding["members"])
                 .iter()
                 .map(text)
-                .partition(|member| is_of_project(member, project));
+                .partition(|member| is_of_project(member, project, number));
             foreign.extend(others);
             if own.is_empty() {
                 return false;
@@ -46,16 +49,16 @@ impl StorageBucket {
         Ok((policy, foreign))
     }
 
-    pub(crate) async fn policy_drift(&self, project: &str) -> Result<Vec<String>> {
-        let (_, foreign) = self.split_policy(project).await?;
+    pub(crate) async fn policy_drift(&self, project: &str, number: &str) -> Result<Vec<String>> {
+        let (_, foreign) = self.split_policy(project, number).await?;
         Ok(foreign
             .iter()
             .map(|member| format!("bucket `{}` gives `{member}` access", self.name))
             .collect())
     }
 
-    pub(crate) async fn revoke_foreign_members(&self, project: &str) -> Result<()> {
-        let (policy, foreign) = self.split_policy(project).await?;
+    pub(crate) async fn revoke_foreign_members(&self, project: &str, number: &str) -> Result<()> {
+        let (policy, foreign) = self.split_policy(project, number).await?;
         if !foreign.is_empty() {
             self.request("storage.buckets.setIamPolicy", Method::PUT)
                 .segment("iam")
@@ -64,5 +67,29 @@ impl StorageBucket {
                 .await?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_pods_of_the_project_keep_their_grants() {
+        for (kind, pods) in [
+            ("principal", "subject/system:serviceaccount:db:backup"),
+            ("principalSet", "*"),
+        ] {
+            for (number, stays) in [("12", true), ("123", false)] {
+                let pool = format!("projects/{number}/locations/global/workloadIdentityPools/a");
+                let member = format!("{kind}://iam.googleapis.com/{pool}/{pods}");
+                assert_eq!(is_of_project(&member, "demo", "12"), stays, "{member}");
+            }
+        }
+        assert!(!is_of_project(
+            "principalSet://goog/public:all",
+            "demo",
+            "12"
+        ));
     }
 }
