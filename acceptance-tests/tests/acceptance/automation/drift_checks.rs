@@ -2,6 +2,7 @@
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
+use sandbox::ledger::{Fault, Injection, Matcher};
 
 use crate::harness::world::World;
 
@@ -47,6 +48,23 @@ async fn a_strict_refresh_needs_the_kubernetes_api(kind: Kind) {
         .with(|it| it.provider_extra = "strict_refresh = true".to_owned());
     let workspace = world.workspace(kind, &strict);
     workspace.apply().await.unwrap().succeeds();
+    for action in ["list persistentvolumes", "list poddisruptionbudgets"] {
+        let fault = Fault::Refuse {
+            code: "Forbidden".to_owned(),
+            message: "the list is forbidden".to_owned(),
+        };
+        let injection =
+            world
+                .ledger()
+                .inject(Matcher::action(action), Injection::Fault(fault), None);
+        workspace
+            .plan()
+            .await
+            .unwrap()
+            .fails()
+            .says(&["Cannot read the volumes and disruption budgets"]);
+        assert!(world.ledger().withdraw(injection));
+    }
     world.delete_api_load_balancer().await;
     workspace
         .plan()

@@ -54,6 +54,13 @@ pub(super) fn report_silence(
             &format!("Cannot list the etcd members of cluster `{name}`"),
             "The plan cannot see whether one is lost. Check them with `talosctl etcd status`.",
         )
+    } else if facts.workloads.is_none() {
+        report(
+            cx,
+            &format!("Cannot read the volumes and disruption budgets of cluster `{name}`"),
+            "The plan cannot see what its steps do to them. Check that \
+             `kubectl get pv,pdb,pods -A` works.",
+        )
     } else {
         Ok(())
     }
