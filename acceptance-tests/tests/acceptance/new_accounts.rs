@@ -163,3 +163,26 @@ async fn an_apply_waits_for_a_late_load_balancer_and_uses_the_predicted_quota(ki
             .any(|call| call.service == "compute" && call.action == "projects.get")
     );
 }
+
+#[acceptance(aws)]
+async fn gpus_storage_and_load_balancers_have_quotas(kind: Kind) {
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.region());
+    let options = "aws/us-east-1 --nodes=g4dn.xlarge=2:100 --spot-nodes=g4dn.xlarge=1:50 \
+                   --volume-gib=30";
+    let report = account(&workspace, options).await;
+    let quotas = report["quotas"].as_array().unwrap();
+    for (name, limit, needed) in [
+        ("On-Demand G and VT", 0, 8),
+        ("G and VT Spot", 0, 4),
+        ("(gp3)", 50 * 1024, 280),
+        ("Network Load Balancers", 50, 2),
+    ] {
+        let quota = quotas
+            .iter()
+            .find(|quota| quota["name"].as_str().unwrap().contains(name))
+            .expect(name);
+        assert_eq!(quota["limit"], limit, "{name}");
+        assert_eq!(quota["needed"], needed, "{name}");
+    }
+}

@@ -58,8 +58,8 @@ pub(crate) struct Caches {
     pub(crate) buckets: SharedRead<Vec<String>>,
     /// Names of the account's instance profiles that have a role.
     pub(crate) instance_profiles: SharedRead<Vec<String>>,
-    pub(crate) on_demand_quota: SharedRead<Option<Quota>>,
-    pub(crate) spot_quota: SharedRead<Option<Quota>>,
+    /// Those of virtual CPUs and of storage.
+    pub(crate) ec2_quotas: SharedReads<Option<Quota>>,
 }
 
 impl Caches {
@@ -79,8 +79,7 @@ impl Caches {
                 self.all_route_tables.invalidate();
                 self.instances.invalidate();
                 self.impaired.invalidate();
-                self.on_demand_quota.invalidate();
-                self.spot_quota.invalidate();
+                self.ec2_quotas.invalidate();
             }
             Api::Elb => {
                 self.load_balancers.invalidate();

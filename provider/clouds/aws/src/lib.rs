@@ -444,6 +444,11 @@ impl StatusCheckApi for Aws {
 impl QuotaApi for Aws {
     async fn consumed_quotas(&self, demand: &Demand) -> Result<Vec<Quota>> {
         let mut quotas = cluster::quota::of_machines(self, demand).await?;
+        quotas.extend(cluster::quota::of_storage(self, demand).await?);
+        let balancers = demand.public_balancers + demand.internal_balancers;
+        if balancers > 0 {
+            quotas.extend(cluster::quota::of_balancers(self, balancers).await?);
+        }
         if demand.networks > 0 {
             let used = self.networks().await?;
             quotas.extend(cluster::quota::of_networks(self, &used, demand.networks).await?);

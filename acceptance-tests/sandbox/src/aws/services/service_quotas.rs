@@ -1,5 +1,5 @@
 //! Service Quotas: `GetServiceQuota` for the virtual CPUs of standard On-Demand and Spot Instances,
-//! for VPCs, and for the rules of a security group.
+//! for the rules of a security group, and for some quotas that keep their defaults.
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
@@ -20,9 +20,21 @@ const UNLIMITED: usize = 100_000;
 const RULES_CODE: &str = "L-0EA8095F";
 /// Its default, which moto enforces.
 const DEFAULT_RULES: usize = 60;
-/// Code of the quota "VPCs per Region", and its default (VPC user guide, "Amazon VPC quotas").
-const VPCS_CODE: &str = "L-F678F1CE";
-const DEFAULT_VPCS: usize = 5;
+/// Service, code and default (AWS General Reference, "Service endpoints and quotas").
+const DEFAULTS: [(&str, &str, usize); 8] = [
+    // VPCs.
+    ("vpc", "L-F678F1CE", 5),
+    // Network Load Balancers.
+    ("elasticloadbalancing", "L-69A177A2", 50),
+    // TiB of gp2 and gp3.
+    ("ebs", "L-D18FCD1D", 50),
+    ("ebs", "L-7A658B76", 50),
+    // Virtual CPUs of On-Demand and Spot Instances: G and VT, then P.
+    ("ec2", "L-DB2E81BA", 0),
+    ("ec2", "L-3819A6DF", 0),
+    ("ec2", "L-417A185B", 0),
+    ("ec2", "L-7212CCBC", 0),
+];
 
 /// Returns a quota. That of virtual CPUs is as errors of `RunInstances` report it: two for each
 /// allowed instance.
@@ -44,10 +56,13 @@ pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
             StatusCode::OK,
             json!({ "Quota": { "ServiceCode": "vpc", "QuotaCode": code, "Value": value } }),
         )
-    } else if input["ServiceCode"] == "vpc" && code == VPCS_CODE {
+    } else if let Some((service, _, value)) = DEFAULTS
+        .into_iter()
+        .find(|(service, other, _)| input["ServiceCode"] == *service && code == *other)
+    {
         (
             StatusCode::OK,
-            json!({ "Quota": { "ServiceCode": "vpc", "QuotaCode": code, "Value": DEFAULT_VPCS } }),
+            json!({ "Quota": { "ServiceCode": service, "QuotaCode": code, "Value": value } }),
         )
     } else {
         (

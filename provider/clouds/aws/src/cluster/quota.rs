@@ -1,10 +1,10 @@
 //! The quotas on the virtual CPUs of instances (EC2 user guide, "On-Demand Instance quotas" and
-//! "Spot Instance quotas"), and on the rules of a security group (VPC user guide, "Amazon VPC
-//! quotas").
+//! "Spot Instance quotas"), on storage, on load balancers, and on VPCs and their security groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use aws_sdk_ec2::types::{Filter, Instance, InstanceLifecycleType};
+use aws_sdk_ec2::types::{Filter, Instance, InstanceLifecycleType, VolumeType};
+use aws_sdk_elasticloadbalancingv2::types::LoadBalancerTypeEnum;
 use clouds::{Demand, Need, Pricing, Quota, Result};
 use ipnet::Ipv4Net;
 
@@ -13,40 +13,160 @@ use crate::call::Api;
 use crate::client::Aws;
 use crate::inventory::{CACHED, pages};
 
-/// Families that start with one of these letters, but have a quota of their own.
+/// Families that start with the letter of a standard one, but have a quota of their own.
 const OTHER_FAMILIES: [&str; 5] = ["dl", "hpc", "inf", "mac", "trn"];
 /// Maximum page size of `DescribeInstances`.
 const PAGE: i32 = 1000;
+/// Maximum page size of `DescribeVolumes`.
+const VOLUME_PAGE: i32 = 500;
+/// The default type of root disks, and that of the volumes of pods.
+const DEFAULT_DISK_TYPE: &str = "gp3";
+/// The types of disks, each with the code of its quota in TiB.
+const STORAGE_CODES: [(&str, &str); 2] = [("gp2", "L-D18FCD1D"), ("gp3", "L-7A658B76")];
 
-fn is_standard(machine_type: &str) -> bool {
-    machine_type.starts_with(['a', 'c', 'd', 'h', 'i', 'm', 'r', 't', 'z'])
-        && !OTHER_FAMILIES
-            .iter()
-            .any(|family| machine_type.starts_with(family))
+/// Instance families that share their quotas.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Families {
+    name: &'static str,
+    on_demand_code: &'static str,
+    spot_code: &'static str,
 }
 
-/// Returns the quotas for the standard instance types among the machines.
+/// Returns `None` unless the type is a standard one or has GPUs.
+fn families_of(machine_type: &str) -> Option<Families> {
+    if OTHER_FAMILIES
+        .iter()
+        .any(|family| machine_type.starts_with(family))
+    {
+        return None;
+    }
+    let (name, on_demand_code, spot_code) = match machine_type.chars().next()? {
+        'a' | 'c' | 'd' | 'h' | 'i' | 'm' | 'r' | 't' | 'z' => (
+            "Standard (A, C, D, H, I, M, R, T, Z)",
+            "L-1216C47A",
+            "L-34B43A08",
+        ),
+        'g' | 'v' => ("G and VT", "L-DB2E81BA", "L-3819A6DF"),
+        'p' => ("P", "L-417A185B", "L-7212CCBC"),
+        _ => return None,
+    };
+    Some(Families {
+        name,
+        on_demand_code,
+        spot_code,
+    })
+}
+
+/// Returns the quotas for the virtual CPUs of the machines.
 pub(crate) async fn of_machines(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>> {
-    let mut needs = BTreeMap::<Pricing, Need>::new();
+    let mut needs = BTreeMap::<(Families, Pricing), Need>::new();
     for machines in &demand.machines {
-        if is_standard(&machines.machine_type)
+        if let Some(families) = families_of(&machines.machine_type)
             && let Some(size) = machine_type(aws, &machines.machine_type).await?
         {
             needs
-                .entry(machines.pricing)
+                .entry((families, machines.pricing))
                 .or_default()
                 .add_machines(machines, size.vcpus.into());
         }
     }
     let mut quotas = Vec::new();
-    for (pricing, need) in needs {
-        quotas.extend(
-            cached(aws, pricing)
-                .await?
-                .map(|quota| Quota { need, ..quota }),
-        );
+    for ((families, pricing), need) in needs {
+        let shared = aws.clone();
+        let cache = aws
+            .caches()
+            .ec2_quotas
+            .of(&format!("{} {pricing:?}", families.name));
+        let quota = cache
+            .get(
+                CACHED,
+                || async move { read(&shared, families, pricing).await },
+            )
+            .await?;
+        quotas.extend((*quota).clone().map(|quota| Quota { need, ..quota }));
     }
     Ok(quotas)
+}
+
+/// Returns the quotas for root disks and volumes.
+pub(crate) async fn of_storage(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>> {
+    let mut quotas = Vec::new();
+    for (disk_type, code) in STORAGE_CODES {
+        let mut need = Need::default();
+        if disk_type == DEFAULT_DISK_TYPE {
+            need.needed += demand.volume_gib;
+        }
+        for machines in &demand.machines {
+            if machines.disk_type.as_deref().unwrap_or(DEFAULT_DISK_TYPE) == disk_type {
+                need.add_machines(machines, machines.disk_gib);
+            }
+        }
+        if need.is_zero() {
+            continue;
+        }
+        let shared = aws.clone();
+        let cache = aws.caches().ec2_quotas.of(code);
+        let quota = cache
+            .get(CACHED, || async move {
+                read_storage(&shared, disk_type, code).await
+            })
+            .await?;
+        quotas.extend((*quota).clone().map(|quota| Quota { need, ..quota }));
+    }
+    Ok(quotas)
+}
+
+async fn read_storage(aws: &Aws, disk_type: &str, code: &str) -> Result<Option<Quota>> {
+    let name = format!("Storage for General Purpose SSD ({disk_type}) volumes, in GiB");
+    let Some(tebibytes) = value(aws, "ebs", code, &name).await? else {
+        return Ok(None);
+    };
+    let client = &aws.clients().ec2;
+    let volumes = pages(
+        aws,
+        Api::Ec2,
+        "ec2:DescribeVolumes",
+        "the volumes of the account",
+        |token| {
+            client
+                .describe_volumes()
+                .max_results(VOLUME_PAGE)
+                .set_next_token(token)
+                .send()
+        },
+        |page| (page.volumes.unwrap_or_default(), page.next_token),
+    )
+    .await?;
+    let sizes = volumes
+        .iter()
+        .filter(|volume| volume.volume_type().map(VolumeType::as_str) == Some(disk_type))
+        .filter_map(|volume| u64::try_from(volume.size?).ok());
+    Ok(Some(Quota {
+        name,
+        is_global: false,
+        limit: u64::from(tebibytes) * 1024,
+        used: sizes.sum(),
+        need: Need::default(),
+    }))
+}
+
+/// Returns the quota of Network Load Balancers.
+pub(crate) async fn of_balancers(aws: &Aws, needed: u64) -> Result<Option<Quota>> {
+    let name = "Network Load Balancers per Region";
+    let Some(limit) = value(aws, "elasticloadbalancing", "L-69A177A2", name).await? else {
+        return Ok(None);
+    };
+    let all = aws.load_balancers(CACHED).await?;
+    let existing = all
+        .iter()
+        .filter(|balancer| balancer.r#type == Some(LoadBalancerTypeEnum::Network));
+    Ok(Some(Quota {
+        name: name.to_owned(),
+        is_global: false,
+        limit: limit.into(),
+        used: existing.count() as u64,
+        need: Need::of(needed),
+    }))
 }
 
 /// Returns the quota of VPCs. That of internet gateways follows it.
@@ -67,39 +187,27 @@ pub(crate) async fn of_networks(
     }))
 }
 
-async fn cached(aws: &Aws, pricing: Pricing) -> Result<Option<Quota>> {
-    let shared = aws.clone();
-    let cache = match pricing {
-        Pricing::OnDemand => &aws.caches().on_demand_quota,
-        Pricing::Spot => &aws.caches().spot_quota,
-    };
-    let quota = cache
-        .get(CACHED, || async move { read(&shared, pricing).await })
-        .await?;
-    Ok((*quota).clone())
-}
-
-async fn read(aws: &Aws, pricing: Pricing) -> Result<Option<Quota>> {
+async fn read(aws: &Aws, families: Families, pricing: Pricing) -> Result<Option<Quota>> {
     let (name, code, lifecycle) = match pricing {
         Pricing::OnDemand => (
-            "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances",
-            "L-1216C47A",
+            format!("Running On-Demand {} instances", families.name),
+            families.on_demand_code,
             None,
         ),
         Pricing::Spot => (
-            "All Standard (A, C, D, H, I, M, R, T, Z) Spot Instance Requests",
-            "L-34B43A08",
+            format!("All {} Spot Instance Requests", families.name),
+            families.spot_code,
             Some(InstanceLifecycleType::Spot),
         ),
     };
-    let Some(limit) = value(aws, "ec2", code, name).await? else {
+    let Some(limit) = value(aws, "ec2", code, &name).await? else {
         return Ok(None);
     };
     Ok(Some(Quota {
-        name: name.to_owned(),
+        name,
         is_global: false,
         limit: limit.into(),
-        used: used(aws, lifecycle).await?.into(),
+        used: used(aws, families, lifecycle).await?.into(),
         need: Need::default(),
     }))
 }
@@ -138,7 +246,12 @@ async fn value(aws: &Aws, service: &str, code: &str, name: &str) -> Result<Optio
                 .quota_code(code)
                 .send()
         })
-        .await?;
+        .await;
+    let response = match response {
+        // Service Quotas has no value of the account for some quotas and regions.
+        Err(failure) if failure.is(&["NoSuchResourceException"]) => return Ok(None),
+        response => response?,
+    };
     let Some(limit) = response.quota.and_then(|quota| quota.value) else {
         return Ok(None);
     };
@@ -152,7 +265,11 @@ async fn value(aws: &Aws, service: &str, code: &str, name: &str) -> Result<Optio
 
 /// Counts the virtual CPUs of all instances in the account with this lifecycle, whoever has created
 /// them. On-Demand Instances have none.
-async fn used(aws: &Aws, lifecycle: Option<InstanceLifecycleType>) -> Result<u32> {
+async fn used(
+    aws: &Aws,
+    families: Families,
+    lifecycle: Option<InstanceLifecycleType>,
+) -> Result<u32> {
     let client = &aws.clients().ec2;
     let filter = Filter::builder()
         .name("instance-state-name")
@@ -185,9 +302,9 @@ async fn used(aws: &Aws, lifecycle: Option<InstanceLifecycleType>) -> Result<u32
         ..
     } in instances
     {
-        if let Some(name) = instance_type
-            .filter(|name| is_standard(name.as_str()) && instance_lifecycle == lifecycle)
-        {
+        if let Some(name) = instance_type.filter(|name| {
+            families_of(name.as_str()) == Some(families) && instance_lifecycle == lifecycle
+        }) {
             used += machine_type(aws, name.as_str())
                 .await?
                 .map_or(0, |machine_type| machine_type.vcpus);
