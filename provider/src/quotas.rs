@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clouds::{Cloud, Demand, Quota};
+use clouds::{Cloud, Demand, Quota, QuotaApi};
 use tf_provider::{Diagnostic, PlanContext};
 
 use crate::provider_data::ProviderData;
@@ -10,15 +10,16 @@ use crate::provider_data::ProviderData;
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Only warns, because other changes of the same apply can free some of a quota. `subject` names
-/// the resource.
+/// the resource. `released` has the machines that those of `demand` replace.
 pub(crate) async fn warn(
     cx: &PlanContext<ProviderData>,
     cloud: &dyn Cloud,
     subject: &str,
     demand: &Demand,
+    released: &Demand,
 ) {
     let Some(api) = cloud.quotas() else { return };
-    let read = match tokio::time::timeout(TIMEOUT, api.consumed_quotas(demand)).await {
+    let read = match tokio::time::timeout(TIMEOUT, net_needs(api, demand, released)).await {
         Ok(read) => read.map_err(|error| error.to_string()),
         Err(_) => Err("The cloud does not respond".to_owned()),
     };
@@ -46,4 +47,23 @@ pub(crate) async fn warn(
          has created is billed. Without room for a spare node, no node can be replaced.",
         lines.join("\n")
     )));
+}
+
+async fn net_needs(
+    api: &dyn QuotaApi,
+    demand: &Demand,
+    released: &Demand,
+) -> clouds::Result<Vec<Quota>> {
+    let mut quotas = api.consumed_quotas(demand).await?;
+    if released.machines.is_empty() {
+        return Ok(quotas);
+    }
+    for freed in api.consumed_quotas(released).await? {
+        for quota in &mut quotas {
+            if quota.name == freed.name && quota.is_global == freed.is_global {
+                quota.need.needed = quota.need.needed.saturating_sub(freed.need.needed);
+            }
+        }
+    }
+    Ok(quotas)
 }

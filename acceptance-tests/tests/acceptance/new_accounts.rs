@@ -186,3 +186,24 @@ async fn gpus_storage_and_load_balancers_have_quotas(kind: Kind) {
         assert_eq!(quota["needed"], needed, "{name}");
     }
 }
+
+#[acceptance(gcp)]
+async fn a_larger_machine_type_needs_the_difference(kind: Kind) {
+    let world = World::start().await;
+    let larger = world.two_nodes("");
+    let smaller = larger
+        .clone()
+        .with_cluster(|it| it.worker_type = "medium".into());
+    let workspace = world.workspace(kind, &smaller);
+    workspace.apply().await.unwrap().succeeds();
+    world
+        .gcp()
+        .configure(|it| it.quotas.extend([("CPUS_ALL_REGIONS", 16)]));
+    workspace.write("main.tf", &larger.hcl()).unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["must be 20: 8 in use, 4 new, 8 for a spare node"]);
+}

@@ -55,7 +55,14 @@ pub(super) async fn check_quota(
     }
     let is_restricted = firewall::is_restricted(&plan.ingress_allowed_cidrs);
     demand.add_balancer(public_ingress(plan) == Some(true), [is_restricted; 2]);
-    quotas::warn(cx, &*connection.cloud, &format!("region `{id}`"), &demand).await;
+    quotas::warn(
+        cx,
+        &*connection.cloud,
+        &format!("region `{id}`"),
+        &demand,
+        &Demand::default(),
+    )
+    .await;
 }
 
 /// Refuses to change the topology of an existing region. Plans changes to its NAT gateways and its

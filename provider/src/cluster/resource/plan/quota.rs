@@ -8,7 +8,7 @@ use tf_provider::PlanContext;
 use super::replacements::kept_node;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::groups::{DesiredGroup, desired_groups};
-use crate::cluster::spec::nodes::DesiredNode;
+use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
 use crate::firewall::is_restricted;
 use crate::provider_data::ProviderData;
 use crate::quotas;
@@ -22,8 +22,14 @@ pub(super) async fn warn_about_quota(
     planned: &BTreeMap<String, DesiredNode>,
     is_private: bool,
 ) {
+    let (machines, replaced) = new_nodes(cloud.cloud_region().provider_type, prior, plan, planned);
     let mut demand = Demand {
-        machines: new_nodes(cloud.cloud_region().provider_type, prior, plan, planned),
+        machines,
+        ..Demand::default()
+    };
+    let released = Demand {
+        machines: replaced,
+        has_public_machines: !is_private,
         ..Demand::default()
     };
     let restricted = |model: &ClusterModel| {
@@ -53,19 +59,20 @@ pub(super) async fn warn_about_quota(
             cloud,
             &format!("cluster `{}`", plan.name.display()),
             &demand,
+            &released,
         )
         .await;
     }
 }
 
-/// Counts the nodes that the apply adds. A replacement needs only room for a spare node. Assumes that
-/// groups launch their `machine_type`.
+/// Counts the nodes that the apply adds, and those of another type that they replace. Any other
+/// replacement needs only room for a spare node. Assumes that groups launch their `machine_type`.
 fn new_nodes(
     cloud: ProviderType,
     prior: Option<&ClusterModel>,
     plan: &ClusterModel,
     planned: &BTreeMap<String, DesiredNode>,
-) -> Vec<MachineDemand> {
+) -> (Vec<MachineDemand>, Vec<MachineDemand>) {
     let demand = |node: &DesiredNode, pricing: Pricing, count: u32| MachineDemand {
         machine_type: cloud
             .descriptor()
@@ -76,13 +83,22 @@ fn new_nodes(
         disk_gib: node.disk_size.into(),
         disk_type: Some(node.disk_type.clone()),
     };
+    let previous = prior.and_then(desired_nodes).unwrap_or_default();
+    let mut replaced = Vec::new();
     let mut pools = BTreeMap::new();
     for (name, node) in planned {
         if prior.is_none_or(|prior| kept_node(cloud, prior, node).is_none()) {
             let pool = pools
                 .entry(&node.pool)
                 .or_insert_with(|| demand(node, Pricing::OnDemand, 0));
-            pool.count += u64::from(prior.is_none_or(|prior| prior.node(name).is_none()));
+            if prior.is_none_or(|prior| prior.node(name).is_none()) {
+                pool.count += 1;
+            } else if let Some(old) = previous.get(name)
+                && old.machine_type != node.machine_type
+            {
+                pool.count += 1;
+                replaced.push(demand(old, Pricing::OnDemand, 1));
+            }
         }
     }
     let mut machines = Vec::from_iter(pools.into_values());
@@ -93,6 +109,12 @@ fn new_nodes(
     for (name, group) in desired_groups(plan).unwrap_or_default() {
         // The state does not know how far the autoscaler has grown a pool.
         let ((old_on_demand, old_spot), (on_demand, spot)) = match before.get(&name) {
+            Some(old) if old.node.machine_type != group.node.machine_type => {
+                let (on_demand, spot) = by_pricing(old, old.size.min);
+                replaced.push(demand(&old.node, Pricing::OnDemand, on_demand));
+                replaced.push(demand(&old.node, Pricing::Spot, spot));
+                ((0, 0), by_pricing(&group, group.size.min))
+            }
             Some(old) => (
                 by_pricing(old, old.size.min),
                 by_pricing(&group, group.size.min),
@@ -106,7 +128,7 @@ fn new_nodes(
         );
         add(&group.node, Pricing::Spot, spot.saturating_sub(old_spot));
     }
-    machines
+    (machines, replaced)
 }
 
 /// Returns the numbers of on-demand and spot nodes of a pool with this size.
