@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
+use sandbox::SandboxConfig;
 use serde_json::{Value as Json, json};
 
 use crate::harness::configuration::Configuration;
@@ -206,4 +207,13 @@ async fn a_larger_machine_type_needs_the_difference(kind: Kind) {
         .unwrap()
         .has_changes()
         .warns(&["must be 20: 8 in use, 4 new, 8 for a spare node"]);
+}
+
+#[acceptance(aws, slow)]
+async fn an_apply_waits_for_a_late_network_load_balancer(kind: Kind) {
+    let mut config = SandboxConfig::default();
+    config.aws.timing.balancer_delay = Duration::from_secs(22);
+    let world = World::start_with(config).await;
+    let workspace = world.workspace(kind, &private_with_public_endpoint(&world));
+    workspace.apply().await.unwrap().succeeds();
 }

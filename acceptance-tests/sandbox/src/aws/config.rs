@@ -153,6 +153,8 @@ pub struct Timing {
     pub address_remains: Duration,
     /// From `provisioning` to `active`.
     pub load_balancer_provisioning: Duration,
+    /// How long a new listener refuses connections, from the first one that has a healthy target.
+    pub balancer_delay: Duration,
     /// How long the network interfaces of a deleted load balancer exist.
     pub load_balancer_interfaces_remain: Duration,
     /// Between health checks. Replaces the interval of the target group.
@@ -180,6 +182,7 @@ impl Default for Timing {
             gateway_deletion: Duration::from_millis(300),
             address_remains: Duration::from_millis(200),
             load_balancer_provisioning: Duration::from_millis(500),
+            balancer_delay: Duration::ZERO,
             load_balancer_interfaces_remain: Duration::from_millis(500),
             health_check_interval: Duration::from_millis(200),
             deregistration: Duration::from_secs(1),

@@ -2,7 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::{Duration, Instant};
 
 use crate::aws::cloud::Cloud;
 use crate::aws::state::target_groups::TargetState;
@@ -14,6 +15,7 @@ struct ListenerRoutes {
     load_balancer: String,
     listener: String,
     next_target: AtomicUsize,
+    first_healthy: OnceLock<Instant>,
 }
 
 impl Routes for ListenerRoutes {
@@ -47,6 +49,16 @@ impl Routes for ListenerRoutes {
             .iter()
             .filter(|(_, target)| target.state == TargetState::Healthy)
             .collect();
+        if !healthy.is_empty() {
+            self.first_healthy.get_or_init(Instant::now);
+        }
+        let age = self
+            .first_healthy
+            .get()
+            .map_or(Duration::ZERO, Instant::elapsed);
+        if age < cloud.config.timing.balancer_delay {
+            return Route::Refused;
+        }
         // Like AWS, uses all targets if none is healthy.
         let chosen = if healthy.is_empty() {
             serving.get(next_target % serving.len().max(1)).copied()
@@ -105,6 +117,7 @@ pub(crate) async fn open(cloud: &Arc<Cloud>, balancer_arn: &str, listener_arn: &
         load_balancer: balancer_arn.to_owned(),
         listener: listener_arn.to_owned(),
         next_target: AtomicUsize::new(0),
+        first_healthy: OnceLock::new(),
     });
     let opened = Listener::open(address, port, routes).await;
     let mut state = cloud.state();
