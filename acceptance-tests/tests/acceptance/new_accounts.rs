@@ -28,6 +28,7 @@ async fn account(workspace: &Workspace, options: &str) -> Json {
 
 fn private_with_public_endpoint(world: &World) -> Configuration {
     let extra = r#"
+      ingress                      = true
       public_endpoint              = true
       kubernetes_api_allowed_cidrs = ["127.0.0.0/8"]
       talos_api_allowed_cidrs      = ["127.0.0.0/8"]"#;
@@ -150,7 +151,7 @@ async fn an_apply_waits_for_a_late_load_balancer_and_uses_the_predicted_quota(ki
     let options = "gcp/us-east4 --nodes=medium=1 --nodes=large=1 --nat-zones=3 --api=restricted";
     let report = account(&workspace, options).await;
     let quotas = report["quotas"].as_array().unwrap();
-    assert_eq!(quotas.len(), 13);
+    assert_eq!(quotas.len(), 15);
     for quota in quotas {
         assert_eq!(quota["needed"], quota["used"], "{quota}");
     }

@@ -32,6 +32,12 @@ pub struct Demand {
     pub volume_gib: u64,
     /// Number of Talos images, on clouds that import them.
     pub images: u64,
+    /// Number of clusters.
+    pub clusters: u64,
+    /// Number of firewall rules besides those that each cluster has: for the ingress, and the user's.
+    pub firewall_rules: u64,
+    /// Number of spot and autoscaling pools.
+    pub group_pools: u64,
     /// Number of networks.
     pub networks: u64,
     /// Number of zones with a NAT gateway.

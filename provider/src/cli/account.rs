@@ -147,6 +147,10 @@ fn demand(args: &AccountArgs, has_region: bool) -> Demand {
         volumes: args.volumes.into(),
         volume_gib: args.volume_gib.into(),
         images: 1,
+        clusters: 1,
+        // That of the ingress.
+        firewall_rules: 1,
+        group_pools: args.spot_nodes.len() as u64,
         ..Demand::default()
     };
     let descriptor = args.cloud_region.descriptor();

@@ -119,6 +119,11 @@ impl QuotaApi for Gcp {
             "REGIONAL_INTERNAL_MANAGED_BACKEND_SERVICES",
             2 * demand.internal_balancers,
         );
+        // A load balancer has a group in each zone, and a pool can have one.
+        let zones = self.compute.zones().await?.len() as u64;
+        let balancers = demand.public_balancers + demand.internal_balancers;
+        region.add("INSTANCE_GROUPS", zones * (balancers + demand.group_pools));
+        region.add("INSTANCE_GROUP_MANAGERS", zones * demand.group_pools);
         let ports = 2 * demand.public_balancers;
         for (metric, needed) in [
             ("NETWORKS", demand.networks),
@@ -126,6 +131,9 @@ impl QuotaApi for Gcp {
             ("SUBNETWORKS", demand.networks + routers),
             ("ROUTERS", routers),
             ("IMAGES", demand.images),
+            ("INSTANCE_TEMPLATES", zones * demand.group_pools),
+            // From the nodes, from the API load balancer, and from clients.
+            ("FIREWALLS", 3 * demand.clusters + demand.firewall_rules),
             ("STATIC_ADDRESSES", demand.public_balancers),
             ("IN_USE_ADDRESSES", demand.public_balancers),
             ("BACKEND_SERVICES", ports),

@@ -7,16 +7,18 @@ use crate::gcp::state::{State, kind_of, scope_of};
 use crate::gcp::wire::{Outcome, Refusal, last_part};
 use crate::json::{items, number, text};
 
-const REGIONAL: [&str; 5] = [
+const REGIONAL: [&str; 6] = [
     "CPUS",
     "INSTANCES",
+    "INSTANCE_GROUPS",
     "IN_USE_ADDRESSES",
     "N2_CPUS",
     "SSD_TOTAL_GB",
 ];
-const GLOBAL: [&str; 9] = [
+const GLOBAL: [&str; 10] = [
     "BACKEND_SERVICES",
     "CPUS_ALL_REGIONS",
+    "FIREWALLS",
     "FORWARDING_RULES",
     "HEALTH_CHECKS",
     "IMAGES",
@@ -43,13 +45,16 @@ fn cost(metric: &str, key: &str, object: &Json) -> u64 {
         ("IN_USE_ADDRESSES", "instances") => {
             items(&object["networkInterfaces"][0]["accessConfigs"]).len() as u64
         }
-        ("INSTANCES", "instances") | ("IN_USE_ADDRESSES", "routers") => 1,
+        ("INSTANCES", "instances")
+        | ("INSTANCE_GROUPS", "instanceGroups")
+        | ("IN_USE_ADDRESSES", "routers") => 1,
         ("SSD_TOTAL_GB", "disks")
             if ["pd-balanced", "pd-ssd"].contains(&last_part(text(&object["type"]))) =>
         {
             number(&object["sizeGb"])
         }
         ("BACKEND_SERVICES", "backendServices")
+        | ("FIREWALLS", "firewalls")
         | ("FORWARDING_RULES", "forwardingRules")
         | ("HEALTH_CHECKS", "healthChecks")
         | ("IMAGES", "images")

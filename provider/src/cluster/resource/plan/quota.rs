@@ -6,7 +6,7 @@ use clouds::{Cloud, Demand, MachineDemand, Pricing, ProviderType};
 use tf_provider::PlanContext;
 
 use super::replacements::kept_node;
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, firewall_rules};
 use crate::cluster::spec::groups::{DesiredGroup, desired_groups};
 use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
 use crate::firewall::is_restricted;
@@ -23,8 +23,14 @@ pub(super) async fn warn_about_quota(
     is_private: bool,
 ) {
     let (machines, replaced) = new_nodes(cloud.cloud_region().provider_type, prior, plan, planned);
+    let added = |count: fn(&ClusterModel) -> usize| {
+        count(plan).saturating_sub(prior.map_or(0, count)) as u64
+    };
     let mut demand = Demand {
         machines,
+        clusters: prior.is_none().into(),
+        firewall_rules: added(count_rules),
+        group_pools: added(count_group_pools),
         ..Demand::default()
     };
     let released = Demand {
@@ -63,6 +69,15 @@ pub(super) async fn warn_about_quota(
         )
         .await;
     }
+}
+
+fn count_rules(model: &ClusterModel) -> usize {
+    let of_user = firewall_rules(&model.firewall_rules).map_or(0, |rules| rules.len());
+    of_user + usize::from(model.ingress.known() == Some(&true))
+}
+
+fn count_group_pools(model: &ClusterModel) -> usize {
+    desired_groups(model).map_or(0, |groups| groups.len())
 }
 
 /// Counts the nodes that the apply adds, and those of another type that they replace. Any other
