@@ -82,9 +82,6 @@ flux-diff: ## Show what changed in each cluster since main (BASE=revision, OUTPU
 	@$(XTASK) tools kustomize helm charts >&2
 	@$(PLUGIN) diff $(RENDER) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
 
-mirror: ## Put the provider into a local mirror for `terraform init` (FROM=source, CLOUDS=docker)
-	@scripts/mirror.sh
-
 # For the drill's workflow, which compiles nothing where it has credentials.
 drill-programs:
 	@$(XTASK) tools helm

@@ -31,6 +31,7 @@ updates:
     schedule: { interval: weekly }
   - package-ecosystem: terraform
     directories: [/terraform/modules/*, /terraform/environments/*, /terraform/accounts/*]
+    ignore: [{ dependency-name: "*/inferadb" }] # in no registry
     schedule: { interval: weekly }
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/*]

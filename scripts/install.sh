@@ -4,15 +4,16 @@ set -euo pipefail
 
 usage() {
   cat <<'TEXT'
-Installs flux-inferadb and terraform-provider-inferadb into one directory. Downloads the release of this checkout's version and
-verifies its checksums. If there is no release for this machine, builds the programs with Rust.
+Installs flux-inferadb and terraform-provider-inferadb into one directory, and the provider also into ~/.terraform.d, where
+Terraform and OpenTofu find it. Downloads the release of this checkout's version and verifies its checksums. If there is no release
+for this machine, builds the programs with Rust.
 
-usage: scripts/install.sh [DIRECTORY [PROGRAM...]]    default: $FLUXCD_PLUGINS or ~/.fluxcd/plugins, and both programs
+usage: scripts/install.sh [DIRECTORY]    default: $FLUXCD_PLUGINS or ~/.fluxcd/plugins
 
 environment variables:
   FROM               `source` builds even if there is a release, and `release` never builds
   CLOUDS             clouds that a built provider supports, such as `docker` or `aws,docker`. Default: those that terraform/ uses
-  INFERADB_RELEASES  a server with the paths of GitHub's releases. Default: https://github.com
+  INFERADB_RELEASES  where releases are published, such as https://github.com/OWNER/REPOSITORY/releases/download
 TEXT
 }
 
@@ -23,16 +24,18 @@ fail() {
 
 plugin=flux-inferadb
 provider=terraform-provider-inferadb
+# No default before the first release (docs/releasing.md): whoever has the name would decide what runs with your credentials.
+releases=${INFERADB_RELEASES:-}
 
 case ${1:-} in -h | --help) usage && exit ;; esac
 from=${FROM:-}
 case $from in '' | source | release) ;; *) fail "FROM is \`$from\`. Use \`source\` or \`release\`." ;; esac
 directory=${1:-${FLUXCD_PLUGINS:-$HOME/.fluxcd/plugins}}
 programs=("$plugin" "$provider")
-[ $# -le 1 ] || programs=("${@:2}")
-for program in "${programs[@]}"; do
-  [ "$program" = $plugin ] || [ "$program" = $provider ] || fail "\`$program\` is not a program. Use $plugin or $provider."
-done
+if [ -z "$releases" ]; then
+  [ "$from" != release ] || fail 'No release is published yet. Set INFERADB_RELEASES to your own, or build with FROM=source.'
+  from=source
+fi
 mkdir -p "$directory"
 directory=$(cd "$directory" && pwd)
 cd "$(dirname "$0")/.."
@@ -66,11 +69,11 @@ sha256() { # FILE
 
 # The names are those of xtask/src/release. Returns 1 if the program has no release for this platform.
 download() { # PROGRAM
-  local repository=deploy checksums=checksums.txt archive=$1_${version}_$platform.tar.gz
+  local checksums=checksums.txt archive=$1_${version}_$platform.tar.gz
   if [ "$1" = $provider ]; then
-    repository=$provider checksums=SHA256SUMS archive=$1_${version}_$platform.zip
+    checksums=SHA256SUMS archive=$1_${version}_$platform.zip
   fi
-  local url=${INFERADB_RELEASES:-https://github.com}/inferadb/$repository/releases/download/v$version expected
+  local url=${releases%/}/v$version expected
   fetch "$url/$1_${version}_$checksums" "$work/checksums" || return 1
   grep -Eq '^[0-9a-f]{64}  ' "$work/checksums" || fail "$url/$1_${version}_$checksums has no checksums. Check your proxy."
   expected=$(awk -v name="$archive" '$2 == name { print $1 }' "$work/checksums")
@@ -113,6 +116,18 @@ build() {
   done
 }
 
+# Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/0120).
+install_for_terraform() {
+  local home=$HOME/.terraform.d name=${provider}_v$version package
+  package=$home/plugins/$(cat provider/package/address)/$version/$platform
+  mkdir -p "$package" "$home/inferadb"
+  install -m 755 "$work/ready/$provider" "$home/inferadb/draft"
+  mv -f "$home/inferadb/draft" "$home/inferadb/$name"
+  install -m 755 provider/package/launcher.sh "$home/inferadb/draft"
+  mv -f "$home/inferadb/draft" "$package/$name"
+  echo "Installed the provider for Terraform and OpenTofu in $home" >&2
+}
+
 if [ "$from" != source ]; then
   require curl
   for program in "${programs[@]}"; do
@@ -125,6 +140,7 @@ if [ "$from" != source ]; then
 fi
 [ "$from" != source ] || build
 
+install_for_terraform
 for program in "${programs[@]}"; do
   chmod 755 "$work/ready/$program"
   mv -f "$work/ready/$program" "$directory/$program"

@@ -13,6 +13,7 @@ use std::time::Duration;
 use acceptance_tests::terraform::process::provider_of;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Tool, Workspace};
+use sandbox::cli_config::ADDRESS;
 use sandbox::digitalocean::{Config, Sandbox};
 
 const WORKERS: u32 = 500;
@@ -121,7 +122,7 @@ fn configuration(cidr_block: &str, workers: u32, talos_version: &str) -> String 
         r#"
 terraform {{
   required_providers {{
-    inferadb = {{ source = "inferadb/inferadb" }}
+    inferadb = {{ source = "{ADDRESS}" }}
   }}
 }}
 

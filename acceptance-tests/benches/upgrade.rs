@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Tool, Workspace};
+use sandbox::cli_config::ADDRESS;
 use sandbox::ledger::{Injection, Matcher};
 use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
@@ -108,7 +109,7 @@ fn configuration(cidr_block: &str, talos_version: &str) -> String {
 terraform {{
   required_providers {{
     inferadb = {{
-      source = "inferadb/inferadb"
+      source = "{ADDRESS}"
     }}
   }}
 }}

@@ -131,6 +131,7 @@ pub(crate) struct Inferadb {
 
 impl tf_provider::Provider for Inferadb {
     const NAME: &'static str = "inferadb";
+    const ADDRESS: Option<&'static str> = Some(include_str!("../package/address").trim_ascii());
     const DESTROYS_DESPITE_ERRORS: bool = true;
     const ISSUES_URL: Option<&'static str> = Some("https://github.com/inferadb/deploy/issues");
     const USAGE: Option<&'static str> =

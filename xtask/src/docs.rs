@@ -9,7 +9,7 @@ use toolbox::{Toolbox, run_quietly};
 use xshell::{Shell, cmd};
 
 use crate::cargo::Build;
-use crate::workspace::{built, files};
+use crate::workspace::{built, files, provider_address};
 
 /// What [`check`] needs on `PATH`.
 pub(crate) const TOOLS: &[&str] = &["terraform", "tfplugindocs"];
@@ -84,8 +84,8 @@ fn generate(sh: &Shell) -> Result<BTreeMap<PathBuf, String>> {
         provider.join("terraform-provider-inferadb"),
     )?;
     // tfplugindocs only finds providers in the namespace `hashicorp`, so override that name too.
-    let overrides = ["hashicorp", "inferadb"]
-        .map(|namespace| format!("\"{namespace}/inferadb\" = \"{}\"\n", provider.display()))
+    let overrides = ["hashicorp/inferadb", &provider_address(sh)?]
+        .map(|address| format!("\"{address}\" = \"{}\"\n", provider.display()))
         .concat();
     let settings = format!(
         "disable_checkpoint = true\nprovider_installation {{\ndev_overrides {{\n{overrides}}}\n\

@@ -35,3 +35,8 @@ pub(crate) fn built(sh: &Shell, name: &str) -> PathBuf {
         .join("debug")
         .join(name)
 }
+
+/// Returns the provider's source address: `HOST/NAMESPACE/inferadb`.
+pub(crate) fn provider_address(sh: &Shell) -> Result<String> {
+    Ok(sh.read_file("provider/package/address")?.trim().to_owned())
+}

@@ -86,7 +86,7 @@ fn privileged_jobs_compile_nothing_and_restore_no_cache() {
         for step in job["steps"].as_array().unwrap() {
             let command = step["run"].as_str().unwrap_or_default();
             let builds_the_provider =
-                command.contains("mirror.sh") && step["env"]["INFERADB_PROVIDER"].is_null();
+                command.contains("install.sh") && step["env"]["FROM"] != "release";
             assert!(
                 !compiles.is_match(command) && !builds_the_provider && !restores_a_cache(step),
                 "{file}: {step}"

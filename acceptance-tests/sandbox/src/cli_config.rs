@@ -5,12 +5,12 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// Source address of the provider.
+pub const ADDRESS: &str = include_str!("../../../provider/package/address").trim_ascii();
 /// Version of the provider in [`filesystem_mirror`].
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 const PROVIDER: &str = "terraform-provider-inferadb";
-/// Terraform's and OpenTofu's default registries.
-const REGISTRIES: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
 
 /// Error of writing a CLI configuration.
 #[derive(Debug, thiserror::Error)]
@@ -58,13 +58,8 @@ pub fn provider() -> Result<PathBuf> {
 pub fn filesystem_mirror(folder: &Path) -> Result<PathBuf> {
     let provider = provider()?;
     let mirror = folder.join("mirror");
-    for registry in REGISTRIES {
-        let package = mirror.join(format!(
-            "{registry}/inferadb/inferadb/{VERSION}/{}",
-            platform()
-        ));
-        copy_provider(&provider, &package.join(format!("{PROVIDER}_v{VERSION}")))?;
-    }
+    let package = mirror.join(format!("{ADDRESS}/{VERSION}/{}", platform()));
+    copy_provider(&provider, &package.join(format!("{PROVIDER}_v{VERSION}")))?;
     write(
         folder,
         &format!(
@@ -102,7 +97,7 @@ pub fn without_providers(folder: &Path) -> Result<PathBuf> {
 
 fn dev_overrides_block(programs: &Path) -> String {
     format!(
-        "  dev_overrides {{\n    \"inferadb/inferadb\" = {path:?}\n  }}\n",
+        "  dev_overrides {{\n    \"{ADDRESS}\" = {path:?}\n  }}\n",
         path = programs.display().to_string()
     )
 }

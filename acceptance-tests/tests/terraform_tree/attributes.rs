@@ -42,7 +42,7 @@ async fn schemas() -> Json {
         .unwrap()
         .succeeds();
     let mut all: Json = serde_json::from_str(&output.stdout).unwrap();
-    all["provider_schemas"]["registry.terraform.io/inferadb/inferadb"]["resource_schemas"].take()
+    all["provider_schemas"][sandbox::cli_config::ADDRESS]["resource_schemas"].take()
 }
 
 fn arguments(schema: &Json) -> Vec<Path> {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
-use sandbox::cli_config::VERSION;
+use sandbox::cli_config::ADDRESS;
 use sandbox::docker_engine::DockerEngine;
 use sandbox::ledger::Ledger;
 use test_support::repository;
@@ -196,9 +196,9 @@ fn runs_the_documented_commands() {
             .replace(network, &with_ports),
     )
     .unwrap();
-    // The lock file has the checksum of another build.
+    // The lock file names an earlier version.
     let lock = format!(
-        "provider \"registry.terraform.io/inferadb/inferadb\" {{\n  version = \"{VERSION}\"\n  hashes = [\"h1:other\"]\n}}\n"
+        "provider \"{ADDRESS}\" {{\n  version = \"0.0.9\"\n  hashes = [\"h1:other\"]\n}}\n"
     );
     fs::write(
         here.join(format!("terraform/{DEV}/.terraform.lock.hcl")),

@@ -13,6 +13,8 @@ use crate::model::Model;
 pub trait Provider: Send + Sync + 'static {
     /// Name of the provider and prefix of its types: `inferadb` for `inferadb_region`.
     const NAME: &'static str;
+    /// Full source address in configurations. Defaults to `registry.terraform.io/NAME/NAME`.
+    const ADDRESS: Option<&'static str> = None;
     /// Where users report bugs. Errors that are caused by a bug in the provider refer to it.
     const ISSUES_URL: Option<&'static str> = None;
     /// A paragraph for the message that the program prints if a user starts it by hand.

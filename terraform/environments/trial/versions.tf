@@ -7,7 +7,7 @@ terraform {
       version = "~> 6.40"
     }
     inferadb = {
-      source  = "inferadb/inferadb"
+      source  = "unpublished.invalid/inferadb-deploy/inferadb"
       version = "~> 0.1"
     }
   }

@@ -5,7 +5,7 @@ terraform {
     # Used by the child modules.
     # tflint-ignore: terraform_unused_required_providers
     inferadb = {
-      source  = "inferadb/inferadb"
+      source  = "unpublished.invalid/inferadb-deploy/inferadb"
       version = "~> 0.1"
     }
   }

@@ -24,7 +24,7 @@ enum Step {
     Build(build::Args),
     /// Create archives, checksums and manifests. The same programs always give the same bytes
     Package(package::Args),
-    /// Create the GitHub releases. Needs `gh` and a token that can write to both repositories
+    /// Create the GitHub releases. Needs `gh` and a token that can write to their repositories
     Publish(publish::Args),
 }
 

@@ -10,8 +10,6 @@ pub(super) const PROVIDER: &str = "terraform-provider-inferadb";
 pub(super) const PLUGIN: &str = "flux-inferadb";
 
 pub(super) const REPOSITORY: &str = "inferadb/deploy";
-/// The registries only read repositories with such a name.
-pub(super) const PROVIDER_REPOSITORY: &str = "inferadb/terraform-provider-inferadb";
 
 pub(super) const PROGRAMS_FOLDER: &str = ".build/programs";
 pub(super) const RELEASE_FOLDER: &str = ".build/release";

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
-use super::names::{self, PROVIDER_REPOSITORY, RELEASE_FOLDER, REPOSITORY, TAG};
+use super::names::{self, PROVIDER, RELEASE_FOLDER, REPOSITORY, TAG};
+use crate::workspace::provider_address;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
@@ -34,17 +35,28 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
         args.sbom.display()
     );
     let provider = shell.read_dir(provider)?;
-    let mut plugin = shell.read_dir(args.release.join("plugin"))?;
-    plugin.push(args.sbom.clone());
+    let mut files = provider.clone();
+    files.extend(shell.read_dir(args.release.join("plugin"))?);
+    files.push(args.sbom.clone());
 
-    push_documentation(shell)?;
-    create_release(shell, PROVIDER_REPOSITORY, &provider)?;
-    create_release(shell, REPOSITORY, &plugin)
+    if let Some(repository) = registry_repository(&provider_address(shell)?) {
+        push_documentation(shell, &repository)?;
+        create_release(shell, &repository, &provider)?;
+    }
+    create_release(shell, REPOSITORY, &files)
+}
+
+/// Returns the repository that the public registry reads, if the address is in that registry.
+fn registry_repository(address: &str) -> Option<String> {
+    let (namespace, _) = address
+        .strip_prefix("registry.terraform.io/")?
+        .split_once('/')?;
+    Some(format!("{namespace}/{PROVIDER}"))
 }
 
 /// The registries read the documentation from the tag. A commit with `docs/` is all that the
 /// provider's repository needs.
-fn push_documentation(shell: &Shell) -> Result<()> {
+fn push_documentation(shell: &Shell, repository: &str) -> Result<()> {
     let entries = cmd!(shell, "git ls-tree -z HEAD LICENSE docs").read()?;
     let tree = cmd!(shell, "git mktree -z").stdin(entries).read()?;
     // With a fixed date, a second run pushes the same commit.
@@ -63,7 +75,7 @@ fn push_documentation(shell: &Shell) -> Result<()> {
     ];
     cmd!(
         shell,
-        "git {credentials...} push https://github.com/{PROVIDER_REPOSITORY}.git {commit}:refs/tags/{TAG}"
+        "git {credentials...} push https://github.com/{repository}.git {commit}:refs/tags/{TAG}"
     )
     .run()?;
     Ok(())

@@ -5,6 +5,7 @@ mod checkout;
 mod docs_index;
 mod flux;
 mod pins;
+mod provider_address;
 mod release;
 mod renovate;
 mod security_model;

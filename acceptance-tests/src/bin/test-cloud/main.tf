@@ -1,7 +1,7 @@
 terraform {
   required_providers {
     inferadb = {
-      source = "inferadb/inferadb"
+      source = "unpublished.invalid/inferadb-deploy/inferadb"
     }
   }
 }

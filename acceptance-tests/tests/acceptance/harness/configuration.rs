@@ -1,5 +1,6 @@
 //! Terraform configurations for tests.
 
+use sandbox::cli_config::ADDRESS;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use std::fmt::Write as _;
@@ -109,7 +110,7 @@ impl Configuration {
 terraform {{
   required_providers {{
     inferadb = {{
-      source = "inferadb/inferadb"
+      source = "{ADDRESS}"
     }}
   }}
 }}

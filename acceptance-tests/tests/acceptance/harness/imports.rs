@@ -5,6 +5,7 @@ use std::fs;
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Diagnostic, Outcome, Workspace};
+use sandbox::cli_config::ADDRESS;
 
 /// Runs the import command in the errors of an apply. Returns the address of the resource.
 async fn import_as_printed(workspace: &Workspace, refused: &Outcome) -> String {
@@ -81,7 +82,7 @@ pub(crate) async fn assert_state_is_a_configuration(original: &Workspace) -> Wor
         .as_array()
         .unwrap();
     let provider = format!(
-        "terraform {{\nrequired_providers {{\ninferadb = {{ source = \"inferadb/inferadb\" }}\n}}\n}}\n\
+        "terraform {{\nrequired_providers {{\ninferadb = {{ source = \"{ADDRESS}\" }}\n}}\n}}\n\
          provider \"inferadb\" {{\nenvironment = {}\n}}\n",
         resources[0]["values"]["environment"]
     );

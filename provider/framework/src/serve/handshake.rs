@@ -34,23 +34,21 @@ pub(super) enum LaunchMode {
 impl LaunchMode {
     /// Detects the mode from the process's arguments and environment. Returns `None` if a user
     /// started it without `--debug`.
-    pub(super) fn detect(provider_name: &str) -> Option<Self> {
-        Self::new(provider_name, env::args().skip(1), |name| {
+    pub(super) fn detect(default_address: &str) -> Option<Self> {
+        Self::new(default_address, env::args().skip(1), |name| {
             env::var(name).ok().filter(|value| !value.is_empty())
         })
     }
 
     fn new(
-        provider_name: &str,
+        default_address: &str,
         arguments: impl Iterator<Item = String>,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Option<Self> {
         for argument in arguments {
             // Providers in Go have a boolean flag, so `-debug=true` and `-debug=false` work too.
             let address = match argument.split_once('=').unwrap_or((&argument, "true")) {
-                ("-debug" | "--debug", "true") => {
-                    format!("registry.terraform.io/{provider_name}/{provider_name}")
-                }
+                ("-debug" | "--debug", "true") => default_address.to_owned(),
                 ("-debug" | "--debug", address) if address.contains('/') => address.to_owned(),
                 _ => continue,
             };
@@ -116,7 +114,7 @@ mod tests {
                 .map(|(_, value)| (*value).to_owned())
         };
         LaunchMode::new(
-            "example",
+            "registry.terraform.io/example/example",
             arguments.iter().map(ToString::to_string),
             variable,
         )

@@ -39,11 +39,12 @@ const WINDOW_SIZE: u32 = 4 << 20;
 /// Terraform starts the process. If a user starts it, it prints instructions and fails. With
 /// `--debug=ADDRESS`, it prints the value of `TF_REATTACH_PROVIDERS`, which connects Terraform to
 /// this process, and runs until it is interrupted. `ADDRESS` is the provider's full source address.
-/// `--debug` alone stands for `registry.terraform.io/NAME/NAME`.
+/// `--debug` alone stands for [`Provider::ADDRESS`].
 pub async fn serve<P: Provider>(provider: P) -> ExitCode {
     logs::install(P::NAME, P::LOG_TARGETS, P::MUTED_LOG_TARGETS);
     panics::install_hook();
-    let Some(mode) = LaunchMode::detect(P::NAME) else {
+    let in_registry = format!("registry.terraform.io/{0}/{0}", P::NAME);
+    let Some(mode) = LaunchMode::detect(P::ADDRESS.unwrap_or(&in_registry)) else {
         let _ = io::stderr()
             .lock()
             .write_all(handshake::usage(P::NAME, P::USAGE).as_bytes());

@@ -8,6 +8,7 @@ use std::process::Command;
 use test_support::{built, repository};
 
 use super::fixture::{Fixture, PLUGIN, PROVIDER, VERSION};
+use crate::provider_address::address;
 use crate::task::{fails, succeeds};
 
 /// Stops the agent that gpg starts, also if the test fails.
@@ -92,12 +93,13 @@ fn package_built_programs(fixture: &Fixture) -> String {
     platform
 }
 
-fn installs_both_programs(tool: &Path, registry: &str) {
+fn installs_both_programs(tool: &Path) {
+    let address = address();
     let fixture = Fixture::empty();
     let platform = package_built_programs(&fixture);
 
     let archive = format!("{PROVIDER}_{VERSION}_{platform}.zip");
-    let mirror = fixture.path(&format!("mirror/{registry}/inferadb/inferadb"));
+    let mirror = fixture.path(&format!("mirror/{address}"));
     fs::create_dir_all(&mirror).unwrap();
     fs::rename(
         fixture.path("release/provider").join(&archive),
@@ -124,7 +126,7 @@ fn installs_both_programs(tool: &Path, registry: &str) {
     };
     let initialized = run(tool, &["init", "-no-color", "-plugin-dir=mirror"]);
     assert!(
-        initialized.contains(&format!("Installed inferadb/inferadb v{VERSION}")),
+        initialized.contains(&format!("Installed {address} v{VERSION}")),
         "{initialized}"
     );
     run(tool, &["validate", "-no-color"]);
@@ -145,11 +147,11 @@ fn installs_both_programs(tool: &Path, registry: &str) {
 #[test]
 #[ignore = "slow, needs terraform"]
 fn terraform_installs_the_release() {
-    installs_both_programs(&test_support::program("terraform"), "registry.terraform.io");
+    installs_both_programs(&test_support::program("terraform"));
 }
 
 #[test]
 #[ignore = "slow, needs tofu"]
 fn opentofu_installs_the_release() {
-    installs_both_programs(&test_support::program("tofu"), "registry.opentofu.org");
+    installs_both_programs(&test_support::program("tofu"));
 }

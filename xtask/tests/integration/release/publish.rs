@@ -55,7 +55,7 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
     .unwrap();
     let clone = fixture.path("clone");
     let remote = fixture.path("remote.git");
-    let url = format!("https://github.com/inferadb/{PROVIDER}.git");
+    let url = format!("https://github.com/example/{PROVIDER}.git");
     fixture.write(
         "gitconfig",
         format!("[url \"{}\"]\ninsteadOf = {url}\n", remote.display()),
@@ -80,7 +80,15 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
         publish(&fixture).args(["--tag", "v99.0.0"]),
         "Cargo.toml has the version",
     );
+
+    // Nothing goes to a registry's repository unless the address names it.
+    let address = "clone/provider/package/address";
+    fixture.write(address, "unpublished.invalid/example/inferadb\n");
+    succeeds(&mut publish(&fixture));
+    assert!(!fixture.path(PROVIDER).exists());
     assert_eq!(git(&remote, &["tag"]), "");
+    fs::remove_file(fixture.path("deploy")).unwrap();
+    fixture.write(address, "registry.terraform.io/example/inferadb\n");
 
     fails(
         publish(&fixture).env("UNAVAILABLE", "inferadb/deploy"),
@@ -97,26 +105,20 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
         ),
         "LICENSE\ndocs/index.md\n"
     );
-    for (repository, folder, more) in [
-        (PROVIDER, "release/provider", None),
-        ("deploy", "release/plugin", Some("sbom.json")),
-    ] {
+    let provider = names(&fixture.path("release/provider"));
+    let plugin = names(&fixture.path("release/plugin"));
+    let all = [provider.clone(), plugin, vec!["sbom.json".to_owned()]].concat();
+    for (owner, repository, files) in [("example", PROVIDER, provider), ("inferadb", "deploy", all)]
+    {
         let arguments = fixture.text(repository);
         assert!(arguments.starts_with(&format!(
-            "release\ncreate\nv{VERSION}\n--repo\ninferadb/{repository}\n--verify-tag\n"
+            "release\ncreate\nv{VERSION}\n--repo\n{owner}/{repository}\n--verify-tag\n"
         )));
         let uploaded: Vec<&str> = arguments
             .lines()
             .filter(|it| it.contains("../"))
             .filter_map(|it| it.rsplit('/').next())
             .collect();
-        assert_eq!(
-            uploaded,
-            names(&fixture.path(folder))
-                .iter()
-                .map(String::as_str)
-                .chain(more)
-                .collect::<Vec<_>>()
-        );
+        assert_eq!(uploaded, files);
     }
 }

@@ -40,14 +40,10 @@ impl Release {
                     .take_while(|line| !line.is_empty())
                     .collect();
                 let path = head[0].split(' ').nth(1).unwrap();
-                let file = [("deploy", "plugin"), (PROVIDER, "provider")]
-                    .into_iter()
-                    .find_map(|(repository, folder)| {
-                        let name = path.strip_prefix(&format!(
-                            "/inferadb/{repository}/releases/download/v{VERSION}/"
-                        ))?;
-                        fs::read(root.join(folder).join(name)).ok()
-                    });
+                let file = ["plugin", "provider"].into_iter().find_map(|folder| {
+                    let name = path.strip_prefix(&format!("/v{VERSION}/"))?;
+                    fs::read(root.join(folder).join(name)).ok()
+                });
                 let status = if path.starts_with("/outage/") {
                     503
                 } else {
@@ -66,9 +62,9 @@ impl Release {
         Self { fixture, url }
     }
 
-    /// Returns the command that runs a script into the folder `my programs`, on a machine for which
+    /// Returns the command that installs into the folder `my programs`, on a machine for which
     /// `uname` prints these words.
-    fn command(&self, script: &str, [system, machine]: [&str; 2]) -> Command {
+    fn command(&self, [system, machine]: [&str; 2]) -> Command {
         let uname =
             format!("#!/bin/sh\nif [ \"$1\" = -s ]; then echo {system}; else echo {machine}; fi\n");
         // A child process writes them: a file that this process has open for writing cannot be run
@@ -81,7 +77,7 @@ impl Release {
                     .arg(self.fixture.path("bin").join(name)),
             );
         }
-        let mut command = Command::new(repository().join("scripts").join(script));
+        let mut command = Command::new(repository().join("scripts/install.sh"));
         command
             .arg("my programs")
             .current_dir(self.fixture.path(""))
@@ -95,13 +91,14 @@ impl Release {
             ),
         );
         command
+            .env("HOME", self.fixture.path("home"))
             .env("INFERADB_RELEASES", &self.url)
             .env("CARGO_TARGET_DIR", self.fixture.path("target"));
         command
     }
 
     fn install(&self) -> Command {
-        self.command("install.sh", ["Linux", "x86_64"])
+        self.command(["Linux", "x86_64"])
     }
 
     fn installed(&self) -> Vec<(String, Vec<u8>)> {
@@ -133,8 +130,13 @@ fn installs_the_release_for_the_platform_without_rust() {
         (["Linux", "x86_64"], ELF_AMD64),
         (["Darwin", "arm64"], MACH_O_ARM64),
     ] {
-        succeeds(&mut release.command("install.sh", machine));
+        succeeds(&mut release.command(machine));
         assert_eq!(release.installed(), both(program));
+        let for_terraform = format!("home/.terraform.d/inferadb/{PROVIDER}_v{VERSION}");
+        assert_eq!(
+            fs::read(release.fixture.path(&for_terraform)).unwrap(),
+            program
+        );
     }
     assert_eq!(
         fs::metadata(release.fixture.path("my programs").join(PROVIDER))
@@ -194,6 +196,7 @@ fn a_damaged_release_or_an_outage_changes_nothing() {
     );
     fails(&mut release.install(), "has no checksums");
     assert_eq!(release.installed(), both(b"earlier"));
+    assert!(!release.fixture.path("home").exists());
     assert!(release.cargo_calls().is_empty());
 }
 
@@ -208,9 +211,7 @@ fn builds_the_clouds_in_use_if_there_is_no_release() {
     let [aws, docker] = ["aws", "docker"].map(|cloud| format!("--features {PROVIDER}/{cloud}"));
 
     fails(
-        release
-            .command("install.sh", ["Linux", "aarch64"])
-            .env("FROM", "release"),
+        release.command(["Linux", "aarch64"]).env("FROM", "release"),
         "no release",
     );
     fails(
@@ -220,7 +221,7 @@ fn builds_the_clouds_in_use_if_there_is_no_release() {
             .env("CLOUDS", "azure"),
         "`azure` is not a cloud",
     );
-    succeeds(&mut release.command("install.sh", ["Linux", "aarch64"]));
+    succeeds(&mut release.command(["Linux", "aarch64"]));
     assert_eq!(
         release.cargo_calls(),
         [
@@ -238,14 +239,14 @@ fn builds_the_clouds_in_use_if_there_is_no_release() {
 }
 
 #[test]
-#[ignore = "needs unzip"]
-fn the_mirror_has_the_released_provider() {
+fn downloads_nothing_unless_it_is_told_where_releases_are() {
     let release = Release::serve();
-    succeeds(&mut release.command("mirror.sh", ["Linux", "x86_64"]));
-    let program = format!(
-        "my \
-         programs/registry.terraform.io/inferadb/inferadb/{VERSION}/linux_amd64/{PROVIDER}_v{VERSION}"
-    );
-    assert_eq!(fs::read(release.fixture.path(&program)).unwrap(), ELF_AMD64);
-    assert!(release.cargo_calls().is_empty());
+    let mut install = release.install();
+    // Every download fails, which stops the script.
+    install
+        .env_remove("INFERADB_RELEASES")
+        .env("ALL_PROXY", "http://127.0.0.1:1");
+    succeeds(&mut install);
+    assert_eq!(release.installed(), both(b"built\n"));
+    fails(install.env("FROM", "release"), "No release is published");
 }

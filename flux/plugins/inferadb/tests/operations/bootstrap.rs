@@ -197,3 +197,42 @@ fn lists_all_limits_that_are_too_low() {
         .says("\"Disks\" is 8")
         .says("no machine type `t3.xlarge`");
 }
+
+#[test]
+#[ignore = "needs terraform"]
+fn upgrades_the_locked_provider_but_never_downgrades_it() {
+    let workspace = trial();
+    let folder = "terraform/environments/trial";
+    // Other providers would be downloaded.
+    workspace.shell(&format!(
+        r#"mkdir home/root && cp '{}/terraform/environments/dev/versions.tf' home/root
+           ln -s "$PWD/{folder}/terraform.d" home/root
+           printf '#!/bin/sh\n[ $1 = init ] || exec "%s" "$@"\n' '{terraform}' >home/terraform
+           echo "cp .terraform.lock.hcl '$PWD/home/root' && cd '$PWD/home/root' && '{terraform}' \"\$@\" &&
+                 cp .terraform.lock.hcl '$PWD/{folder}'" >>home/terraform"#,
+        test_support::repository().display(),
+        terraform = test_support::program("terraform").display(),
+    ));
+    let address = include_str!("../../../../../provider/package/address").trim();
+    let entry = |version| format!("provider \"{address}\" {{\n  version     = \"{version}\"\n");
+    let lock = format!("{folder}/.terraform.lock.hcl");
+    let read = || std::fs::read_to_string(workspace.path(&lock)).unwrap();
+
+    workspace.write(&lock, &(entry("0.0.9") + "  hashes = [\"h1:other\"]\n}\n"));
+    run(&workspace, "init trial").exits(0);
+    assert!(
+        read().contains(&entry(env!("CARGO_PKG_VERSION"))),
+        "{}",
+        read()
+    );
+
+    for (version, advice) in [
+        ("99.0.0", "in a checkout of 99.0.0"),
+        ("latest", "Restore the file"),
+    ] {
+        let text = entry(version) + "}\n";
+        workspace.write(&lock, &text);
+        run(&workspace, "init trial").exits(2).says(advice);
+        assert_eq!(read(), text);
+    }
+}

@@ -3,7 +3,7 @@ terraform {
 
   required_providers {
     inferadb = {
-      source  = "inferadb/inferadb"
+      source  = "unpublished.invalid/inferadb-deploy/inferadb"
       version = "~> 0.1"
     }
   }

@@ -81,7 +81,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let terraform = deployment.infrastructure();
     let mut resources = Vec::new();
     if account.has_bucket || deployment.is_on_docker() {
-        terraform.init(&deployment.provider, true).await?;
+        terraform.init(true).await?;
         terraform
             .recover(
                 Adoption {

@@ -18,6 +18,7 @@ use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::progress::Step;
 use crate::provider::Provider;
+use crate::terraform::lock_file;
 use crate::{prompt, remote};
 
 /// How often a question is repeated after an invalid answer.
@@ -314,7 +315,7 @@ fn parse_tag(text: &str) -> Result<Vec<(&'static str, String)>> {
     Ok(tags)
 }
 
-/// Writes the lock files that do not exist yet or lack a provider, and returns their paths.
+/// Writes the lock files that are missing, incomplete or out of date, and returns their paths.
 async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
     let deployment = Deployment::open(root, name).await?;
     let environment = &deployment.environment;
@@ -324,7 +325,7 @@ async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
         .into_iter()
         .chain([environment.terraform_folder()])
     {
-        let lock = format!("{folder}/.terraform.lock.hcl");
+        let lock = format!("{folder}/{}", lock_file::NAME);
         let read = async || {
             tokio::fs::read_to_string(deployment.fleet.root.join(&lock))
                 .await
@@ -333,14 +334,18 @@ async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
         let before = read().await;
         let needs_google =
             folder == environment.terraform_folder() && environment.uses_cloud(ProviderType::Gcp);
-        if before
-            .as_ref()
-            .is_none_or(|text| needs_google && !text.contains("/hashicorp/google\""))
-        {
+        let is_current = match &before {
+            Some(text) => {
+                lock_file::without_earlier_version(text)?.is_none()
+                    && (!needs_google || text.contains("/hashicorp/google\""))
+            }
+            None => false,
+        };
+        if !is_current {
             let _step = Step::start(format!("Locking the providers of {folder}"));
             deployment
                 .terraform(deployment.fleet.root.join(&folder), "init")
-                .init(&deployment.provider, false)
+                .init(false)
                 .await?;
             written.extend((read().await != before).then_some(lock.clone()));
         }

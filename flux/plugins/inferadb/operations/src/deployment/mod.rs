@@ -79,7 +79,7 @@ impl Deployment {
             ))
             .next("Run `make install`."));
         }
-        let tool = Tool::find(&workspace.plugin_cache()).await?;
+        let tool = Tool::find(&workspace.plugin_cache(), provider.path()).await?;
         Ok(Self {
             fleet,
             environment,

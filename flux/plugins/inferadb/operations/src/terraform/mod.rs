@@ -7,6 +7,7 @@
 mod events;
 mod init;
 mod journal;
+pub(crate) mod lock_file;
 mod plan;
 mod recovery;
 mod rollout;

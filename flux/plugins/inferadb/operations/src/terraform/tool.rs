@@ -23,11 +23,13 @@ pub(crate) struct Tool {
     pub(crate) version: String,
     /// Where all root modules keep their providers, unless the user has such a folder.
     cache: PathBuf,
+    /// The binary that the provider's launcher starts.
+    provider: PathBuf,
 }
 
 impl Tool {
     /// Returns `$TF_BIN`, or else the first of `terraform` and `tofu` on `PATH`.
-    pub(crate) async fn find(cache: &Path) -> Result<Self> {
+    pub(crate) async fn find(cache: &Path, provider: &Path) -> Result<Self> {
         let path = match std::env::var("TF_BIN").ok().filter(|name| !name.is_empty()) {
             Some(name) if name.contains('/') => std::path::absolute(name).ok(),
             Some(name) => find_on_path(&name),
@@ -69,6 +71,7 @@ impl Tool {
             name,
             version,
             cache: cache.to_owned(),
+            provider: provider.to_owned(),
         })
     }
 
@@ -91,7 +94,10 @@ impl Tool {
             .map(|(name, value)| (name.into(), value.into()));
         fixed
             .chain(options.map(|name| (name, OsString::new())))
-            .chain([("TF_PLUGIN_CACHE_DIR".into(), cache)])
+            .chain([
+                ("TF_PLUGIN_CACHE_DIR".into(), cache),
+                ("INFERADB_PROVIDER".into(), self.provider.clone().into()),
+            ])
             .collect()
     }
 }

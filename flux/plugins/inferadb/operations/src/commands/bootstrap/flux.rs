@@ -268,7 +268,7 @@ async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes
     }
     let terraform = deployment.infrastructure();
     if run.args.only.is_some() {
-        terraform.init(&deployment.provider, true).await?;
+        terraform.init(true).await?;
     }
     let address = terraform.output("cluster_address").await?;
     let data = address.get(&cluster.region).ok_or_else(|| {

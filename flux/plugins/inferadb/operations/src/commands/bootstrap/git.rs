@@ -141,7 +141,7 @@ fn git(run: &Run<'_>, command: &str) -> Program {
 
 /// Fails if the files that decide what is deployed differ from the commit.
 async fn check_pushed(run: &Run<'_>, commit: &str, branch: &str) -> Result<()> {
-    // Lock files gain the checksum of each build of the provider.
+    // Lock files gain checksums on each platform.
     const PATHS: [&str; 8] = [
         "--",
         "environments",

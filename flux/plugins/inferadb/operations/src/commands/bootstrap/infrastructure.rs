@@ -76,7 +76,7 @@ pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
             deployment.terraform(deployment.fleet.root.join(&folder), "account")
         };
         step.update(&folder);
-        terraform.init(&deployment.provider, true).await?;
+        terraform.init(true).await?;
         let plan = terraform
             .recover_and_plan(account.adoption(), &step)
             .await?;
@@ -119,7 +119,7 @@ pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
 /// Plans the selected regions, and what belongs to no region.
 async fn plan_regions(run: &Run<'_>, terraform: &Terraform, step: &Step) -> Result<Plan> {
     let deployment = run.deployment;
-    terraform.init(&deployment.provider, true).await?;
+    terraform.init(true).await?;
     let adoption = Adoption {
         account: deployment.values.text("account").unwrap_or_default(),
         zone: None,
@@ -167,7 +167,7 @@ pub(super) async fn apply_account(
     if let (Some(state), Some(folder)) = (local_state, deployment.environment.account_folder()) {
         step.update("moving the state into the bucket");
         let remote = deployment.terraform(deployment.fleet.root.join(folder), "account");
-        remote.init(&deployment.provider, true).await?;
+        remote.init(true).await?;
         remote.push_state(&state, &step).await?;
         deployment.workspace.delete_copy().await?;
     }

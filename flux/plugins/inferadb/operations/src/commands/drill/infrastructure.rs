@@ -20,10 +20,7 @@ pub(super) struct Infrastructure<'a> {
 impl<'a> Infrastructure<'a> {
     pub(super) async fn open(deployment: &'a Deployment, region: &'a str) -> Result<Self> {
         let _step = Step::start("Initializing Terraform");
-        deployment
-            .infrastructure()
-            .init(&deployment.provider, true)
-            .await?;
+        deployment.infrastructure().init(true).await?;
         Ok(Self {
             region,
             adoption: Adoption {

@@ -1,0 +1,21 @@
+//! The provider has one address. Terraform only takes literals, so each module repeats it.
+
+use crate::checkout::{files, read};
+
+pub(crate) fn address() -> String {
+    read("provider/package/address").trim().to_owned()
+}
+
+/// With any other address, `terraform init` downloads somebody else's program.
+#[test]
+fn every_configuration_and_page_has_the_address() {
+    let source = regex_lite::Regex::new(r#"source\s*=\s*\\?"([\w./-]+/inferadb)\\?""#).unwrap();
+    let mut count = 0;
+    for file in files() {
+        for captures in source.captures_iter(&read(&file)) {
+            assert_eq!(captures[1], address(), "{file}");
+            count += 1;
+        }
+    }
+    assert!(count > 0);
+}
