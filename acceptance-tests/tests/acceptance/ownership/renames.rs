@@ -31,7 +31,7 @@ async fn a_rename_without_moved_destroys_nothing(kind: Kind) {
         let moved = format!("moved {{\nfrom = {resource}.{label}\nto = {resource}.new\n}}");
         workspace.write("moved.tf", &moved).unwrap();
         let planned = workspace.plan().await.unwrap().planned();
-        assert_eq!(Vec::from_iter(planned.into_values()), ["move"]);
+        assert_eq!(planned.into_values().collect::<Vec<_>>(), ["move"]);
 
         workspace.write("moved.tf", "").unwrap();
         workspace

@@ -192,7 +192,7 @@ fn check_network(config: &RegionModel, diagnostics: &mut Diagnostics) {
     }
     if let Some(network) = existing_network(config)
         && let Some(zones) = strings(&config.zones).filter(|_| config.zones.is_known())
-        && !same_elements(&zones, &Vec::from_iter(network.subnet_ids.into_keys()))
+        && !same_elements(&zones, &network.subnet_ids.into_keys().collect::<Vec<_>>())
     {
         diagnostics.push(differs_from_network("zones"));
     }

@@ -135,7 +135,7 @@ async fn reports_and_reverts_out_of_band_changes() {
     );
     Run::new(&sandbox).apply().await.unwrap();
     assert_eq!(drift().await, Vec::<String>::new());
-    for balancer in list(&sandbox, "load_balancers") {
+    for balancer in list(&sandbox, "load_balancers").as_array().unwrap() {
         // Only the size of the ingress is a setting. The user's size of the other one stays.
         let is_ingress = balancer["name"].as_str().unwrap().ends_with("ingress");
         assert_eq!(balancer["size_unit"], if is_ingress { 1 } else { 3 });

@@ -116,7 +116,7 @@ fn new_nodes(
             }
         }
     }
-    let mut machines = Vec::from_iter(pools.into_values());
+    let mut machines = pools.into_values().collect::<Vec<_>>();
     let mut add = |node: &DesiredNode, pricing: Pricing, count: u32| {
         machines.extend((count > 0).then(|| demand(node, pricing, count)));
     };
