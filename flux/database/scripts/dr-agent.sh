@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs dr_agent, and restarts it when a cluster file changes: it reads them only once. It exits if the agent does.
-# Usage: dr-agent.sh SOURCE_FILE DESTINATION_FILE
+# Usage: dr-agent.sh SOURCE_FILE DESTINATION_FILE [OPTION...]
 set -euo pipefail
 pause=${CHECK_SECONDS:-1}
 
@@ -9,7 +9,7 @@ while true; do
   # standby.sh empties a file while this direction must not run.
   until [ -s "$1" ] && [ -s "$2" ]; do sleep "$pause"; done
   started_with=$(cat "$1" "$2")
-  dr_agent --source "$1" --destination "$2" &
+  dr_agent --source "$1" --destination "$2" "${@:3}" &
   agent=$!
   while [ "$(cat "$1" "$2")" = "$started_with" ]; do
     if ! kill -0 "$agent" 2>/dev/null; then

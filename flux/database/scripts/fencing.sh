@@ -11,6 +11,7 @@ has_changed=75
 own_lock=0000000000inferadb-fencing
 # Each copy for which a database keeps mutations has a key here, which ends with its `replication_id`.
 copies_prefix='\xff\x02/sharedLogRangesConfig/backupLatestVersions/'
+list_copies="getrangekeys $copies_prefix ${copies_prefix%/}0 100"
 
 # Sets `key`. The heartbeat runs every second, so this avoids a subshell.
 find_key() { # NAME
@@ -78,8 +79,8 @@ transact() ( # CLUSTER_FILE ARRAY [CHANGE...]
   local names=() name line writes output=''
   for name in "${!wanted[@]}"; do [ "$name" = now ] || names+=("$name"); done
   writes=$(write_commands "${@:3}") || exit
-  # Bash closes the pipes of a process that has ended, so fdbcli only starts once they are copied.
-  coproc client { read -r && exec stdbuf --output=L fdbcli -C "$1" --no-status --timeout 20 2>&1; }
+  # Bash closes the pipes of a process that has ended, so fdbcli only starts once they are copied. Its own `--timeout` needs `--exec`.
+  coproc client { read -r && exec timeout --foreground 20 stdbuf --output=L fdbcli -C "$1" --no-status 2>&1; }
   exec {answers}<&"${client[0]}" {requests}>&"${client[1]}"
   trap '' PIPE
   echo >&"$requests"
@@ -92,7 +93,7 @@ transact() ( # CLUSTER_FILE ARRAY [CHANGE...]
     echo "The transaction has failed. ${line:-The database does not answer.}" >&2
     exit 1
   }
-  ask "option on LOCK_AWARE; option on ACCESS_SYSTEM_KEYS; writemode on; $(read_commands "${names[@]}")" '^[0-9]+$'
+  ask "option on LOCK_AWARE; option on ACCESS_SYSTEM_KEYS; $(read_commands "${names[@]}")" '^[0-9]+$'
   parse_keys actual "$output" "${names[@]}" || exit
   for name in "${names[@]}"; do
     [ "${actual[$name]}" = "${wanted[$name]}" ] || { echo "The key $name has changed." >&2 && exit "$has_changed"; }
@@ -101,13 +102,12 @@ transact() ( # CLUSTER_FILE ARRAY [CHANGE...]
     echo 'The observation is too old.' >&2
     exit "$has_changed"
   fi
-  [ $# -eq 2 ] || ask "$writes" '^Committed \('
+  # fdbcli keeps a line with `writemode` out of its history file, which would otherwise get the secret.
+  [ $# -eq 2 ] || ask "writemode on; $writes" '^Committed \('
 )
 
-# Prints the keys of the copies for which a database keeps mutations.
-list_copies() { # CLUSTER_FILE
-  as_admin "getrangekeys $copies_prefix ${copies_prefix%/}0 100" "$1" | sed -n "s/^\`\(.*\)'$/\1/p"
-}
+# Prints the keys in the output of `getrangekeys`.
+listed_keys() { sed -n "s/^\`\(.*\)'$/\1/p"; }
 
 # Whether the second stamp is the same data in a higher epoch.
 is_older() { # STAMP STAMP

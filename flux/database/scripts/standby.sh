@@ -39,7 +39,7 @@ is_source || exit 0
 [[ -n ${own[lock]} && -z ${other[lock]} && -n ${own[replication_id]} ]] || exit 0
 ! is_fenced "${own[stamp]}" "${own[fence]}" || exit 0
 # A removed standby can get new commits after a gap. It must not look current.
-[[ $(list_copies remote.cluster)$'\n' == *"${own[replication_id]}"$'\n'* ]] || exit 0
+[[ $(as_admin "$list_copies" remote.cluster | listed_keys)$'\n' == *"${own[replication_id]}"$'\n'* ]] || exit 0
 
 # `standby` says that this region has not been promoted. The echo comes back with the replication: the copy then has all commits
 # before this version of its own database, which needs no clock to tell its age.

@@ -8,14 +8,20 @@ source "$(dirname "$0")/fencing.sh"
 names=(region stamp lock fence source ceiling restored operation details lease renewed heartbeat version seal finish outcome
   unreported standby replication_id)
 declare -A keys
-# First, so that the guard of the next step notices any command that changes the rest.
-read_keys keys "$1" "${names[@]}" recovery "echo-$2"
+all_names=("${names[@]}" recovery "echo-$2")
+list_data='getrangekeys "" inferadb-deploy/ 1; getrangekeys inferadb-deploy0 \xff 1'
+# First, so that the guard of the next step notices any command that changes the replication.
+output=$(as_admin "$(read_commands "${all_names[@]}"); $list_copies; $list_data" "$1")
 time=$(now)
 
-data=$(as_admin 'begin; getrangekeys "" inferadb-deploy/ 1; getrangekeys inferadb-deploy0 \xff 1' "$1")
+# fdbcli repeats each command before its answer, and escapes the line breaks in keys and values.
+next_range=$'\n>>> getrangekeys '
+parse_keys keys "${output%%"$next_range"*}" "${all_names[@]}"
+ranges=${output#*"$next_range"}
+copies=$(listed_keys <<<"${ranges%%"$next_range"*}")
+data=${ranges#*"$next_range"}
 [[ $data == *'Range limited to'*'Range limited to'* ]]
 if [[ $data == *$'\n`'* ]]; then is_empty=false; else is_empty=true; fi
-copies=$(list_copies "$1")
 # It only needs the source for the lag, and would hang without it.
 replication=$(fdbdr status -s "$1" -d "$1")
 
@@ -27,9 +33,9 @@ if [[ $echo_version.$echo_time =~ ^[0-9]+\.[0-9]+$ && $echo_recovery == "$(check
   [ "$by_version" -lt 0 ] || age=$((by_version > by_clock ? by_version : by_clock))
 fi
 
-arguments=()
-for name in "${names[@]}"; do arguments+=(--arg "$name" "${keys[$name]}"); done
+pairs=()
+for name in "${names[@]}"; do pairs+=("$name=${keys[$name]}"); done
 # The version is a string, because jq rounds large numbers.
-jq --null-input "${arguments[@]}" '$ARGS.named' |
-  jq --compact-output --arg version "${keys[now]}" --argjson time "$time" --argjson isEmpty "$is_empty" --argjson age "$age" \
-    --arg copies "$copies" --arg replication "${replication%%$'\n'*}" '$ARGS.named + {keys: .}'
+jq --null-input --compact-output --arg version "${keys[now]}" --argjson time "$time" --argjson isEmpty "$is_empty" \
+  --argjson age "$age" --arg copies "$copies" --arg replication "${replication%%$'\n'*}" \
+  '$ARGS.named + {keys: ($ARGS.positional | map(split("=") | {(.[0]): (.[1:] | join("="))}) | add)}' --args "${pairs[@]}"
