@@ -1,9 +1,35 @@
-//! `restore`.
+//! `restore` and `backup list`.
 
 use super::world::{NYC1, PROMOTE, RESTORE, SFO1, World};
 
 fn restore() -> String {
     format!("{RESTORE} --yes")
+}
+
+#[test]
+fn the_backups_of_a_lost_region_are_listed_from_their_replica() {
+    let world = World::new(2);
+    world.set_running(NYC1, false);
+    world.run_without_changes("backup list prod-nyc1").exits(3);
+    for (from, bucket) in [
+        ("nyc1", "test-production-nyc1-fdb-backup-replica"),
+        ("sfo1", "test-production-sfo1-fdb-backup"),
+        ("s3://elsewhere/", "elsewhere"),
+    ] {
+        let listing = world
+            .run_without_changes(&format!(
+                "backup list prod-sfo1 --from {from} --output json"
+            ))
+            .exits(0)
+            .json();
+        assert_eq!(listing["bucket"], bucket);
+        let backups = listing["backups"].as_array().unwrap();
+        assert!(backups.iter().any(|backup| backup["name"] == "old"));
+    }
+    world
+        .run_without_changes("backup list prod-sfo1 --from s3://elsewhere/path")
+        .exits(2)
+        .says("is not a bucket");
 }
 
 #[test]

@@ -141,6 +141,9 @@ impl World {
     }
 
     fn arguments(arguments: &str) -> String {
+        if arguments.starts_with("backup list") {
+            return arguments.to_owned();
+        }
         // Some waits of a drill have a deadline, which a busy machine must not miss.
         let timeout = if arguments.starts_with("drill") {
             "1m"
