@@ -32,6 +32,8 @@ pub(super) const ONE_SERVER: Layout = Layout {
 /// The version of a database that is one year old. The other region's is new, so a copy makes its
 /// version jump.
 pub(super) const OLD_VERSION: u64 = 365 * 86_400 * 1_000_000;
+const PRINT_LOGS: &str = "tail -n 6 */*.log */pods/*/*.log | cut -c -300
+    cat home/.local/state/flux-inferadb/* | grep -v ': GET ' | tail -n 40 | cut -c -1500";
 
 pub(super) struct World {
     pub(super) fork: Fork,
@@ -57,12 +59,16 @@ struct Plugin {
 #[track_caller]
 pub(super) fn wait_until(event: &str, has_happened: impl Fn() -> bool) -> Duration {
     let started = Instant::now();
+    let mut checked = started;
     while !has_happened() {
         assert!(
             started.elapsed() < Duration::from_mins(6),
             "timed out waiting until {event}"
         );
-        std::thread::sleep(Duration::from_millis(500));
+        // A check that starts programs must leave the CPU to the servers.
+        let pause = checked.elapsed() * 5;
+        std::thread::sleep(pause.clamp(Duration::from_millis(200), Duration::from_secs(4)));
+        checked = Instant::now();
     }
     println!("{event} after {:.1?}", started.elapsed());
     started.elapsed()
@@ -109,13 +115,7 @@ impl World {
         }));
         let report = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
-            println!(
-                "{}",
-                world
-                    .fork
-                    .workspace
-                    .shell("tail -n 6 */*.log */pods/*/*.log | cut -c -300")
-            );
+            println!("{}", world.fork.workspace.shell(PRINT_LOGS));
             report(panic);
             std::process::exit(1);
         }));
@@ -131,6 +131,9 @@ impl World {
         }
         std::thread::spawn(|| world.play_controllers());
         world.await_commits();
+        wait_until("the first region serves", || {
+            world.regions[0].gate() == "open"
+        });
         Some(world)
     }
 

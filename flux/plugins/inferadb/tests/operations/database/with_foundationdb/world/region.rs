@@ -14,6 +14,13 @@ use crate::database::cluster::{self, Cluster, PODS};
 use crate::workspace::Workspace;
 
 const DOMAIN: &str = "inferadb.svc.cluster.local";
+/// Without a delay between the regions, the DR agents would commit as fast as the CPU allows. See
+/// ADR 0117.
+const SERVER_KNOBS: &str = "--knob-commit-transaction-batch-interval-min=0.1 \
+                            --knob-commit-transaction-batch-interval-max=0.1 \
+                            --knob-metric-update-rate=0.5 --knob-run-loop-profiling-interval=0";
+/// One task for each second of the log. With the default of ten, a busy machine never catches up.
+const AGENT_KNOB: &str = "--knob-backup-block-size=1000000";
 
 /// The servers of a region. Nodes are spread over three zones.
 #[derive(Clone, Copy)]
@@ -132,10 +139,10 @@ impl Region {
             &format!("inferadb_fdb:{name}@{}", coordinators.join(",")),
         );
         workspace.shell(&format!(
-            "mkdir -p {name}/s3/{bucket}
+            "mkdir -p {name}/s3/{bucket} {name}/versions
              ip netns exec {name} dnsmasq -d -C /dev/null --no-resolv --no-hosts -H $PWD/{name}/hosts --local=/#/ >{name}/dns.log 2>&1 &
              '{server}' --access key --secret secret --region {cloud} --port {s3_address}:443 --cert $PWD/secrets/{s3}-tls/tls.crt \
-               --key $PWD/secrets/{s3}-tls/tls.key posix {name}/s3 >{name}/s3.log 2>&1 &",
+               --key $PWD/secrets/{s3}-tls/tls.key posix --versioning-dir $PWD/{name}/versions $PWD/{name}/s3 >{name}/s3.log 2>&1 &",
             bucket = settings["FDB_BACKUP_BUCKET"],
             server = program("versitygw").display(),
             cloud = settings["PROVIDER_REGION"],
@@ -173,7 +180,8 @@ impl Region {
         let own = format!(
             "fdbserver --cluster-file=/data/fdb.cluster --seed-cluster-file=/seed/cluster-file \
              --datadir=/data --logdir=/data --public-address={address}:4500:tls --class={class} \
-             --locality-zoneid=node-{node} --locality-machineid=node-{node} --tls-verify-peers={}",
+             --locality-zoneid=node-{node} --locality-machineid=node-{node} --tls-verify-peers={} \
+             {SERVER_KNOBS}",
             text(&database["mainContainer"]["peerVerificationRules"])
         );
         let custom =
@@ -231,11 +239,15 @@ impl Region {
     /// Replaces the pod of a Deployment, and starts some of its containers.
     pub(super) fn deploy(&self, name: &str, containers: &[&str]) {
         self.delete(name);
-        let pod = Pod::new(
-            &self.node,
-            name,
-            self.object("Deployment", name)["spec"]["template"]["spec"].take(),
-        );
+        let mut spec = self.object("Deployment", name)["spec"]["template"]["spec"].take();
+        for container in spec["containers"].as_array_mut().unwrap() {
+            if let Some(command) = container["command"].as_array_mut()
+                && command.contains(&json!("/scripts/dr-agent.sh"))
+            {
+                command.push(AGENT_KNOB.into());
+            }
+        }
+        let pod = Pod::new(&self.node, name, spec);
         if name == "dr-agent" {
             printed(&pod.exec("hosts", &pod.entry_point("hosts")));
         }
@@ -322,7 +334,10 @@ impl Region {
     }
 
     pub(crate) fn fdbcli(&self, commands: &str) -> String {
-        printed(&self.try_fdbcli(commands))
+        // fdbcli has no retry loop, and a recovery fails the transactions that are under way.
+        let mut attempts = (0..3).map(|_| self.try_fdbcli(commands));
+        let success = attempts.find(|output| output.status.success());
+        printed(&success.unwrap_or_else(|| self.try_fdbcli(commands)))
     }
 
     pub(crate) fn gate(&self) -> String {
