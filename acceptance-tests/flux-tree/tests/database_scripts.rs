@@ -148,6 +148,25 @@ fn a_copy_must_have_the_keys_that_have_not_changed() {
     }
 }
 
+#[test]
+fn a_value_that_changes_and_returns_does_not_fail_a_standby() {
+    for (wrong_samples, is_accepted) in [(2, true), (3, false)] {
+        let output = Folder::new().bash(&format!(
+            r#"fdbcli() {{
+                 local value=right
+                 if [[ $2 == copy && $* == *getrange* ]]; then
+                   echo >>samples
+                   [ "$(wc -l <samples)" -gt {wrong_samples} ] || value=wrong
+                 fi
+                 printf "\`%s' is \`%s'\n" inferadb-deploy/heartbeat 9999999999999 key "$value"
+               }}
+               export -f fdbcli
+               bash "$flux/database/scripts/dr-verify.sh" original copy"#
+        ));
+        assert_eq!(output.status.success(), is_accepted, "{}", printed(&output));
+    }
+}
+
 /// Returns the exporter's page for a recorded status, with a heartbeat from 90 seconds ago.
 fn export(state: &str) -> String {
     require_jq();

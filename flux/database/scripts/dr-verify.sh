@@ -17,4 +17,12 @@ sample_original "$original" "$work/before"
 wait_until 'the standby has a new heartbeat' has_commits_until "$(now)"
 sample_copy "$copy" "$work/copy"
 sample_original "$original" "$work/after"
+
+# A value can change and return between two samples. So a key only counts as wrong if it is wrong three times.
+for _ in 1 2; do
+  if compare_samples "$work/before" "$work/after" "$work/copy" 2>/dev/null; then exit 0; fi
+  wait_until 'the standby has a new heartbeat' has_commits_until "$(now)"
+  sample_copy "$copy" "$work/again"
+  sort --unique --output "$work/copy" "$work/copy" "$work/again"
+done
 compare_samples "$work/before" "$work/after" "$work/copy"
