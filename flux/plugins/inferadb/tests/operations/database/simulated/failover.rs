@@ -46,6 +46,16 @@ fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
 }
 
 #[test]
+fn the_roles_reach_git_after_a_kill_at_any_object_of_flux() {
+    let world = World::replicating(2);
+    // Each cluster has three objects to pin and to release.
+    assert!(world.kill_after_each_patch(SWITCH) >= 12);
+    assert_eq!(world.fork.log(), "Fail over production to sfo1\nFork");
+    assert_eq!(roles(world), [(false, false), (true, false)]);
+    assert_eq!(world.writers(), [SFO1]);
+}
+
+#[test]
 fn a_protected_branch_does_not_delay_the_service() {
     let world = World::replicating(2);
     let workspace = &world.fork.workspace;

@@ -330,10 +330,13 @@ fn assert_alerts(world: &World, standby: &Region, expected: &[&str]) {
         "rules.json",
         &serde_saphyr::from_str::<Value>(&rules).unwrap()["spec"].to_string(),
     );
+    // The test plays Tailscale, with a direct path.
+    let traffic = json!({ "series": "tailscaled_inbound_bytes_total{path='direct_ipv4'}", "values": "0+1000x20" });
     let series: Value = standby
         .metrics()
         .iter()
         .map(|(name, value)| json!({ "series": name, "values": format!("{value}x20") }))
+        .chain([traffic])
         .collect();
     let samples: Value = expected
         .iter()

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 
+use serde_json::json;
 use test_support::program;
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime};
@@ -126,18 +127,28 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
             .all(|commit| after.contains(&commit.key)),
         "a resumed restore must keep new commits"
     );
+    assert_jobs_work(world);
+}
 
-    let backups = || {
-        world
-            .run("backup list prod-nyc1 --output json")
-            .exits(0)
-            .json()["backups"]
-            .as_array()
-            .unwrap()
-            .len()
-    };
+/// Returns the numbers of continuous and of saved backups.
+fn count_backups(world: &World) -> (usize, usize) {
+    let listing = world
+        .run("backup list prod-nyc1 --output json")
+        .exits(0)
+        .json();
+    let backups = listing["backups"].as_array().unwrap();
+    let saved = backups
+        .iter()
+        .filter(|backup| backup["name"].as_str().unwrap().ends_with("-saved"))
+        .count();
+    (backups.len() - saved, saved)
+}
+
+fn assert_jobs_work(world: &World) {
+    let nyc1 = &world.regions[0];
     nyc1.run_job("fdb-backup-expiry");
-    assert_eq!(backups(), 3);
+    // A run was killed after it had stopped the continuous backup, so the next one saved the data.
+    assert_eq!(count_backups(world), (3, 1));
     assert!(
         nyc1.run_job("fdb-restore-test")
             .contains("compared keys are equal")
@@ -148,8 +159,8 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     );
     nyc1.run_job("fdb-backup-expiry");
     assert_eq!(
-        backups(),
-        4,
+        count_backups(world),
+        (4, 2),
         "the newest of the old ones covers the start of the retention period"
     );
 }
@@ -163,6 +174,9 @@ fn the_replica_and_the_exported_keys_are_enough() {
     let nyc1 = &world.regions[0];
     let sfo1 = &world.regions[1];
     let workspace = &world.fork.workspace;
+    let id = nyc1.cluster.setting("ACCOUNT_ID");
+    let account = json!({ "id": id, "has_bucket": true, "quotas": [], "resources": [] });
+    workspace.write("provider/account", &account.to_string());
     let age = program("age").display().to_string();
     let recipient = workspace.shell(&format!(
         "'{age}-keygen' -o identity && '{age}-keygen' -y identity"

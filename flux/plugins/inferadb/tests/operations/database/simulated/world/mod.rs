@@ -30,6 +30,8 @@ pub(super) struct World {
     /// A program fails if its cluster's name and its command contain this.
     pub(super) failing: Mutex<Option<&'static str>>,
     changes: Mutex<Vec<String>>,
+    /// The process to kill after a change of Flux' objects that is not in `changes` yet.
+    victim: Mutex<Option<u32>>,
 }
 
 impl World {
@@ -54,6 +56,7 @@ impl World {
             hook: Mutex::default(),
             failing: Mutex::default(),
             changes: Mutex::default(),
+            victim: Mutex::default(),
         }));
         for cluster in &world.fork.clusters {
             cluster.backend.get_or_init(|| world);
@@ -198,12 +201,9 @@ impl World {
         let mut hook = self.hook.lock().unwrap();
         let mut command = self.fork.command(&Self::arguments(arguments));
         let child = command.stderr(Stdio::piped()).spawn().unwrap();
-        let id = child.id().to_string();
+        let id = child.id();
         let kill = Box::new(move || {
-            Command::new("kill")
-                .args(["-s", "KILL", &id])
-                .status()
-                .unwrap();
+            kill(id);
             Some(Err((137, String::new())))
         });
         *hook = Some((format!("guarded.sh {step} "), kill));
@@ -212,6 +212,36 @@ impl World {
         println!("$ {arguments}\n{}", String::from_utf8_lossy(&output.stderr));
         assert_eq!(output.status.code(), None, "it has not reached {step}");
     }
+
+    /// Kills a command after each of its changes of Flux' objects, and runs it again until it
+    /// succeeds. Returns the number of kills.
+    pub(super) fn kill_after_each_patch(&self, arguments: &str) -> usize {
+        self.changes.lock().unwrap().clear();
+        let has_ended = |_: &usize| {
+            let mut victim = self.victim.lock().unwrap();
+            let mut command = self.fork.command(&Self::arguments(arguments));
+            let child = command
+                .stdout(Stdio::null())
+                .stderr(Stdio::piped())
+                .spawn()
+                .unwrap();
+            *victim = Some(child.id());
+            drop(victim);
+            let output = child.wait_with_output().unwrap();
+            *self.victim.lock().unwrap() = None;
+            println!("$ {arguments}\n{}", String::from_utf8_lossy(&output.stderr));
+            assert!(matches!(output.status.code(), None | Some(0)));
+            output.status.success()
+        };
+        (0..100).find(has_ended).unwrap()
+    }
+}
+
+fn kill(process: u32) {
+    Command::new("kill")
+        .args(["-s", "KILL", &process.to_string()])
+        .status()
+        .unwrap();
 }
 
 impl Backend for World {
@@ -244,6 +274,13 @@ impl Backend for World {
     }
 
     fn changed(&self, change: String) {
+        let is_new = !self.changes.lock().unwrap().contains(&change);
+        if is_new
+            && change.contains("/flux-system/")
+            && let Some(victim) = *self.victim.lock().unwrap()
+        {
+            kill(victim);
+        }
         self.changes.lock().unwrap().push(change);
         if let [writer] = self.writers()[..] {
             self.fork.services.answer_as(REGIONS[writer]);

@@ -368,9 +368,11 @@ impl Backend for World {
     fn changed(&self, change: String) {
         let mut plugin = self.plugin.lock().unwrap();
         plugin.changes.push(change.clone());
-        // Values differ between runs.
+        // Values differ between runs. Flux' objects count as one, because `simulated` has a kill
+        // after each of them.
         let words = change
             .split(' ')
+            .filter(|word| !word.contains("/flux-system/"))
             .filter(|word| !word.contains('=') || word.starts_with("pinned"));
         let step = words
             .collect::<String>()

@@ -16,7 +16,7 @@ pub(super) struct Node {
     pub(super) network: &'static str,
     /// Has `resolv.conf`, and a folder for each volume that the test provides.
     pub(super) folder: PathBuf,
-    /// What the pod identity webhook would add.
+    /// What the pod identity webhook would add, and the settings of the test.
     pub(super) variables: Vec<(&'static str, String)>,
 }
 
@@ -34,6 +34,18 @@ pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
 
 pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
+}
+
+/// Whether process groups have a thread that is not a zombie.
+fn has_threads(groups: &[String]) -> bool {
+    let threads = Command::new("ps")
+        .args(["-eL", "-o", "pgid=,state="])
+        .output()
+        .unwrap();
+    String::from_utf8_lossy(&threads.stdout)
+        .lines()
+        .filter_map(|line| line.trim().split_once(' '))
+        .any(|(group, state)| state != "Z" && groups.iter().any(|it| it == group))
 }
 
 impl Pod {
@@ -176,8 +188,10 @@ impl Pod {
         output
     }
 
-    /// Sends a signal to one container, or to all processes.
+    /// Sends a signal to one container, or to all processes. Waits until killed ones have freed
+    /// their ports.
     pub(crate) fn signal(&self, signal: &str, container: Option<&str>) {
+        let mut killed = Vec::new();
         self.groups.lock().unwrap().retain(|(name, id)| {
             let is_selected = container.is_none_or(|container| container == name);
             if is_selected {
@@ -187,8 +201,13 @@ impl Pod {
                     .output()
                     .unwrap();
             }
-            !is_selected || signal != "KILL"
+            let is_killed = is_selected && signal == "KILL";
+            killed.extend(is_killed.then(|| id.to_string()));
+            !is_killed
         });
+        while !killed.is_empty() && has_threads(&killed) {
+            std::thread::sleep(std::time::Duration::from_millis(100));
+        }
     }
 
     /// Returns a file of a volume, or a container's log.

@@ -21,6 +21,8 @@ const SERVER_KNOBS: &str = "--knob-commit-transaction-batch-interval-min=0.1 \
                             --knob-metric-update-rate=0.5 --knob-run-loop-profiling-interval=0";
 /// One task for each second of the log. With the default of ten, a busy machine never catches up.
 const AGENT_KNOB: &str = "--knob-backup-block-size=1000000";
+/// The time between two heartbeats, and between two checks of a script that waits.
+const PAUSE_SECONDS: &str = "4";
 
 /// The servers of a region. Nodes are spread over three zones.
 #[derive(Clone, Copy)]
@@ -95,6 +97,7 @@ impl Region {
             ("AWS_ACCESS_KEY_ID", "key"),
             ("AWS_SECRET_ACCESS_KEY", "secret"),
             ("AWS_CA_BUNDLE", "/etc/amazon.crt"),
+            ("CHECK_SECONDS", PAUSE_SECONDS),
         ];
         let variables = variables
             .map(|(name, value)| (name, value.to_owned()))
@@ -241,10 +244,8 @@ impl Region {
         self.delete(name);
         let mut spec = self.object("Deployment", name)["spec"]["template"]["spec"].take();
         for container in spec["containers"].as_array_mut().unwrap() {
-            if let Some(command) = container["command"].as_array_mut()
-                && command.contains(&json!("/scripts/dr-agent.sh"))
-            {
-                command.push(AGENT_KNOB.into());
+            if let Some(command) = container["command"].as_array_mut() {
+                slow_down(command);
             }
         }
         let pod = Pod::new(&self.node, name, spec);
@@ -360,6 +361,19 @@ impl Region {
 
     pub(crate) fn is(&self, metric: &str) -> bool {
         self.metrics().get(metric).is_some_and(|value| *value > 0.0)
+    }
+}
+
+/// Makes a container leave more of the CPU to the servers.
+fn slow_down(command: &mut Vec<Value>) {
+    if command.contains(&json!("/scripts/dr-agent.sh")) {
+        command.push(AGENT_KNOB.into());
+    }
+    if let Some(script) = command
+        .iter()
+        .position(|word| word == "/scripts/heartbeat.sh")
+    {
+        command[script - 1] = PAUSE_SECONDS.into();
     }
 }
 

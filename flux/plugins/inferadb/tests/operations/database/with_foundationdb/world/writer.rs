@@ -88,13 +88,13 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
             .zip([-amount, amount])
             .map(|((account, balance), change)| {
                 format!(
-                    "set {account} {}; ",
-                    balance.parse::<i64>().unwrap() + change
+                    "set {account} {}@{number}; ",
+                    amount_of(balance) + change
                 )
             });
         // FoundationDB splits its log of a commit into parts of 10,000 bytes.
         let filler = format!(
-            "set m/filler {}; ",
+            "set m/filler {number}{}; ",
             "x".repeat(if number % 10 == 0 { 25_000 } else { 1 })
         );
         let transfer = transfer.collect::<Vec<_>>().join(&filler);
@@ -112,6 +112,12 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
     }
     drop(input);
     client.wait().unwrap();
+}
+
+/// A balance ends with the number of its transfer, because `compare.sh` takes a value that has
+/// returned for one that has not changed.
+fn amount_of(balance: &str) -> i64 {
+    balance.split('@').next().unwrap().parse().unwrap()
 }
 
 fn pairs(output: &str) -> impl Iterator<Item = (&str, &str)> {
@@ -132,7 +138,7 @@ pub(crate) fn keys(region: &Region) -> BTreeSet<String> {
         .collect();
     let accounts = pairs(&output).filter(|(key, _)| ACCOUNTS.contains(key));
     let total: i64 = accounts
-        .map(|(_, balance)| balance.parse::<i64>().unwrap())
+        .map(|(_, balance)| amount_of(balance))
         .sum();
     assert!(
         total == TOTAL || (total == 0 && keys.is_empty()),
