@@ -15,8 +15,8 @@ pub(super) fn run(sh: &Shell, patterns: &[String]) -> Result<()> {
     };
     let test = cmd!(sh, "cargo test --test=operations")
         .args(Build::WithoutSdks.options())
-        // One at a time, because they measure pauses.
-        .args(["--", "--ignored", "--test-threads=1"])
+        // Each needs most of a core. With less, its replication falls behind.
+        .args(["--", "--ignored", "--test-threads=2"])
         .args(
             patterns
                 .iter()

@@ -32,6 +32,15 @@ pub(super) const ONE_SERVER: Layout = Layout {
 /// The version of a database that is one year old. The other region's is new, so a copy makes its
 /// version jump.
 pub(super) const OLD_VERSION: u64 = 365 * 86_400 * 1_000_000;
+/// What `bootstrap` would have generated.
+const SECRETS: [(&str, &str); 3] = [
+    (
+        "control",
+        r#"{"master_key": "bWFzdGVy", "private_key": "a"}"#,
+    ),
+    ("engine", r#"{"private_key": "b"}"#),
+    ("foundationdb-ca", r#"{"certificate": "c", "key": "d"}"#),
+];
 const PRINT_LOGS: &str = "tail -n 6 */*.log */pods/*/*.log | cut -c -300
     cat home/.local/state/flux-inferadb/* | grep -v ': GET ' | tail -n 40 | cut -c -1500";
 
@@ -90,8 +99,10 @@ impl World {
         for cluster in &fork.clusters {
             cluster.set_reachable(false);
         }
-        fork.workspace
-            .write("provider/store/control", r#"{"master_key": "bWFzdGVy"}"#);
+        for (name, secret) in SECRETS {
+            fork.workspace
+                .write(&format!("provider/store/{name}"), secret);
+        }
         deliver_fingerprint(&fork.workspace);
         network::issue_certificates(
             &fork.workspace,

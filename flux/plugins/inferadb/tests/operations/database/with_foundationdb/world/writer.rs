@@ -87,10 +87,7 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
         let transfer = pairs(&read)
             .zip([-amount, amount])
             .map(|((account, balance), change)| {
-                format!(
-                    "set {account} {}@{number}; ",
-                    amount_of(balance) + change
-                )
+                format!("set {account} {}@{number}; ", amount_of(balance) + change)
             });
         // FoundationDB splits its log of a commit into parts of 10,000 bytes.
         let filler = format!(
@@ -137,9 +134,7 @@ pub(crate) fn keys(region: &Region) -> BTreeSet<String> {
         .map(|(key, _)| key.to_owned())
         .collect();
     let accounts = pairs(&output).filter(|(key, _)| ACCOUNTS.contains(key));
-    let total: i64 = accounts
-        .map(|(_, balance)| amount_of(balance))
-        .sum();
+    let total: i64 = accounts.map(|(_, balance)| amount_of(balance)).sum();
     assert!(
         total == TOTAL || (total == 0 && keys.is_empty()),
         "the total of {} is {total}",
