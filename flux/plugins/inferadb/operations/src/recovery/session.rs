@@ -72,14 +72,20 @@ impl<'a> Session<'a> {
             "Reading the databases of {}",
             self.regions.environment
         ));
-        self.regions.forget_silence();
-        let snapshot = self.observe().await;
+        let mut attempts = 1..MAX_ATTEMPTS;
+        let (snapshot, observation, plan) = loop {
+            self.regions.forget_silence();
+            let snapshot = self.observe().await;
+            let observation = snapshot.observation(&self.observer);
+            match self.run.propose(&observation) {
+                Ok(plan) => break (snapshot, observation, plan),
+                Err(refusal) if may_be_recovery(&snapshot, &refusal) && attempts.next().is_some() => {
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                }
+                Err(refusal) => return Err(self.explain(&snapshot, &refusal)),
+            }
+        };
         drop(step);
-        let observation = snapshot.observation(&self.observer);
-        let plan = self
-            .run
-            .propose(&observation)
-            .map_err(|it| self.explain(&snapshot, &it))?;
         for problem in snapshot.0.keys().filter_map(|name| snapshot.problem(*name)) {
             print_warning(problem.problem());
         }
@@ -180,7 +186,8 @@ impl<'a> Session<'a> {
                 refusal.reason,
                 Reason::Unreadable(_) | Reason::PlanChanged | Reason::TooMuchLoss(_)
             );
-            if !can_pass || self.leases.is_empty() || attempts.next().is_none() {
+            let retries = (can_pass && !self.leases.is_empty()) || may_be_recovery(&snapshot, &refusal);
+            if !retries || attempts.next().is_none() {
                 return Err(self.explain(&snapshot, &refusal));
             }
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -269,6 +276,18 @@ impl<'a> Session<'a> {
         };
         wording.error(refusal)
     }
+}
+
+/// Whether a cluster answers, but not its database. A restore or a promotion raises the version,
+/// which causes a recovery. That must not end the run that resumes it.
+fn may_be_recovery(snapshot: &Snapshot, refusal: &Refusal) -> bool {
+    let Reason::Unreadable(name) = refusal.reason else {
+        return false;
+    };
+    snapshot.0.get(&name).is_some_and(|reading| {
+        let problem = reading.database.as_ref().err();
+        reading.cluster.is_ok() && problem.is_some_and(|it| it.kind() == ErrorKind::Unreachable)
+    })
 }
 
 /// Returns the next command that brings the data of a drill back to `home`.

@@ -142,6 +142,15 @@ fn ends_without_its_terminal() {
 }
 
 #[test]
+fn resumes_during_the_recovery_that_it_has_caused() {
+    let world = World::new(2);
+    world.kill_before("Delegate", &restore());
+    world.fail_next_read("prod-nyc1");
+    world.run(&restore()).exits(0);
+    assert_eq!(world.writers(), [NYC1]);
+}
+
+#[test]
 fn an_aborted_restore_serves_nothing() {
     let world = World::replicating(2);
     world.databases().restore_blocks = 9000;

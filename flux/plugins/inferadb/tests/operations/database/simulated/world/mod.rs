@@ -196,6 +196,17 @@ impl World {
         *self.hook.lock().unwrap() = Some((format!("guarded.sh {step} "), hook));
     }
 
+    /// Lets the next read of a cluster's database time out, as in a recovery.
+    pub(super) fn fail_next_read(&self, cluster: &str) {
+        let hook = Box::new(|| {
+            Some(Err((
+                1,
+                "Specified timeout reached -- exiting...".to_owned(),
+            )))
+        });
+        *self.hook.lock().unwrap() = Some((format!("{cluster} bash /scripts/state.sh"), hook));
+    }
+
     #[track_caller]
     pub(super) fn kill_before(&self, step: &str, arguments: &str) {
         let mut hook = self.hook.lock().unwrap();
