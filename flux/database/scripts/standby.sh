@@ -7,7 +7,7 @@ source "$(dirname "$0")/fencing.sh"
 cd "$1"
 
 declare -A own other
-names=(region stamp lock fence source restored operation)
+names=(region stamp lock fence source seal restored operation)
 checked=$(now)
 read_keys own local.cluster "${names[@]}" recovery replication_id
 read_keys other remote.cluster "${names[@]}"
@@ -16,9 +16,14 @@ read_keys other remote.cluster "${names[@]}"
 allow() { # FILE CONDITION...
   if "${@:2}"; then publish "$1" "$(<remote.cluster)"; else : >"$1"; fi
 }
+# A switch to a third region is about to copy into the source. Until the next check, that would pass through to this copy, which
+# would then have the new stamp without following its region. A promotion copies nothing into the source, and seals it.
+is_switching_away() {
+  [[ -n ${other[lock]} && -z ${other[seal]} && -n ${other[source]} && ${other[source]##*.} != "${own[region]}" ]]
+}
 is_source() {
   [[ -n ${own[source]} && ${own[source]} == "${other[stamp]}" && ${other[stamp]##*.} == "${other[region]}" ]] &&
-    [ -z "${other[restored]}" ] && ! is_busy "${other[operation]}"
+    [ -z "${other[restored]}" ] && ! is_busy "${other[operation]}" && ! is_switching_away
 }
 # Only the region that a switch has announced feeds the old one. A third region must not.
 is_successor() {
