@@ -142,7 +142,9 @@ fn require_foundationdb(sh: &Shell) -> Result<()> {
     )?;
     require(
         sh,
-        &["bwrap", "curl", "dig", "dnsmasq", "ip", "ncat", "ps", "unshare"],
+        &[
+            "bwrap", "curl", "dig", "dnsmasq", "ip", "ncat", "ps", "unshare",
+        ],
         "These tests need Linux. On Debian, run \
          `apt-get install bind9-dnsutils bubblewrap curl dnsmasq-base iproute2 ncat procps`.",
     )

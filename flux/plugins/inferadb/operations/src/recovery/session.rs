@@ -79,7 +79,9 @@ impl<'a> Session<'a> {
             let observation = snapshot.observation(&self.observer);
             match self.run.propose(&observation) {
                 Ok(plan) => break (snapshot, observation, plan),
-                Err(refusal) if may_be_recovery(&snapshot, &refusal) && attempts.next().is_some() => {
+                Err(refusal)
+                    if may_be_recovery(&snapshot, &refusal) && attempts.next().is_some() =>
+                {
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
                 Err(refusal) => return Err(self.explain(&snapshot, &refusal)),
@@ -186,7 +188,8 @@ impl<'a> Session<'a> {
                 refusal.reason,
                 Reason::Unreadable(_) | Reason::PlanChanged | Reason::TooMuchLoss(_)
             );
-            let retries = (can_pass && !self.leases.is_empty()) || may_be_recovery(&snapshot, &refusal);
+            let retries =
+                (can_pass && !self.leases.is_empty()) || may_be_recovery(&snapshot, &refusal);
             if !retries || attempts.next().is_none() {
                 return Err(self.explain(&snapshot, &refusal));
             }
