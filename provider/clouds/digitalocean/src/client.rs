@@ -23,6 +23,7 @@ pub(crate) struct DigitalOcean {
     pub(crate) records: Records,
     /// The Droplets that this process has added to a load balancer, and when they count as healthy.
     pub(crate) new_targets: Mutex<BTreeMap<u64, Instant>>,
+    pub(crate) connected_at: Instant,
     pub(crate) deregistration_delay: Duration,
     /// Held while the import of an image starts, so that the pools of a cluster share one.
     pub(crate) importing: Mutex<()>,
@@ -122,6 +123,7 @@ impl DigitalOcean {
             spaces,
             records,
             new_targets: Mutex::default(),
+            connected_at: Instant::now(),
             deregistration_delay,
             importing: Mutex::default(),
         })

@@ -63,13 +63,15 @@ pub(super) async fn set(
         let running = staying.iter().filter(|droplet| droplet.status == "active");
         let first_healthy = running
             .map(|droplet| healthy_at.get(&droplet.id).copied())
-            .min()
-            .flatten();
-        if let Some(time) = first_healthy.filter(|_| !leaving.is_empty()) {
+            // The previous apply can have added it just before it ended or was killed.
+            .map(|time| time.unwrap_or(cloud.connected_at + TIME_TO_HEALTHY))
+            .min();
+        let removes_running = leaving.iter().any(|droplet| droplet.status == "active");
+        if let Some(time) = first_healthy.filter(|_| removes_running) {
             sleep_until(time).await;
         }
         tags::remove(&cloud.api, tag, &leaving).await?;
-        has_removed |= leaving.iter().any(|droplet| droplet.status == "active");
+        has_removed |= removes_running;
     }
     drop(healthy_at);
     // The API does not say when the connections of a former target have ended.
