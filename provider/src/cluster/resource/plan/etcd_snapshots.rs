@@ -75,12 +75,7 @@ pub(super) async fn plan_restore(
     match Restore::open(&cx.provider_data, plan).await {
         Ok(Some(restore)) => {
             errors.extend(restore::check_plan(&restore, plan));
-            if let Some(warning) = restore::unchecked_version_warning(plan) {
-                cx.warn(warning);
-            }
-            if let Some(warning) = restore::revoked_cas_warning(&restore, plan) {
-                cx.warn(warning);
-            }
+            warn_about_snapshot(cx, &restore, plan);
             plan.config_contract = restore::config_contract(Some(&restore), plan);
         }
         Ok(None) => {}
@@ -88,15 +83,29 @@ pub(super) async fn plan_restore(
     }
 }
 
+fn warn_about_snapshot(cx: &PlanContext<ProviderData>, restore: &Restore, plan: &ClusterModel) {
+    if let Some(warning) = restore::unchecked_version_warning(plan) {
+        cx.warn(warning);
+    }
+    if let Some(warning) = restore::revoked_cas_warning(restore, plan) {
+        cx.warn(warning);
+    }
+}
+
 /// Warns that an update restores nothing. Terraform also shows the warning if it replaces the
-/// cluster because of `-replace`.
-pub(super) fn warn_about_restore(
+/// cluster because of `-replace`, but drops the warnings about the new cluster. So this also warns
+/// about the snapshot.
+pub(super) async fn warn_about_restore(
     cx: &PlanContext<ProviderData>,
     prior: &ClusterModel,
     plan: &ClusterModel,
 ) {
     if plan.restore_from == prior.restore_from {
         return;
+    }
+    // Only a replacement needs the snapshot, and its plan reports the error.
+    if let Ok(Some(restore)) = Restore::open(&cx.provider_data, plan).await {
+        warn_about_snapshot(cx, &restore, plan);
     }
     let name = prior.name.display();
     let detail = if plan.restore_from.is_null() {

@@ -261,7 +261,7 @@ pub(super) async fn update(
     plan_extensions(cx, Some(cloud), Some(prior), config, plan).await?;
     warn_about_addons(cx, prior, plan);
     disk_key::warn_about_change(cx, prior, plan);
-    etcd_snapshots::warn_about_restore(cx, prior, plan);
+    etcd_snapshots::warn_about_restore(cx, prior, plan).await;
     let mut errors = Diagnostics::new();
     check_tags(plan, &mut errors);
     check_generations(plan, &mut errors);
