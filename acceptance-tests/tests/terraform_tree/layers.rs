@@ -144,6 +144,11 @@ fn descend<'a>(
             descend(&choice.false_expr, path)
         }
         (Expression::Conditional(choice), _) => descend(&choice.true_expr, path),
+        (Expression::FuncCall(call), [_, ..]) if call.name.name.as_str() == "merge" => {
+            let objects = call.args.iter().filter(|argument| argument.is_object());
+            let last = objects.filter_map(|object| descend(object, path)).last();
+            last.or(Some((value, path)))
+        }
         _ => Some((value, path)),
     }
 }

@@ -7,7 +7,11 @@ It is the key in `worker_pools`:
 
 The only cluster of a stack serves its region:
   layers: [regional-stack]
-  attributes: [cluster.ingress, cluster.region_id, backup.region_id]
+  attributes: [cluster.ingress, cluster.region_id]
+
+The backups belong to the region that the environment creates:
+  layers: [staging, production]
+  attributes: [backup.region_id]
 
 The region's `aws_region` decides where buckets are:
   layers: [regional-stack]

@@ -33,7 +33,7 @@ locals {
     for name in keys(local.other_regions) : name => "inferadb-oidc-${data.aws_caller_identity.this.account_id}-${local.environment}-${name}"
     if local.region_values[name].oidc_issuer_url == null
   }
-  issuer_urls = merge(
+  oidc_issuer_url = merge(
     { for name, region in local.region_values : name => region.oidc_issuer_url },
     { for name, bucket in local.issuer_buckets : name => "https://${bucket}.s3.${local.regions[name].aws_region}.amazonaws.com" },
   )
@@ -48,7 +48,7 @@ module "oidc_provider" {
   source   = "../../modules/oidc-provider"
   for_each = local.other_regions
 
-  url             = local.issuer_urls[each.key]
+  url             = local.oidc_issuer_url[each.key]
   documents       = module.stack[each.key].oidc_documents
   bucket          = lookup(local.issuer_buckets, each.key, null)
   provider_region = each.value.aws_region

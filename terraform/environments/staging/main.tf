@@ -84,7 +84,7 @@ module "stack" {
   firewall_rules               = var.firewall_rules
 
   cloud_integration = true
-  oidc_issuer_url   = local.issuer_urls[each.key]
+  oidc_issuer_url   = local.oidc_issuer_url[each.key]
   delete_volumes    = local.region_values[each.key].force_destroy
 
   aws_account_id                = data.aws_caller_identity.this.account_id

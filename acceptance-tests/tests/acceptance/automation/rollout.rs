@@ -5,6 +5,7 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::{Value as Json, json};
 
 use crate::harness::assertions::cluster;
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
@@ -125,7 +126,12 @@ async fn a_saved_plan_names_rolled_pools(kind: Kind) {
         plan(&workspace, &labeled("b")).await["disruption"],
         "replace"
     );
-    assert_eq!(violations(&workspace).await, ["pool spot loses nodes"]);
+    let mut expected = vec!["pool spot loses nodes"];
+    // An instance cannot return to its managed instance group.
+    if world.cloud() == Cloud::Gcp {
+        expected.push("a step cannot be undone");
+    }
+    assert_eq!(violations(&workspace).await, expected);
 }
 
 #[acceptance]

@@ -30,13 +30,12 @@ async fn clients_get_the_dns_name(kind: Kind) {
         let node = state["nodes"]["control-plane-0"]["instance_id"]
             .as_str()
             .unwrap();
+        let config = world.nodes().unwrap().config(node).unwrap();
         assert!(
-            world
-                .nodes()
-                .unwrap()
-                .config(node)
-                .unwrap()
-                .contains(&format!("- {host}\n"))
+            config
+                .replace(['"', '\''], "")
+                .contains(&format!("- {host}\n")),
+            "the certificates are not for {host}"
         );
         assert_eq!(
             workspace.plan().await.unwrap().is_empty_plan().warnings(),

@@ -317,17 +317,6 @@ async fn plans_refuse_invalid_extensions(kind: Kind) {
         "siderolabs/gvisor",
     ]);
 
-    let both = small(&world, 0, &["siderolabs/gvisor"]).with_cluster(|it| {
-        it.extra = format!("{}\n  schematic_id = \"{}\"", it.extra, official());
-    });
-    workspace.write("main.tf", &both.hcl()).unwrap();
-    workspace
-        .plan()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["`extensions` and `schematic_id` cannot be combined"]);
-
     let missing = "0123".repeat(16);
     let unknown =
         small(&world, 0, &[]).with_cluster(|it| it.extra = format!("schematic_id = \"{missing}\""));
@@ -350,4 +339,16 @@ async fn plans_refuse_invalid_extensions(kind: Kind) {
         .fails()
         .says(&["`extensions` is not supported on `docker`"]);
     world.assert_unchanged_since(0);
+
+    // The Image Factory returns the ID to compare only for a schematic that it has stored.
+    let both = small(&world, 0, &["siderolabs/gvisor"]).with_cluster(|it| {
+        it.extra = format!("{}\n  schematic_id = \"{}\"", it.extra, official());
+    });
+    workspace.write("main.tf", &both.hcl()).unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`extensions` and `schematic_id` cannot be combined"]);
 }
