@@ -3,3 +3,6 @@
 
 # Registry and path that contain the images engine, control and dashboard.
 image_repository: "ghcr.io/inferadb"
+
+# Identity that signs the images with cosign.
+image_signer: "https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main"

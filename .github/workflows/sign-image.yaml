@@ -21,9 +21,11 @@ jobs:
     steps:
       # Any repository on GitHub can call a public workflow. GitHub's variables describe the caller.
       - name: Check the caller
+        env:
+          WORKFLOW: ${{ job.workflow_ref }} # OWNER/REPOSITORY/PATH@REF of this file
         run: |
           fail() { echo "::error::$1"; exit 1; }
-          [[ $GITHUB_REPOSITORY =~ ^inferadb/(control|dashboard|engine)$ ]] || fail "$GITHUB_REPOSITORY does not build an image of InferaDB."
+          [[ $GITHUB_REPOSITORY =~ ^"${WORKFLOW%%/*}"/(control|dashboard|engine)$ ]] || fail "$GITHUB_REPOSITORY does not build an image of InferaDB."
           [[ $GITHUB_EVENT_NAME =~ ^(push|release|workflow_dispatch)$ ]] || fail "Images from the event $GITHUB_EVENT_NAME are not signed."
           [[ $GITHUB_REF =~ ^refs/(heads/main$|tags/v) ]] || fail "Only images from main and from version tags are signed."
           [[ $DIGEST =~ ^sha256:[0-9a-f]{64}$ ]] || fail "The input digest is not a SHA-256 digest."
@@ -35,10 +37,12 @@ jobs:
           TOKEN: ${{ github.token }}
         run: |
           cosign login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          cosign sign --yes --annotations "repository=$GITHUB_REPOSITORY" "ghcr.io/$GITHUB_REPOSITORY@$DIGEST"
+          cosign sign --yes --annotations "repository=${GITHUB_REPOSITORY,,}" "ghcr.io/${GITHUB_REPOSITORY,,}@$DIGEST"
       # Fails if the caller names a tag or a commit of this workflow, which clusters do not trust.
       - name: Verify
+        env:
+          WORKFLOW: ${{ job.workflow_ref }}
         run: >-
-          cosign verify "ghcr.io/$GITHUB_REPOSITORY@$DIGEST"
+          cosign verify "ghcr.io/${GITHUB_REPOSITORY,,}@$DIGEST"
           --certificate-oidc-issuer https://token.actions.githubusercontent.com
-          --certificate-identity https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main
+          --certificate-identity "https://github.com/${WORKFLOW%%@*}@refs/heads/main"

@@ -28,6 +28,7 @@ mod load_tests;
 mod objects;
 mod observability;
 mod oracle;
+mod own_images;
 mod preemption;
 mod quotas;
 mod sizes;

@@ -1,7 +1,6 @@
 package kyverno
 
 import (
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -68,21 +67,6 @@ func TestDocumentedExemptionsAreThoseOfThePolicy(t *testing.T) {
 	variables := items(policy.Object, "spec", "variables")
 	list := variables[slices.IndexFunc(variables, func(variable map[string]any) bool { return variable["name"] == "exempt" })]
 	assert.ElementsMatch(t, documented(t, "service account"), regexp.MustCompile(`[\w-]+/[\w-]+`).FindAllString(text(list, "expression"), -1))
-}
-
-func TestDocumentedSwitchRefusesUnsignedImages(t *testing.T) {
-	line := regexp.MustCompile(`(?m)^ *- (\S+/deny-unsigned)$`).FindStringSubmatch(read(t, repository, "docs/supply-chain.md"))
-	require.NotNil(t, line)
-	overlay := must(filepath.Abs(filepath.Join(repository, "flux/infrastructure/staging/configs")))
-	directory := must(filepath.EvalSymlinks(t.TempDir()))
-	relative := must(filepath.Rel(directory, overlay))
-	write(t, filepath.Join(directory, "kustomization.yaml"), object{Object: map[string]any{
-		"resources": []any{relative}, "components": []any{filepath.Join(relative, line[1])},
-	}})
-	output, err := exec.Command(program("kustomize"), "build", directory).Output()
-	require.NoError(t, err)
-	policy := named(t, parse(t, string(output)), "image-signatures")
-	assert.Equal(t, []string{"Deny", "Fail"}, []string{action(*policy), text(policy.Object, "spec", "failurePolicy")})
 }
 
 func TestKyvernoSurvivesTheLossOfANodeInStagingAndProduction(t *testing.T) {

@@ -76,8 +76,8 @@ func runWorkflow(t *testing.T, variables ...string) (string, error) {
 		script += text(step, "run") + "\n"
 	}
 	command := exec.Command("bash", "-e", "-c", script)
-	command.Env = append([]string{"GITHUB_REPOSITORY=inferadb/engine", "GITHUB_EVENT_NAME=push", "GITHUB_REF=refs/heads/main", "DIGEST=" + digest},
-		variables...)
+	command.Env = append([]string{"GITHUB_REPOSITORY=inferadb/engine", "GITHUB_EVENT_NAME=push", "GITHUB_REF=refs/heads/main", "DIGEST=" + digest,
+		"WORKFLOW=" + strings.TrimPrefix(workflow, "https://github.com/")}, variables...)
 	output, err := command.CombinedOutput()
 	return string(output), err
 }
@@ -106,10 +106,19 @@ func TestWorkflowSignsForTheRepositoriesOfOurImages(t *testing.T) {
 	}
 }
 
+func TestWorkflowOfAnotherOwnerSignsTheirImages(t *testing.T) {
+	own := "Acme/platform/" + workflowFile + "@refs/heads/main"
+	output, err := runWorkflow(t, "GITHUB_REPOSITORY=Acme/engine", "WORKFLOW="+own)
+	require.NoError(t, err, output)
+	assert.Contains(t, output, "repository=acme/engine ghcr.io/acme/engine@"+digest+"\n")
+	assert.Contains(t, output, "--certificate-identity https://github.com/"+own+"\n")
+}
+
 func TestWorkflowRefusesOtherCallers(t *testing.T) {
 	for _, variable := range []string{
 		"GITHUB_REPOSITORY=someone/engine", "GITHUB_REPOSITORY=not-inferadb/engine", "GITHUB_REPOSITORY=inferadb/engine-copy",
 		"GITHUB_EVENT_NAME=pull_request_target", "GITHUB_REF=refs/heads/main-copy", "GITHUB_REF=refs/pull/1/merge", "DIGEST=latest",
+		"WORKFLOW=", "WORKFLOW=acme/deploy/" + workflowFile + "@refs/heads/main",
 	} {
 		output, err := runWorkflow(t, variable)
 		assert.Error(t, err, variable)

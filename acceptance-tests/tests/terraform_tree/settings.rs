@@ -10,12 +10,17 @@ use test_support::repository;
 
 type Settings = BTreeMap<String, String>;
 
-/// Reads the settings of a cluster in the repository or in a copy of it.
+/// Reads the settings of a cluster in the repository or in a copy of it, without those that only
+/// `init` writes.
 pub(crate) fn read(root: &Path, cluster: &str) -> Settings {
     let text =
         fs::read_to_string(root.join(format!("flux/clusters/{cluster}/cluster-settings.yaml")))
             .unwrap();
-    serde_json::from_value(serde_saphyr::from_str::<Json>(&text).unwrap()["data"].take()).unwrap()
+    let mut settings: Settings =
+        serde_json::from_value(serde_saphyr::from_str::<Json>(&text).unwrap()["data"].take())
+            .unwrap();
+    settings.retain(|key, _| key != "REGISTRY_ACCESS" && !key.starts_with("SIGNATURE_"));
+    settings
 }
 
 /// Reads the settings of a cluster in the repository.

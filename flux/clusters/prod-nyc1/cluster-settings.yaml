@@ -1,5 +1,5 @@
 # Everything that differs between clusters. Manifests can use each setting as a variable.
-# The values come from Terraform's output `cluster_settings`.
+# The values come from Terraform's output `cluster_settings`, and from `flux inferadb init`.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -25,6 +25,11 @@ data:
   DNS_RECORD: "api"
   ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
   IMAGE_REPOSITORY: "ghcr.io/inferadb"
+  REGISTRY_ACCESS: "public"
+  SIGNATURE_SUBJECT: "https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main"
+  SIGNATURE_ISSUER: "https://token.actions.githubusercontent.com"
+  SIGNATURE_ACTION: "Deny"
+  SIGNATURE_FAILURE_POLICY: "Fail"
   ENGINE_REPLICAS_MIN: "3"
   ENGINE_REPLICAS_MAX: "15"
   CONTROL_REPLICAS_MIN: "2"

@@ -11,6 +11,7 @@ spec:
   components:
     - ../roles/DATABASE_ROLE
     - ../../clouds/PROVIDER_TYPE/workloads
+    - ../../components/registry/REGISTRY_ACCESS/apps
   dependsOn:
     - name: database
   interval: 5m # Flagger starts a canary after Flux has found the change healthy, so only the next run sees it fail

@@ -40,6 +40,7 @@ spec:
   path: ./flux/infrastructure/ENVIRONMENT/configs
   components:
     - ../../../clouds/PROVIDER_TYPE/workloads
+    - ../../../components/registry/REGISTRY_ACCESS/configs
   dependsOn:
     - name: controllers
   interval: 1h

@@ -86,6 +86,29 @@ replacements:
           delimiter: /
           index: 3
   - source:
+      kind: ConfigMap
+      name: cluster-settings
+      fieldPath: data.REGISTRY_ACCESS
+    targets: # …/components/registry/REGISTRY_ACCESS/…
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          name: configs
+        fieldPaths:
+          - spec.components.1
+        options:
+          delimiter: /
+          index: 5
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          name: apps
+        fieldPaths:
+          - spec.components.2
+        options:
+          delimiter: /
+          index: 4
+  - source:
       kind: FluxInstance
       name: flux
       fieldPath: spec.sync.kind

@@ -30,7 +30,8 @@ async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
 #[ignore = "needs terraform, helm, kustomize, aws"]
 async fn generates_everything_from_one_file() {
     let fork = Fork::without_terraform().await;
-    let options = "--domain example.org --size small --no-tailscale --admin-cidrs \
+    let options = "--require-signatures=false \
+                   --domain example.org --size small --no-tailscale --admin-cidrs \
                    198.51.100.0/24,203.0.113.7/32";
     assert_snapshot!(fork.init("production", options).await, @r"
       wrote environments/production.yaml
@@ -122,7 +123,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
     }
     assert_snapshot!(errors, @r"
     error: `image_repository` is not set. Registry and path that contain the images engine, control and dashboard. Pass `--image-repository`.
-    error: trial has no setting `domain`. Use one of: account, git_url, image_repository, allowed_client_cidrs, email, admin_cidrs, permissions_boundary, shared_account, activate_cost_tag.
+    error: trial has no setting `domain`. Use one of: account, git_url, image_repository, private_registry, image_signer, image_signer_issuer, require_signatures, allowed_client_cidrs, email, admin_cidrs, permissions_boundary, shared_account, activate_cost_tag.
     error: `git_url` is invalid. HTTPS URL of this Git repository, without credentials. Use a value such as `https://github.com/example/deploy.git`.
     error: `ledger=v1` is not the tag of an image. Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: engine, control, dashboard.
     error: environments/staging.yaml: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
@@ -149,7 +150,11 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     };
     let regions = "terraform/environments/production/regions.tf";
     let bootstrap = "flux inferadb bootstrap production --yes";
-    fork.init("production", "--domain example.org").await;
+    fork.init(
+        "production",
+        "--domain example.org --require-signatures=false",
+    )
+    .await;
     fork.replace(regions, "sfo1/aws", "sfo1/gcp");
     refuses(bootstrap, "`gcp_project` is missing").await;
     refuses("flux inferadb init production", "Pass `--gcp-project`").await;

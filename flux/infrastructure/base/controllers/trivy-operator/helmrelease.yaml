@@ -45,7 +45,7 @@ spec:
       scanJobsConcurrentLimit: 3
       scanJobTimeout: 15m
       builtInTrivyServer: true # otherwise, each scan downloads the vulnerability database
-      accessGlobalSecretsAndServiceAccount: false # no image needs a pull secret
+      accessGlobalSecretsAndServiceAccount: false # it could read every Secret. So it cannot scan private images
       # The first one starts the node collector, which mounts paths that Talos does not have. The second needs its results.
       infraAssessmentScannerEnabled: false
       clusterComplianceEnabled: false

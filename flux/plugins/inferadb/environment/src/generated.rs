@@ -76,7 +76,10 @@ impl Environment {
             files.push(self.file_with(format!("{}/gcp.tf", self.terraform_folder()), content));
         }
         for (folder, settings) in self.clusters()? {
-            let changes = self.cluster_settings(values, &settings)?.into_iter();
+            let changes = self
+                .cluster_settings(values, &settings)?
+                .into_iter()
+                .chain(self.image_settings(values));
             files.push(self.edit(
                 format!("{folder}/cluster-settings.yaml"),
                 changes.map(|(key, it)| (format!("/data/{key}"), it)),

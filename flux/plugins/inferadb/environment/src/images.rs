@@ -9,6 +9,11 @@ use crate::{Environment, EnvironmentError, GeneratedFile, Values, yaml_value};
 /// The last part of each image's name.
 pub const SERVICES: [&str; 3] = ["engine", "control", "dashboard"];
 
+const GITHUB_ISSUER: &str = "https://token.actions.githubusercontent.com";
+/// Matches no certificate, because it is neither a URL nor an email address. An empty subject could
+/// match all.
+const NO_SIGNER: &str = "nobody";
+
 /// An image that the clusters pull.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Image {
@@ -65,6 +70,36 @@ impl Environment {
             })
         };
         SERVICES.into_iter().map(image).collect()
+    }
+
+    /// Returns the settings that say how clusters pull and verify the images.
+    pub(crate) fn image_settings(&self, values: &Values) -> [(&'static str, String); 5] {
+        // An outage of Kyverno must neither admit what it would refuse, nor stop what it would
+        // only report.
+        let (action, failure_policy) = if values.requires_signatures(self) {
+            ("Deny", "Fail")
+        } else {
+            ("Audit", "Ignore")
+        };
+        let access = if values.has_private_registry() {
+            "private"
+        } else {
+            "public"
+        };
+        [
+            ("REGISTRY_ACCESS", access),
+            (
+                "SIGNATURE_SUBJECT",
+                values.text("image_signer").unwrap_or(NO_SIGNER),
+            ),
+            (
+                "SIGNATURE_ISSUER",
+                values.text("image_signer_issuer").unwrap_or(GITHUB_ISSUER),
+            ),
+            ("SIGNATURE_ACTION", action),
+            ("SIGNATURE_FAILURE_POLICY", failure_policy),
+        ]
+        .map(|(key, value)| (key, value.to_owned()))
     }
 
     /// Returns the overlay with other tags, by service.

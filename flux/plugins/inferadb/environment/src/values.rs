@@ -109,6 +109,34 @@ pub static SETTINGS: &[Setting] = &[
         "ghcr.io/example",
         "Registry and path that contain the images engine, control and dashboard",
     ),
+    optional(
+        "private_registry",
+        ON_AWS,
+        Format::Flag,
+        "true",
+        "Whether the images need the credentials in the secret `registry`. Defaults to `false`",
+    ),
+    optional(
+        "image_signer",
+        "regions",
+        Format::Text(r"(https://|[A-Za-z0-9][A-Za-z0-9._+-]*@)[A-Za-z0-9._~:@+/-]*[A-Za-z0-9]"),
+        "https://github.com/example/deploy/.github/workflows/sign-image.yaml@refs/heads/main",
+        "Identity that signs the images with cosign",
+    ),
+    optional(
+        "image_signer_issuer",
+        "regions",
+        Format::Text(r"https://[A-Za-z0-9._~:/-]*[A-Za-z0-9/]"),
+        "https://gitlab.com",
+        "OIDC issuer of the signer, unless that is a workflow on GitHub",
+    ),
+    optional(
+        "require_signatures",
+        "regions",
+        Format::Flag,
+        "false",
+        "Whether clusters refuse unsigned images. Defaults to `true` in production",
+    ),
     required(
         "allowed_client_cidrs",
         ON_AWS,
@@ -358,13 +386,20 @@ impl Values {
 
     /// Returns the required settings that have no value.
     pub fn missing(&self, environment: &Environment) -> Vec<&'static Setting> {
-        let is_missing = |setting: &&Setting| {
-            !self.0.contains_key(setting.key)
-                && (setting.is_required
+        let is_needed = |setting: &Setting| match setting.key {
+            "image_signer" => self.requires_signatures(environment),
+            "image_signer_issuer" => self
+                .text("image_signer")
+                .is_some_and(|signer| !signer.starts_with("https://github.com/")),
+            _ => {
+                setting.is_required
                     || setting
                         .required_on
-                        .is_some_and(|cloud| environment.uses_cloud(cloud)))
+                        .is_some_and(|cloud| environment.uses_cloud(cloud))
+            }
         };
+        let is_missing =
+            |setting: &&Setting| !self.0.contains_key(setting.key) && is_needed(setting);
         SETTINGS
             .iter()
             .filter(|setting| setting.applies_to(environment))
@@ -393,6 +428,18 @@ impl Values {
             return Ok(());
         };
         Err(Error::Usage(format!("{file}: {problem}")).into())
+    }
+
+    /// Returns whether the clusters refuse images without a signature of `image_signer`.
+    pub fn requires_signatures(&self, environment: &Environment) -> bool {
+        self.get("require_signatures")
+            .as_bool()
+            .unwrap_or(environment.name == "production")
+    }
+
+    /// Returns whether the images need credentials.
+    pub fn has_private_registry(&self) -> bool {
+        self.get("private_registry") == true
     }
 
     /// Returns whether the APIs of private regions have public addresses.
@@ -469,6 +516,9 @@ mod tests {
             ("image_repository", json!("ghcr.io")),
             ("image_repository", json!("example/team")),
             ("image_repository", json!("ghcr.io/a', 'docker.io")),
+            ("image_signer", json!("")),
+            ("image_signer", json!("https://github.com/example/*")),
+            ("image_signer", json!("https://example.com/a\nissuer: b")),
             ("allowed_client_cidrs", json!([])),
             ("allowed_client_cidrs", json!(["203.0.113.7/8"])),
             ("domain", json!("example.com\n")),

@@ -6,7 +6,10 @@ use base64::engine::general_purpose::STANDARD;
 use inferadb_fleet::error::Error as FleetError;
 use inferadb_fleet::http::{Client, api_url};
 use inferadb_terminal::error::{Error, Result};
-use oci_client::manifest::{self, OciManifest, Platform};
+use oci_client::manifest::{self, OciImageIndex, OciManifest, Platform};
+use sha2::{Digest as _, Sha256};
+
+use crate::secret::Secret;
 
 const IMAGE_TYPES: [&str; 4] = [
     manifest::OCI_IMAGE_INDEX_MEDIA_TYPE,
@@ -35,58 +38,98 @@ fn is_granted(url: &str, status: u16) -> Result<bool> {
     }
 }
 
-/// An image that anybody can pull.
-#[derive(Debug)]
-pub(crate) struct PublicImage {
-    /// Its processors, such as `amd64`. Empty if the registry does not say.
-    pub(crate) architectures: Vec<String>,
+/// Returns the value of the header `Authorization`.
+pub(crate) fn basic_authorization(username: &str, password: &str) -> Secret {
+    let credentials = Secret::from(format!("{username}:{password}"));
+    let mut header = "Basic ".to_owned();
+    STANDARD.encode_string(credentials.expose(), &mut header);
+    header.into()
 }
 
-/// Returns `None` unless anybody can pull the image. As with Docker, only a registry on loopback
-/// has no TLS.
-pub(crate) fn public_image(name: &str, tag: &str) -> Result<Option<PublicImage>> {
-    let scheme = if name.starts_with("127.0.0.1:") {
-        "http"
-    } else {
-        "https"
-    };
-    let repository = api_url(&format!("{scheme}://{name}")).unwrap_or_default();
-    let client = Client::for_server(&repository).map_err(request_error)?;
-    let url = format!("{repository}/manifests/{tag}");
-    let response = match client.send_anonymously(&url, &IMAGE_TYPES.join(", ")) {
-        // Registries refuse a token for a private repository.
-        Err(FleetError::HttpStatus {
-            status: 400..=409, ..
-        }) => return Ok(None),
-        response => response.map_err(request_error)?,
-    };
-    if !is_granted(&url, response.status)? {
-        return Ok(None);
+/// The repository of one image in a registry.
+pub(crate) struct ImageRepository {
+    url: String,
+    client: Client,
+    authorization: Option<Secret>,
+}
+
+impl ImageRepository {
+    /// As with Docker, only a registry on loopback has no TLS.
+    pub(crate) fn new(name: &str, authorization: Option<Secret>) -> Result<Self> {
+        let scheme = if name.starts_with("127.0.0.1:") {
+            "http"
+        } else {
+            "https"
+        };
+        let url = api_url(&format!("{scheme}://{name}")).unwrap_or_default();
+        let client = Client::for_server(&url).map_err(request_error)?;
+        Ok(Self {
+            url,
+            client,
+            authorization,
+        })
     }
-    // An index lists its platforms. A single image has its own in its configuration.
-    let platforms: Vec<Platform> = match serde_json::from_slice(&response.body) {
-        Ok(OciManifest::ImageIndex(index)) => index
-            .manifests
-            .into_iter()
-            .filter_map(|image| image.platform)
-            .collect(),
-        Ok(OciManifest::Image(image)) => {
-            let config = client.get(&format!("{repository}/blobs/{}", image.config.digest));
-            Vec::from_iter(
-                config
-                    .ok()
-                    .and_then(|body| serde_json::from_slice(&body).ok()),
-            )
-        }
-        Err(_) => Vec::new(),
-    };
-    // Attestations have the architecture `unknown`.
-    let architectures = platforms
-        .iter()
-        .map(|platform| platform.architecture.to_string())
-        .filter(|name| name != "unknown")
-        .collect();
-    Ok(Some(PublicImage { architectures }))
+
+    fn get(&self, path: &str) -> Result<Option<Vec<u8>>> {
+        let url = format!("{}/{path}", self.url);
+        let authorization = self.authorization.as_ref().map(Secret::expose);
+        let response =
+            match self
+                .client
+                .send_to_registry(&url, &IMAGE_TYPES.join(", "), authorization)
+            {
+                // Registries refuse a token for a private repository.
+                Err(FleetError::HttpStatus {
+                    status: 400..=409, ..
+                }) => return Ok(None),
+                response => response.map_err(request_error)?,
+            };
+        Ok(is_granted(&url, response.status)?.then_some(response.body))
+    }
+
+    /// Returns `None` if the tag does not exist, or if the registry denies access.
+    pub(crate) fn manifest(&self, tag: &str) -> Result<Option<Vec<u8>>> {
+        self.get(&format!("manifests/{tag}"))
+    }
+
+    /// Returns an image's processors, such as `amd64`. Empty if the registry does not say.
+    pub(crate) fn architectures(&self, manifest: &[u8]) -> Vec<String> {
+        // An index lists its platforms. A single image has its own in its configuration.
+        let platforms: Vec<Platform> = match serde_json::from_slice(manifest) {
+            Ok(OciManifest::ImageIndex(index)) => index
+                .manifests
+                .into_iter()
+                .filter_map(|image| image.platform)
+                .collect(),
+            Ok(OciManifest::Image(image)) => {
+                let config = self.get(&format!("blobs/{}", image.config.digest));
+                Vec::from_iter(
+                    config
+                        .ok()
+                        .and_then(|body| serde_json::from_slice(&body?).ok()),
+                )
+            }
+            Err(_) => Vec::new(),
+        };
+        // Attestations have the architecture `unknown`.
+        platforms
+            .iter()
+            .map(|platform| platform.architecture.to_string())
+            .filter(|name| name != "unknown")
+            .collect()
+    }
+
+    /// Returns whether anything is attached to an image, as the signatures of cosign 3 are:
+    /// <https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md#listing-referrers>
+    pub(crate) fn has_referrers(&self, manifest: &[u8]) -> Result<bool> {
+        let digest = hex::encode(Sha256::digest(manifest));
+        let index = match self.get(&format!("referrers/sha256:{digest}"))? {
+            None => self.manifest(&format!("sha256-{digest}"))?,
+            index => index,
+        };
+        let index = index.and_then(|body| serde_json::from_slice::<OciImageIndex>(&body).ok());
+        Ok(index.is_some_and(|index| !index.manifests.is_empty()))
+    }
 }
 
 /// What credentials can do in a Git repository.
@@ -108,16 +151,13 @@ pub(crate) fn git_access(
 ) -> Result<Option<GitAccess>> {
     let url = url.trim_end_matches('/');
     let client = Client::for_server(url).map_err(request_error)?;
-    let authorization = format!(
-        "Basic {}",
-        STANDARD.encode(format!("{username}:{password}"))
-    );
+    let authorization = basic_authorization(username, password);
     let advertisement = |service: &str| {
         let response = client
             .send(
                 &format!("{url}/info/refs?service={service}"),
                 "*/*",
-                Some(&authorization),
+                Some(authorization.expose()),
             )
             .map_err(request_error)?;
         let text = String::from_utf8_lossy(&response.body).into_owned();
@@ -213,10 +253,13 @@ mod tests {
             ("/v2/a/manifests/single", ok(&single.to_string())),
             ("/v2/a/blobs/sha256:1", ok(&platform("arm64").to_string())),
         ]);
+        let repository = ImageRepository::new(&format!("{registry}/a"), None).unwrap();
         let read = |tag| {
-            public_image(&format!("{registry}/a"), tag)
-                .unwrap()
-                .map(|image| image.architectures.join(" "))
+            Some(
+                repository
+                    .architectures(&repository.manifest(tag).unwrap()?)
+                    .join(" "),
+            )
         };
         assert_eq!(
             ["index", "single", "missing"].map(read),

@@ -3,8 +3,9 @@ kind: ImageValidatingPolicy
 metadata:
   name: image-signatures
 spec:
-  validationActions: [Audit]
-  failurePolicy: Ignore
+  validationActions:
+    - ${SIGNATURE_ACTION}
+  failurePolicy: ${SIGNATURE_FAILURE_POLICY}
   webhookConfiguration:
     timeoutSeconds: 20 # for Sigstore's keys, and several requests to the registry
   matchConstraints:
@@ -18,14 +19,14 @@ spec:
     - name: starts-an-inferadb-image
       expression: >-
         (object.spec.containers + object.spec.?initContainers.orValue([]) + object.spec.?ephemeralContainers.orValue([])).exists(c,
-          c.image.startsWith('ghcr.io/inferadb/') && (
+          c.image.startsWith('${IMAGE_REPOSITORY}/') && (
             request.operation != 'UPDATE' ||
             !(oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) + oldObject.spec.?ephemeralContainers.orValue([]))
               .exists(old, old.image == c.image)
           )
         )
   matchImageReferences:
-    - glob: ghcr.io/inferadb/*
+    - glob: ${IMAGE_REPOSITORY}/*
   validationConfigurations:
     # A tag could move between the check and the pull.
     mutateDigest: true
@@ -36,9 +37,8 @@ spec:
       cosign:
         keyless:
           identities:
-            # Only the branch: GitHub also resolves the commits of forks in this repository.
-            - issuer: https://token.actions.githubusercontent.com
-              subject: https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main
+            - issuer: ${SIGNATURE_ISSUER}
+              subject: ${SIGNATURE_SUBJECT}
         ctlog:
           url: https://rekor.sigstore.dev
   # `cosign sign` writes an in-toto statement of this type.
@@ -51,13 +51,13 @@ spec:
         (images.containers + images.initContainers + images.ephemeralContainers).all(i,
           verifyAttestationSignatures(i, attestations.signature, [attestors.workflow]) > 0
         )
-      message: An image of InferaDB has no valid signature. Sign it with the workflow sign-image.yaml of inferadb/deploy.
+      message: An image in the ${REGISTRY_ACCESS} repository ${IMAGE_REPOSITORY} has no valid signature from ${SIGNATURE_SUBJECT}. Sign it, or correct `image_signer`.
     # Each repository that calls the workflow gets its identity, so the workflow adds the caller to what it signs. The certificate
     # names the caller too, but Kyverno 1.19 ignores `additionalExtensions` in this kind of policy.
     - expression: >-
         (images.containers + images.initContainers + images.ephemeralContainers).all(i,
           extractPayload(i, attestations.signature).subject.exists(s,
-            s.?annotations.?repository.orValue('') == i.split('@')[0].split(':')[0].replace('ghcr.io/', '')
+            s.?annotations.?repository.orValue('') == i.split('/', 2)[1].split('@')[0].split(':')[0]
           )
         )
-      message: An image of InferaDB was signed for another repository. Sign ghcr.io/inferadb/NAME from the repository inferadb/NAME.
+      message: An image was signed for another repository. Sign REGISTRY/PATH with the annotation repository=PATH.

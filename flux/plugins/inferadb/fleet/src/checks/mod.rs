@@ -20,6 +20,7 @@ mod references;
 mod rules;
 mod schemas;
 mod selection;
+mod signatures;
 mod variables;
 mod versions;
 mod waivers;

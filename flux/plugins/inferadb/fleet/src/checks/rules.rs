@@ -6,8 +6,8 @@
 use super::references::ReferenceType;
 use super::{
     Checker, Violation, api_versions, builds, chart_paths, charts, dependencies, inclusion,
-    kustomization_files, network_policies, ownership, references, schemas, variables, versions,
-    waivers,
+    kustomization_files, network_policies, ownership, references, schemas, signatures, variables,
+    versions, waivers,
 };
 
 /// A rule that objects must follow.
@@ -154,6 +154,12 @@ static RULES: &[Rule] = &[
         requirement: "Container images have a digest, or a tag other than `latest`",
         is_strict: true,
         check: versions::find_unpinned_images,
+    },
+    Rule {
+        id: "signature-policy",
+        requirement: "Kyverno's image validating policies match at least one image of their cluster",
+        is_strict: true,
+        check: signatures::find_idle_policies,
     },
     Rule {
         id: "chart",

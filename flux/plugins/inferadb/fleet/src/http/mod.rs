@@ -1,4 +1,4 @@
-//! Anonymous downloads, with mirrors, retries and limits. Proxies and certificate authorities come
+//! Downloads, with mirrors, retries and limits. Proxies and certificate authorities come
 //! from the environment.
 
 mod resolver;
@@ -106,13 +106,21 @@ impl Client {
     /// anonymous one.
     pub(crate) fn get_as(&self, url: &str, accept: &str) -> Result<Vec<u8>> {
         let url = self.mirrored(url);
-        body(&url, self.send_anonymously(&url, accept)?)
+        body(&url, self.send_to_registry(&url, accept, None)?)
     }
 
-    /// Returns the response with any status, after it has requested an anonymous token if
-    /// necessary.
-    pub fn send_anonymously(&self, url: &str, accept: &str) -> Result<Response> {
+    /// Returns the response with any status, after it has answered the registry's challenge.
+    /// Without `authorization`, it requests an anonymous token.
+    pub fn send_to_registry(
+        &self,
+        url: &str,
+        accept: &str,
+        authorization: Option<&str>,
+    ) -> Result<Response> {
         let mut response = self.send(url, accept, None)?;
+        // A server that the registry redirects to must not say where the password goes.
+        let authorization = authorization
+            .filter(|_| Url::parse(url).is_ok_and(|url| url.origin() == response.url.origin()));
         if response.status == 401
             && let Some(token_url) = token_url(&response.challenge)
         {
@@ -127,7 +135,10 @@ impl Client {
                 ));
             }
             let token_url = self.mirrored(&token_url);
-            let answer = body(&token_url, self.send(&token_url, "application/json", None)?)?;
+            let answer = body(
+                &token_url,
+                self.send(&token_url, "application/json", authorization)?,
+            )?;
             let (RegistryToken::Token { token }
             | RegistryToken::AccessToken {
                 access_token: token,
@@ -138,6 +149,8 @@ impl Client {
                 accept,
                 Some(&format!("Bearer {token}")),
             )?;
+        } else if response.status == 401 && authorization.is_some() {
+            response = self.send(url, accept, authorization)?;
         }
         Ok(response)
     }

@@ -9,7 +9,7 @@ use clouds::ProviderType;
 use inferadb_environment::{Environment, Format, SERVICES, Setting, Values};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print_message;
+use inferadb_terminal::output::{print_message, print_note};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
@@ -67,6 +67,18 @@ pub struct InitArgs {
     /// `flux/apps/ENVIRONMENT`
     #[arg(long, value_name = "[IMAGE=]TAG")]
     image_tag: Vec<String>,
+    /// Whether the images need credentials, which `bootstrap` asks for [default: false]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    private_registry: Option<bool>,
+    /// Identity that signs the images with cosign, such as the URL of a workflow
+    #[arg(long, value_name = "IDENTITY")]
+    image_signer: Option<String>,
+    /// OIDC issuer of the signer, unless that is a workflow on GitHub
+    #[arg(long, value_name = "URL")]
+    image_signer_issuer: Option<String>,
+    /// Whether clusters refuse unsigned images [default: true in production]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    require_signatures: Option<bool>,
     /// CIDR blocks allowed to reach InferaDB
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     allowed_client_cidrs: Vec<String>,
@@ -135,7 +147,8 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     for (key, value) in args.values() {
         values.set(&environment, key, value).map_err(Error::new)?;
     }
-    for setting in values.missing(&environment) {
+    // An answer can make another value necessary.
+    while let Some(&setting) = values.missing(&environment).first() {
         ask(&root, &environment, setting, &mut values).await?;
     }
     values.check_complete(&environment)?;
@@ -186,6 +199,10 @@ impl InitArgs {
             ("digitalocean_team", json!(self.digitalocean_team)),
             ("git_url", json!(self.git_url)),
             ("image_repository", json!(self.image_repository)),
+            ("private_registry", json!(self.private_registry)),
+            ("image_signer", json!(self.image_signer)),
+            ("image_signer_issuer", json!(self.image_signer_issuer)),
+            ("require_signatures", json!(self.require_signatures)),
             ("allowed_client_cidrs", list(&self.allowed_client_cidrs)),
             ("email", json!(self.email)),
             ("domain", json!(self.domain)),
@@ -212,6 +229,11 @@ async fn ask(
     let key = setting.key;
     let has_terminal = std::io::stdin().is_terminal();
     let option = format!("--{}", key.replace('_', "-"));
+    if key == "image_signer" {
+        print_note(
+            "clusters will refuse unsigned images. To allow them, pass `--require-signatures=false`.",
+        );
+    }
     let default = match key {
         "account" => account_of_credentials(root, environment.name()).await,
         "digitalocean_team" => Account::team_of_token().await.ok(),

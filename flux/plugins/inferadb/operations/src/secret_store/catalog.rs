@@ -79,6 +79,11 @@ pub static SECRETS: &[Entry] = &[
         &["bucket", "region"],
         "bucket for snapshots of etcd",
     ),
+    asked(
+        "registry",
+        &["username", "password"],
+        "account that pulls the images",
+    ),
     asked("slack", &["token"], "token of the Slack bot"),
     asked("pagerduty", &["routing_key"], "routing key of PagerDuty"),
     asked("heartbeat", &["url"], "URL that expects heartbeats"),

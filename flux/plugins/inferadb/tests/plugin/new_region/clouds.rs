@@ -27,10 +27,13 @@ fn writes_the_settings_that_init_derives() {
             setting("FDB_BACKUP_URL")
                 .starts_with("blobstore://@s3.eu-west-2.amazonaws.com/staging-lon1?")
         );
-        let files = Environment::open(repo.path(), "staging")
-            .unwrap()
-            .generated_files(&Values::default())
-            .unwrap();
+        let environment = Environment::open(repo.path(), "staging").unwrap();
+        let first = read(&repo, "flux/clusters/staging-nyc1/cluster-settings.yaml");
+        let signer =
+            serde_saphyr::from_str::<Value>(&first).unwrap()["data"]["SIGNATURE_SUBJECT"].take();
+        let mut values = Values::default();
+        values.set(&environment, "image_signer", signer).unwrap();
+        let files = environment.generated_files(&values).unwrap();
         assert_eq!(
             files
                 .iter()

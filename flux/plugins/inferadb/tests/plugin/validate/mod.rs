@@ -11,6 +11,7 @@ mod not_checked;
 mod reports;
 mod rules;
 mod settings;
+mod signatures;
 mod working_fleets;
 
 use crate::repo::{Ran, Repo};

@@ -3,18 +3,16 @@
 
 use clouds::ProviderType;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print_warning;
 use inferadb_terminal::process::find_on_path;
 
 use super::git::{self, Git};
 use super::secrets::{self, Secrets};
-use super::{Phase, Run, delegation, flux, manifests, quotas};
-use crate::deployment::{Account, blocking};
+use super::{Phase, Run, delegation, flux, images, manifests, quotas};
+use crate::deployment::Account;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::process::Program;
 use crate::progress::Step;
-use crate::remote;
 
 /// What the checks have found out.
 pub(super) struct Checked {
@@ -99,22 +97,24 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         delegation::check(run, domain, zone).await?;
     }
     let git = git::check(run, !without_flux.is_empty()).await?;
-    let mut has_images = true;
-    if run.includes(Phase::Ready) {
-        match images(run).await {
-            // Dev's database and controllers are useful without the services.
-            Err(error) if deployment.is_on_docker() => {
-                print_warning(&format!("InferaDB's services will not start: {error}"));
-                has_images = false;
-            }
-            result => result?,
-        }
-    }
+    // Nobody should type secrets for a run that then fails, unless the check needs one of them.
+    let (has_images, secrets) = if deployment.values.has_private_registry() {
+        let secrets = secrets::prepare(run).await?;
+        (
+            images::check(run, secrets.get("registry").await?).await?,
+            secrets,
+        )
+    } else {
+        (
+            images::check(run, None).await?,
+            secrets::prepare(run).await?,
+        )
+    };
     Ok(Checked {
         account,
         git,
         has_images,
-        secrets: secrets::prepare(run).await?,
+        secrets,
         without_flux,
     })
 }
@@ -212,44 +212,4 @@ async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
         None => true,
     };
     Ok(has_token && flux::has_same_url(&instance, &manifests::instance(cluster).await?))
-}
-
-async fn images(run: &Run<'_>) -> Result<()> {
-    let deployment = run.deployment;
-    let step = Step::start("Checking the images");
-    for image in deployment.environment.images(&deployment.values)? {
-        let reference = format!("{}:{}", image.name, image.tag);
-        let Some(found) = blocking(move || remote::public_image(&image.name, &image.tag)).await?
-        else {
-            return Err(Error::new(format!(
-                "the image {reference} does not exist or is not public"
-            ))
-            .next(format!(
-                "Push it as docs/images.md describes, or run `flux inferadb init {} --image-tag \
-                 {}=TAG`.",
-                deployment.name(),
-                image.service
-            )));
-        };
-        // Docker builds for the user's own processor. It is no error, because AWS has machine types
-        // with ARM too.
-        if !(deployment.is_on_docker()
-            || found.architectures.is_empty()
-            || found.architectures.iter().any(|it| it == "amd64"))
-        {
-            step.print(&format!(
-                "! {reference} is only built for {}. The default machine types need `docker \
-                 build --platform linux/amd64`.",
-                found.architectures.join(" and ")
-            ));
-        }
-    }
-    step.finish(format!(
-        "Images in {}",
-        deployment
-            .values
-            .text("image_repository")
-            .unwrap_or_default()
-    ));
-    Ok(())
 }

@@ -8,6 +8,7 @@ mod checks;
 mod delegation;
 mod flux;
 mod git;
+mod images;
 mod infrastructure;
 mod manifests;
 mod quotas;

@@ -154,6 +154,7 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
         }
         // For the region of a drill.
         "fdb-dr" => (Need::Optional, values.has_tailscale(environment)),
+        "registry" => (Need::Required, values.has_private_registry()),
         "tailscale" => (Need::Optional, environment.declares("tailscale")),
         "etcd-snapshots" => (Need::Optional, environment.declares("etcd_snapshots")),
         "slack" | "pagerduty" | "heartbeat" | "tailnet" => {
@@ -219,6 +220,15 @@ async fn collect(
 }
 
 impl Secrets {
+    /// Returns the value that a key has, or will get.
+    pub(super) async fn get(&self, key: &str) -> Result<Option<Properties>> {
+        match (self.new.iter().find(|(new, _)| *new == key), &self.store) {
+            (Some((_, properties)), _) => Ok(Some(properties.clone())),
+            (None, Some(store)) => store.get(key).await,
+            (None, None) => Ok(None),
+        }
+    }
+
     pub(super) fn new_keys(&self) -> Vec<&'static str> {
         self.new.iter().map(|(key, _)| *key).collect()
     }

@@ -1,5 +1,7 @@
 //! The checks of `bootstrap` that need no Terraform. The acceptance tests run the whole command.
 
+mod images;
+
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 
@@ -42,30 +44,46 @@ fn trial() -> Workspace {
 }
 
 fn run(workspace: &Workspace, arguments: &str) -> Run {
+    run_with(workspace, arguments, &[])
+}
+
+fn run_with(workspace: &Workspace, arguments: &str, variables: &[(&str, &str)]) -> Run {
     Run::of(
         workspace
             .command(arguments)
+            .envs(variables.iter().copied())
             .env("TF_BIN", workspace.path("home/terraform")),
     )
 }
 
-/// Gives the cluster an API that answers every request with this status.
-fn answer_with(workspace: &Workspace, status: u16) {
+/// Answers each request with the status line, headers and body that `answer` returns for its path
+/// and its authorization. Returns the address, which replaces `HOST` in answers.
+fn serve(answer: impl Fn(&str, &str) -> String + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    workspace.add_credentials(
-        "trial-nyc1",
-        &format!("http://{}", listener.local_addr().unwrap()),
-        "",
-    );
+    let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
-            BufReader::new(&stream)
-                .lines()
-                .map_while(Result::ok)
-                .find(String::is_empty);
-            let _ = write!(stream, "HTTP/1.0 {status} Status\r\n\r\n{{}}");
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            let path = head.first().and_then(|line| line.split(' ').nth(1));
+            let authorization = head
+                .iter()
+                .find_map(|line| line.strip_prefix("authorization: "));
+            let answer = answer(path.unwrap_or_default(), authorization.unwrap_or_default());
+            let _ = write!(
+                stream,
+                "HTTP/1.0 {}",
+                answer.replace("HOST", &address.to_string())
+            );
         }
     });
+    address.to_string()
+}
+
+/// Gives the cluster an API that answers every request with this status.
+fn answer_with(workspace: &Workspace, status: u16) {
+    let address = serve(move |_, _| format!("{status} Status\r\n\r\n{{}}"));
+    workspace.add_credentials("trial-nyc1", &format!("http://{address}"), "");
 }
 
 #[test]
@@ -213,7 +231,7 @@ fn upgrades_the_locked_provider_but_never_downgrades_it() {
         test_support::repository().display(),
         terraform = test_support::program("terraform").display(),
     ));
-    let address = include_str!("../../../../../provider/package/address").trim();
+    let address = include_str!("../../../../../../provider/package/address").trim();
     let entry = |version| format!("provider \"{address}\" {{\n  version     = \"{version}\"\n");
     let lock = format!("{folder}/.terraform.lock.hcl");
     let read = || std::fs::read_to_string(workspace.path(&lock)).unwrap();

@@ -1,0 +1,126 @@
+//! The registry and the signer in an environment's file reach every object that needs them.
+
+use inferadb_environment::{Environment, Values};
+use serde_json::{Value as Json, json};
+use test_support::repository;
+
+use crate::apps::list;
+use crate::oracle::answers_for;
+use crate::tree::setting;
+
+const REPOSITORY: &str = "registry.example.com:5000/acme/team";
+const SIGNER: &str = "https://gitlab.com/acme/images//.gitlab-ci.yml@refs/heads/main";
+
+/// Returns the objects of `configs` and `apps`, after `init` with these further values.
+fn build(cluster: &str, more: &[(&str, Json)]) -> Vec<Json> {
+    let copy = tempfile::tempdir().unwrap();
+    let mut shell = std::process::Command::new("sh");
+    let script = r#"tar -c --exclude flux/plugins flux | tar -x -C "$0""#;
+    shell
+        .args(["-c", script])
+        .arg(copy.path())
+        .current_dir(repository());
+    assert!(shell.status().unwrap().success());
+
+    let environment = Environment::open(repository(), &setting(cluster, "ENVIRONMENT")).unwrap();
+    let mut values = Values::default();
+    for (key, value) in [("image_repository", json!(REPOSITORY))].iter().chain(more) {
+        values.set(&environment, key, value.clone()).unwrap();
+    }
+    for file in environment.generated_files(&values).unwrap() {
+        file.write(copy.path()).unwrap();
+    }
+    let objects = |job: Json| {
+        let answer = answers_for(copy.path(), &[job]).remove(0);
+        answer["objects"]
+            .as_array()
+            .unwrap_or_else(|| panic!("{answer}"))
+            .clone()
+    };
+    let root = objects(json!({"kustomization": {
+        "apiVersion": "kustomize.toolkit.fluxcd.io/v1",
+        "kind": "Kustomization",
+        "metadata": {"name": "flux-system", "namespace": "flux-system"},
+        "spec": {"path": format!("flux/clusters/{cluster}")},
+    }}));
+    let settings = named(&root, "cluster-settings").to_string();
+    let layers = ["configs", "apps"].map(|name| {
+        let mut kustomization = named(&root, name).clone();
+        kustomization["spec"]
+            .as_object_mut()
+            .unwrap()
+            .remove("decryption");
+        objects(json!({"kustomization": kustomization, "objects": settings}))
+    });
+    layers.concat()
+}
+
+fn named<'o>(objects: &'o [Json], name: &str) -> &'o Json {
+    objects
+        .iter()
+        .find(|object| object["metadata"]["name"] == name)
+        .unwrap()
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn the_policy_trusts_only_the_own_signer_and_production_enforces_it() {
+    let issuer = "https://gitlab.com";
+    for (required, action, failure_policy) in
+        [(None, "Deny", "Fail"), (Some(false), "Audit", "Ignore")]
+    {
+        let mut values = vec![
+            ("image_signer", json!(SIGNER)),
+            ("image_signer_issuer", json!(issuer)),
+        ];
+        values.extend(required.map(|required| ("require_signatures", json!(required))));
+        let objects = build("prod-nyc1", &values);
+        let policy = &named(&objects, "image-signatures")["spec"];
+        assert_eq!(policy["validationActions"], json!([action]));
+        assert_eq!(policy["failurePolicy"], failure_policy);
+        assert_eq!(
+            policy["matchImageReferences"][0]["glob"],
+            format!("{REPOSITORY}/*")
+        );
+        assert_eq!(
+            policy["attestors"][0]["cosign"]["keyless"]["identities"],
+            json!([{"issuer": issuer, "subject": SIGNER}])
+        );
+        assert!(!policy.to_string().contains("ghcr.io"), "{policy}");
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn whatever_reads_a_private_registry_has_its_credentials() {
+    for cluster in ["staging-nyc1", "prod-sfo1"] {
+        let objects = build(cluster, &[("private_registry", json!(true))]);
+        let of_kind = |kind: &'static str| objects.iter().filter(move |it| it["kind"] == kind);
+        let store = of_kind("ClusterSecretStore").next().unwrap();
+        let mut readers = 0;
+        for object in objects
+            .iter()
+            .filter(|it| it.to_string().contains(REPOSITORY))
+        {
+            let spec = &object["spec"];
+            let secret = match object["kind"].as_str().unwrap() {
+                "ExternalSecret" | "ValidatingPolicy" => continue,
+                "ImageValidatingPolicy" => &spec["credentials"]["secrets"][0],
+                "ResourceSetInputProvider" => &spec["secretRef"]["name"],
+                _ => &spec["template"]["spec"]["imagePullSecrets"][0]["name"],
+            };
+            let namespace = object["metadata"]["namespace"]
+                .as_str()
+                .unwrap_or("kyverno");
+            let mut copies = of_kind("ExternalSecret").map(|copy| &copy["metadata"]);
+            assert!(
+                copies.any(|copy| copy["name"] == *secret && copy["namespace"] == namespace),
+                "{cluster}: {}",
+                object["metadata"]
+            );
+            assert!(list(&store["spec"]["conditions"][0]["namespaces"]).any(|it| it == namespace));
+            readers += 1;
+        }
+        assert!(readers >= 3, "{cluster}");
+    }
+}

@@ -1,0 +1,98 @@
+//! Checks that the clusters can pull the images, and will find the signatures that they require.
+
+use inferadb_environment::Image;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
+
+use super::{Phase, Run};
+use crate::deployment::{Deployment, blocking};
+use crate::progress::Step;
+use crate::remote::{ImageRepository, basic_authorization};
+use crate::secret::Secret;
+use crate::secret_store::Properties;
+
+/// Returns whether the services can start. `credentials` is the secret `registry`.
+pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Result<bool> {
+    if !run.includes(Phase::Ready) {
+        return Ok(true);
+    }
+    let authorization = credentials.and_then(|properties| {
+        Some(basic_authorization(
+            properties.get("username")?.expose(),
+            properties.get("password")?.expose(),
+        ))
+    });
+    match check_all(run.deployment, authorization).await {
+        // Dev's database and controllers are useful without the services.
+        Err(error) if run.deployment.is_on_docker() => {
+            print_warning(&format!("InferaDB's services will not start: {error}"));
+            Ok(false)
+        }
+        result => result.map(|()| true),
+    }
+}
+
+async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Result<()> {
+    let step = Step::start("Checking the images");
+    let needs_signature = deployment
+        .values
+        .requires_signatures(&deployment.environment);
+    for image in deployment.environment.images(&deployment.values)? {
+        let reference = format!("{}:{}", image.name, image.tag);
+        let environment = deployment.name().to_owned();
+        let authorization = authorization.clone();
+        let architectures =
+            blocking(move || inspect(&image, &environment, authorization, needs_signature)).await?;
+        // Docker builds for the user's own processor. It is no error, because AWS has machine types
+        // with ARM too.
+        if !(deployment.is_on_docker()
+            || architectures.is_empty()
+            || architectures.iter().any(|it| it == "amd64"))
+        {
+            step.print(&format!(
+                "! {reference} is only built for {}. The default machine types need `docker \
+                 build --platform linux/amd64`.",
+                architectures.join(" and ")
+            ));
+        }
+    }
+    step.finish(format!(
+        "Images in {}",
+        deployment
+            .values
+            .text("image_repository")
+            .unwrap_or_default()
+    ));
+    Ok(())
+}
+
+/// Returns the architectures of an image that the clusters can use.
+fn inspect(
+    image: &Image,
+    environment: &str,
+    authorization: Option<Secret>,
+    needs_signature: bool,
+) -> Result<Vec<String>> {
+    let Image { service, name, tag } = image;
+    let init = format!("flux inferadb init {environment}");
+    let reason = match authorization {
+        Some(_) => "the secret `registry` cannot read it",
+        None => "is not public",
+    };
+    let repository = ImageRepository::new(name, authorization)?;
+    let manifest = repository.manifest(tag)?.ok_or_else(|| {
+        Error::new(format!("the image {name}:{tag} does not exist or {reason}")).next(format!(
+            "Push it as docs/images.md describes, or run `{init} --image-tag {service}=TAG`."
+        ))
+    })?;
+    // Only Kyverno verifies who has signed it.
+    if needs_signature && !repository.has_referrers(&manifest)? {
+        return Err(Error::new(format!(
+            "the image {name}:{tag} has no signature, so {environment} would refuse it"
+        ))
+        .next(format!(
+            "Sign it as docs/supply-chain.md describes, or run `{init} --require-signatures=false`."
+        )));
+    }
+    Ok(repository.architectures(&manifest))
+}

@@ -1,0 +1,96 @@
+//! `bootstrap` asks the registry what the clusters will ask it.
+
+use serde_json::json;
+
+use super::{run, serve, trial};
+
+const CHECK: &str = "bootstrap trial --only ready --dry-run";
+const MANIFEST: &str = "200 OK\r\n\r\n{}";
+/// Of `{}`.
+const DIGEST: &str = "44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a";
+
+#[test]
+fn reads_private_images_with_the_stored_credentials() {
+    const LOGIN: &str = "Basic cm9ib3Q6cGxhbnRlZA=="; // robot:planted
+    let workspace = trial();
+    for (challenge, accepted) in [
+        (r#"Basic realm="registry""#, LOGIN),
+        (
+            r#"Bearer realm="http://HOST/token",service="a""#,
+            "Bearer pull",
+        ),
+    ] {
+        let registry = serve(move |path, authorization| match path {
+            "/token?service=a" if authorization == LOGIN => {
+                "200 OK\r\n\r\n{\"token\": \"pull\"}".to_owned()
+            }
+            _ if authorization == accepted => MANIFEST.to_owned(),
+            _ => format!("401 Unauthorized\r\nwww-authenticate: {challenge}\r\n\r\n"),
+        });
+        for (is_private, password, code, message) in [
+            (false, "planted", 2, "is not public"),
+            (
+                true,
+                "planted-wrong",
+                2,
+                "the secret `registry` cannot read it",
+            ),
+            (true, "planted", 0, "Images in 127.0.0.1"),
+        ] {
+            let options =
+                format!("--image-repository {registry}/acme --private-registry={is_private}");
+            run(&workspace, &format!("init trial {options}")).exits(0);
+            let secret = json!({ "username": "robot", "password": password });
+            workspace.write("provider/store/registry", &secret.to_string());
+            run(&workspace, CHECK)
+                .exits(code)
+                .says(message)
+                .hides(&["planted"]);
+        }
+    }
+    assert!(!workspace.transcripts().contains("planted"));
+
+    workspace.shell("rm provider/store/registry");
+    super::answer_with(&workspace, 404);
+    run(&workspace, "bootstrap trial --only secrets --dry-run")
+        .exits(2)
+        .says("INFERADB_SECRET_REGISTRY_USERNAME");
+}
+
+#[test]
+fn required_signatures_need_a_signer_and_signed_images() {
+    let workspace = trial();
+    let init = "init trial --require-signatures";
+    run(&workspace, init)
+        .exits(2)
+        .says("Pass `--image-signer`")
+        .says("--require-signatures=false");
+    let init = format!("{init} --image-signer ci@example.com");
+    run(&workspace, &init)
+        .exits(2)
+        .says("Pass `--image-signer-issuer`");
+
+    let bundle = json!({ "mediaType": "any", "digest": "sha256:1", "size": 1 });
+    for (location, referrers, code, message) in [
+        ("referrers/sha256:", json!([bundle]), 0, "Images in"),
+        ("manifests/sha256-", json!([bundle]), 0, "Images in"),
+        ("referrers/sha256:", json!([]), 2, "has no signature"),
+        (
+            "engine/referrers/sha256:",
+            json!([bundle]),
+            2,
+            "control:1f3c7a2 has no signature",
+        ),
+    ] {
+        let index = json!({ "schemaVersion": 2, "manifests": referrers });
+        let registry = serve(move |path, _| match path.strip_suffix(DIGEST) {
+            Some(start) if start.ends_with(location) => format!("200 OK\r\n\r\n{index}"),
+            Some(_) => "404 Not Found\r\n\r\n".to_owned(),
+            None => MANIFEST.to_owned(),
+        });
+        let options =
+            format!("--image-signer-issuer https://example.com --image-repository {registry}/acme");
+        run(&workspace, &format!("{init} {options}")).exits(0);
+        run(&workspace, CHECK).exits(code).says(message);
+    }
+}
