@@ -61,10 +61,11 @@ async fn assert_protected(tree: &Tree) {
 async fn assert_refuses_another_environment(tree: &Tree) {
     tree.get(OTHER_ACCOUNT).await;
     let bucket = "-var=state_bucket=inferadb-other-states";
-    tree.plan(OTHER_ACCOUNT, &[bucket])
-        .await
-        .fails()
-        .says(&["already has another environment", "shared_account"]);
+    tree.plan(OTHER_ACCOUNT, &[bucket]).await.fails().says(&[
+        "already has another environment",
+        "the IAM role inferadb-",
+        "shared_account",
+    ]);
     tree.plan(
         OTHER_ACCOUNT,
         &[bucket, "-var=shared_account=true", "-var=zone=example.org"],

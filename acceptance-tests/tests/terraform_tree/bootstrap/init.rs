@@ -196,3 +196,24 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     .await;
     assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, helm, aws"]
+async fn enter_keeps_each_tag_and_opens_nothing() {
+    let fork = Fork::without_terraform().await;
+    let init = "flux inferadb init trial --account 123456789012 --git-url https://example.com/a.git \
+                --image-repository ghcr.io/example --email ops@example.com \
+                --allowed-client-cidrs 0.0.0.0/0";
+    let mut session = fork.spawn_on_terminal(init).await;
+    session.answer("[y/N]", "").await;
+    assert_eq!(session.finish().await.code, Some(2));
+    assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
+
+    let mut session = fork.spawn_on_terminal(init).await;
+    session.answer("[y/N]", "y").await;
+    for question in ["/engine [", "/control [", "/dashboard ["] {
+        session.answer(question, "").await;
+    }
+    session.finish().await.succeeds();
+    assert_eq!(fork.run("git diff flux/apps").await.succeeds(), "");
+}

@@ -160,8 +160,8 @@ async fn follow_the_guide(kind: Kind) {
                 .answer("such as ops@example.com:", "ops@example.com")
                 .await;
             session.answer("/engine [", TAG).await;
-            session.answer("/control [", "").await;
-            session.answer("/dashboard [", "").await;
+            session.answer("/control [", TAG).await;
+            session.answer("/dashboard [", TAG).await;
         } else if *command == guide[last] {
             session.answer("Token that can only read", READ_TOKEN).await;
             session.wait_for("Apply this plan? [y/N]").await;

@@ -79,6 +79,7 @@ fn main() -> ExitCode {
             command,
             inferadb_environment::RULES,
             inferadb_environment::GUARDED_SETTINGS,
+            inferadb_operations::check_programs,
         ),
         Command::NewRegion(args) => new_region::run(args),
     };

@@ -299,12 +299,26 @@ impl Setting {
         } = self;
         if is_valid {
             Ok(())
+        } else if let Some(block) = cidr_blocks(value).find(|block| *block != block.trunc()) {
+            Err(format!(
+                "`{key}` is invalid: `{block}` has host bits. Use `{}/32` for that address, or `{}` for its network.",
+                block.addr(),
+                block.trunc()
+            ))
         } else {
             Err(format!(
                 "`{key}` is invalid. {description}. Use a value such as `{example}`."
             ))
         }
     }
+}
+
+fn cidr_blocks(value: &Json) -> impl Iterator<Item = Ipv4Net> {
+    value
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(|item| item.as_str()?.parse().ok())
 }
 
 fn matches(pattern: &str, text: &str) -> bool {
@@ -435,6 +449,21 @@ impl Values {
         self.get("require_signatures")
             .as_bool()
             .unwrap_or(environment.name == "production")
+    }
+
+    /// Returns the keys whose CIDR blocks have more public addresses than a /8, which is more than
+    /// one organization has.
+    pub fn open_to_the_internet(&self) -> impl Iterator<Item = &str> {
+        let is_open = |value: &Json| {
+            let sizes = cidr_blocks(value)
+                .filter(|block| !(block.network().is_private() && block.broadcast().is_private()))
+                .map(|block| u64::from(block.hostmask().to_bits()) + 1);
+            sizes.sum::<u64>() > 1 << 24
+        };
+        self.0
+            .iter()
+            .filter(move |(_, value)| is_open(value))
+            .map(|(key, _)| key.as_str())
     }
 
     /// Returns whether the images need credentials.

@@ -25,4 +25,4 @@ mod schemas;
 pub mod secrets;
 
 pub use cli::{Command, RepositoryArgs};
-pub use commands::{GuardedSetting, find_repository, run};
+pub use commands::{ExtraChecks, GuardedSetting, find_repository, run};

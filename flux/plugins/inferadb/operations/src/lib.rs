@@ -12,6 +12,7 @@ mod cli;
 mod commands;
 mod database;
 mod deployment;
+mod doctor;
 pub mod duration;
 pub mod fleet;
 pub mod kubernetes;
@@ -33,4 +34,5 @@ mod status;
 mod terraform;
 
 pub use cli::{Command, run};
+pub use doctor::check_programs;
 pub use log::Log;

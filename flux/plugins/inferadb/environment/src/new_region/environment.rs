@@ -83,8 +83,14 @@ impl Environment {
         changes: &mut Changes<'_>,
     ) -> Result<()> {
         let folder = format!("{ENVIRONMENTS}/{}", self.name);
-        if provider != ProviderType::Aws && !tree.has_file(&format!("{folder}/clouds.tf")) {
-            return Err(RegionError::OnlyAws(self.name.clone()).into());
+        if !tree.has_file(&format!("{folder}/clouds.tf")) {
+            if provider != ProviderType::Aws {
+                return Err(RegionError::OnlyAws(self.name.clone()).into());
+            }
+            // Its Terraform configuration would refuse the result.
+            if !self.regions()?.is_empty() {
+                return Err(RegionError::OneRegion(self.name.clone()).into());
+            }
         }
         let template = format!("terraform/clouds/{}.tf.tmpl", provider.as_str());
         let path = format!("{folder}/{}.tf", provider.as_str());

@@ -40,6 +40,8 @@ pub(super) enum RegionError {
         "environment `{0}` supports `aws` only. Use `--provider aws`, or choose another `--env`."
     )]
     OnlyAws(String),
+    #[error("environment `{0}` supports one region only. Choose another `--env`.")]
+    OneRegion(String),
     #[error("`--{option}` has no effect on `{provider}`. Remove it.")]
     UnusedOption {
         option: &'static str,

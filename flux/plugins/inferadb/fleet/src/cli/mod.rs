@@ -10,7 +10,7 @@ use clap::{Args, Subcommand, ValueEnum};
 
 pub(crate) use schemas::SchemasArgs;
 pub use shared::RepositoryArgs;
-pub(crate) use shared::{KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases};
+pub(crate) use shared::{ClusterArgs, KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases};
 
 /// The commands for any Flux repository.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
@@ -38,9 +38,8 @@ pub enum Command {
   # Print all clusters as JSON, and read Secrets that are not in Git from a file
   flux inferadb build --vars ~/secrets.yaml --output json")]
 pub struct BuildArgs {
-    /// Clusters to build [default: all]
-    #[arg(value_name = "CLUSTER")]
-    pub(crate) clusters: Vec<String>,
+    #[command(flatten)]
+    pub(crate) clusters: ClusterArgs,
     /// Output format: YAML documents, or a JSON document that also contains errors
     #[arg(long, short, value_enum, default_value_t = BuildOutput::Yaml)]
     pub(crate) output: BuildOutput,
@@ -69,9 +68,8 @@ pub(crate) enum BuildOutput {
   # Draw the graph of one cluster
   flux inferadb graph staging-nyc1 --output svg > graph.svg")]
 pub struct GraphArgs {
-    /// Clusters to show [default: all]
-    #[arg(value_name = "CLUSTER")]
-    pub(crate) clusters: Vec<String>,
+    #[command(flatten)]
+    pub(crate) clusters: ClusterArgs,
     /// Output format. `svg` supports one cluster only
     #[arg(long, short, value_enum, default_value_t = GraphOutput::Text)]
     pub(crate) output: GraphOutput,
@@ -153,9 +151,8 @@ pub(crate) enum DiffOutput {
   # List the rules
   flux inferadb validate --rules")]
 pub struct ValidateArgs {
-    /// Clusters to check [default: all]. Some rules need all clusters
-    #[arg(value_name = "CLUSTER")]
-    pub(crate) clusters: Vec<String>,
+    #[command(flatten)]
+    pub(crate) clusters: ClusterArgs,
     /// Output format. `github` prints annotations for GitHub Actions
     #[arg(long, short, value_enum, default_value_t = ValidateOutput::Text)]
     pub(crate) output: ValidateOutput,

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::RenderArgs;
+use super::{ClusterArgs, RenderArgs};
 
 /// Download the schemas and charts of the versions that the clusters pin.
 ///
@@ -22,9 +22,8 @@ use super::RenderArgs;
   # Download the charts of one registry from a mirror
   flux inferadb schemas --mirror https://ghcr.io/v2/=https://harbor.example.com/v2/ghcr/")]
 pub struct SchemasArgs {
-    /// Clusters to download the schemas for [default: all]
-    #[arg(value_name = "CLUSTER")]
-    pub(crate) clusters: Vec<String>,
+    #[command(flatten)]
+    pub(crate) clusters: ClusterArgs,
     /// Folder to write to. Other commands read it if $INFERADB_SCHEMA_DIR names it
     /// [default: $INFERADB_SCHEMA_DIR, or `schemas` in the cache]
     #[arg(long, value_name = "DIR")]

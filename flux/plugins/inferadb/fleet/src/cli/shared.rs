@@ -83,3 +83,21 @@ pub(crate) enum RenderReleases {
     /// Render all releases, and report those that cannot be rendered as errors
     Always,
 }
+
+/// The clusters that a command works on.
+#[derive(Args, Debug)]
+pub(crate) struct ClusterArgs {
+    /// Clusters to include [default: all]
+    #[arg(value_name = "CLUSTER")]
+    clusters: Vec<String>,
+    /// The same as the argument, as in `diff`; can be repeated
+    #[arg(long, value_name = "CLUSTER")]
+    cluster: Vec<String>,
+}
+
+impl ClusterArgs {
+    /// Returns no name for all clusters.
+    pub(crate) fn names(&self) -> Vec<String> {
+        [self.clusters.as_slice(), &self.cluster].concat()
+    }
+}

@@ -34,7 +34,7 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     let build = |tree: &Tree| {
         builder.build_with(
             tree,
-            &builder.select_clusters(tree, &args.clusters)?,
+            &builder.select_clusters(tree, &args.clusters.names())?,
             releases.as_ref(),
             format,
         )

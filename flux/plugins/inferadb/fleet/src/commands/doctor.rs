@@ -22,6 +22,9 @@ use crate::runtime::cache::Cache;
 use crate::runtime::tool::Tool;
 use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
 
+/// Describes each further program that a repository needs, or says why it cannot be used.
+pub type ExtraChecks = fn(&Path) -> Vec<inferadb_terminal::error::Result<String>>;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
     Ok,
@@ -61,7 +64,7 @@ fn missing(description: impl Into<String>, fix: impl Into<String>) -> Check {
     }
 }
 
-pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
+pub(super) fn run(args: &DoctorArgs, extra_checks: ExtraChecks) -> Result<Status> {
     let args = &args.render;
     let repository = find_repository(&args.repository)?;
     let mut checks = vec![
@@ -71,6 +74,10 @@ pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
         check_flux(),
         check_plugin(),
     ];
+    // Only warnings: the offline commands work without these programs.
+    for result in extra_checks(&repository) {
+        checks.push(result.map_or_else(|error| warn(error.to_string(), ""), ok));
+    }
     checks.extend(check_clusters(args, &repository));
     let fleet = build(args, &repository);
     if let Ok((tree, clusters)) = &fleet {

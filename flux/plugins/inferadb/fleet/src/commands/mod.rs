@@ -14,14 +14,16 @@ use inferadb_terminal::{Status, output, process};
 use crate::checks::Rule;
 use crate::cli::Command;
 pub use diff::GuardedSetting;
+pub use doctor::ExtraChecks;
 pub use fleet_builder::find_repository;
 
-/// Runs a command, and prints its error if it fails. `validate` also checks `extra_rules`, and
-/// `diff` warns about changes of `guarded`.
+/// Runs a command, and prints its error if it fails. `validate` also checks `extra_rules`,
+/// `diff` warns about changes of `guarded`, and `doctor` also runs `extra_checks`.
 pub fn run(
     command: &Command,
     extra_rules: &'static [Rule],
     guarded: &'static [GuardedSetting],
+    extra_checks: ExtraChecks,
 ) -> Status {
     process::handle_signals();
     let result = match command {
@@ -30,7 +32,7 @@ pub fn run(
         Command::Diff(args) => diff::run(args, guarded),
         Command::Validate(args) => validate::run(args, extra_rules),
         Command::Schemas(args) => schemas::run(args),
-        Command::Doctor(args) => doctor::run(args),
+        Command::Doctor(args) => doctor::run(args, extra_checks),
     };
     result.unwrap_or_else(|error| {
         output::print_error(&error.to_string());

@@ -36,7 +36,7 @@ pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
     let client = Client::new(&mirrors(args))?;
     let tree = Tree::from_folder(&builder.repository)?;
     let settings = Settings::read(&tree, args.kube_version.as_deref())?;
-    let clusters = builder.build(&tree, &args.clusters, None)?;
+    let clusters = builder.build(&tree, &args.clusters.names(), None)?;
     let pins: BTreeSet<Pin> = clusters
         .iter()
         .flat_map(|cluster| pins_of(cluster, &settings))
@@ -65,9 +65,13 @@ pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
     if !templated.is_empty() {
         let rendered = render(args, &builder, &tree, &folder)?;
         for (pin, crds) in templated {
-            if let Err(error) =
-                store_rendered(&folder, pin, &crds, &rendered, !args.clusters.is_empty())
-            {
+            if let Err(error) = store_rendered(
+                &folder,
+                pin,
+                &crds,
+                &rendered,
+                !args.clusters.names().is_empty(),
+            ) {
                 print_error(&format!("{}: {error}", pin.title()));
                 failed += 1;
             }
@@ -209,7 +213,7 @@ fn render(
     Ok(builder
         .build_with(
             tree,
-            &builder.select_clusters(tree, &args.clusters)?,
+            &builder.select_clusters(tree, &args.clusters.names())?,
             renderer.as_ref(),
             |_| (),
         )?

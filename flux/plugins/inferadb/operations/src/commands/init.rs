@@ -9,7 +9,7 @@ use clouds::ProviderType;
 use inferadb_environment::{Environment, Format, SERVICES, Setting, Values};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{print_message, print_note};
+use inferadb_terminal::output::{print_message, print_note, print_warning};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
@@ -102,6 +102,9 @@ pub struct InitArgs {
     /// Create no Tailscale subnet routers. Needs `--admin-cidrs`
     #[arg(long)]
     no_tailscale: bool,
+    /// Accept CIDR blocks that admit much of the internet, without a question
+    #[arg(long, short)]
+    yes: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -152,6 +155,22 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
         ask(&root, &environment, setting, &mut values).await?;
     }
     values.check_complete(&environment)?;
+    for key in values.open_to_the_internet() {
+        let risk = if key == "admin_cidrs" {
+            "the Kubernetes and Talos APIs"
+        } else {
+            "images with authentication bugs (docs/images.md)"
+        };
+        print_warning(&format!(
+            "with `{key}`, much of the internet can reach {risk}"
+        ));
+        if previous
+            .as_ref()
+            .is_none_or(|previous| previous.get(key) != values.get(key))
+        {
+            prompt::confirm(&format!("Open {name} to {}?", values.get(key)), args.yes).await?;
+        }
+    }
     let tags = match args.image_tag.as_slice() {
         [] if previous.is_none() && std::io::stdin().is_terminal() => {
             ask_for_tags(&environment, &values).await?
@@ -299,7 +318,7 @@ async fn ask_for_tags(
 ) -> Result<Vec<(&'static str, String)>> {
     let mut tags: Vec<(&str, String)> = Vec::new();
     for image in environment.images(values)? {
-        let default = tags.last().map_or(image.tag, |(_, tag)| tag.clone());
+        let default = image.tag;
         let answer = prompt::ask(
             &format!("Tag of {} [{default}]:", image.name),
             "--image-tag",

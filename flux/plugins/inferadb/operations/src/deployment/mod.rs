@@ -71,14 +71,7 @@ impl Deployment {
         })
         .await?;
         let provider = Provider::locate()?;
-        let version = provider.command("--version").output().await?;
-        if version.expose().split_whitespace().last() != Some(env!("CARGO_PKG_VERSION")) {
-            return Err(Error::new(format!(
-                "`{}` has another version than this plugin",
-                provider.path().display()
-            ))
-            .next("Run `make install`."));
-        }
+        provider.check_version().await?;
         let tool = Tool::find(&workspace.plugin_cache(), provider.path()).await?;
         Ok(Self {
             fleet,

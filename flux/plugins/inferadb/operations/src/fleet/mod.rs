@@ -113,10 +113,14 @@ impl Fleet {
         Ok(self)
     }
 
-    /// Returns the cluster with this short name.
+    /// Returns the cluster with this short name, or the only one of the environment with this name.
     pub fn cluster(&self, name: &str) -> Result<&Cluster> {
         let cluster = self.clusters.iter().find(|cluster| cluster.name == name);
-        cluster.ok_or_else(|| {
+        let only_member = || match self.environment(name).ok()?[..] {
+            [only] => Some(only),
+            _ => None,
+        };
+        cluster.or_else(only_member).ok_or_else(|| {
             unknown(
                 "cluster",
                 name,

@@ -26,6 +26,19 @@ impl Provider {
         locate::locate().map(|path| Self { path })
     }
 
+    /// Fails unless it has the version of this plugin.
+    pub(crate) async fn check_version(&self) -> Result<()> {
+        let version = self.command("--version").output().await?;
+        if version.expose().split_whitespace().last() == Some(env!("CARGO_PKG_VERSION")) {
+            return Ok(());
+        }
+        Err(Error::new(format!(
+            "`{}` has another version than this plugin",
+            self.path.display()
+        ))
+        .next("Run `make install`."))
+    }
+
     /// Returns the path of the binary.
     pub fn path(&self) -> &Path {
         &self.path

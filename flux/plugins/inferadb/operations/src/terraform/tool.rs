@@ -28,8 +28,9 @@ pub(crate) struct Tool {
 }
 
 impl Tool {
-    /// Returns `$TF_BIN`, or else the first of `terraform` and `tofu` on `PATH`.
-    pub(crate) async fn find(cache: &Path, provider: &Path) -> Result<Self> {
+    /// Returns the path, name and version of `$TF_BIN`, or else of the first of `terraform` and
+    /// `tofu` on `PATH`.
+    pub(crate) async fn identify() -> Result<(PathBuf, &'static str, String)> {
         let path = match std::env::var("TF_BIN").ok().filter(|name| !name.is_empty()) {
             Some(name) if name.contains('/') => std::path::absolute(name).ok(),
             Some(name) => find_on_path(&name),
@@ -63,6 +64,12 @@ impl Tool {
         if numbers < vec![1, oldest] {
             return Err(Error::new(format!("{name} {version} is too old")).next(INSTALL));
         }
+        Ok((path, name, version))
+    }
+
+    /// Finds the program, and creates its cache.
+    pub(crate) async fn find(cache: &Path, provider: &Path) -> Result<Self> {
+        let (path, name, version) = Self::identify().await?;
         tokio::fs::create_dir_all(cache)
             .await
             .map_err(|error| Error::file("create", cache, error))?;

@@ -85,6 +85,10 @@ fn refuses_environments_that_do_not_support_the_region() {
             "`aws`, `digitalocean`, `gcp` only",
         ),
         (
+            "lon1 --provider=aws --env=trial",
+            "supports one region only",
+        ),
+        (
             "lon1 --provider=gcp --env=trial",
             "environment `trial` supports `aws` only",
         ),

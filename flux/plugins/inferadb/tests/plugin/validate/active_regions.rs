@@ -19,6 +19,8 @@ fn reports_two_active_regions_in_one_environment() {
     set("c", "staging", "active");
     assert_lines(&report(&repo, &[]).findings, &[]);
     set("b", "production", "active");
+    assert_lines(&report(&repo, &["c", "--cluster", "a"]).findings, &[]);
+    assert_eq!(report(&repo, &["b", "--cluster", "a"]).findings.len(), 2);
     let finding = "settings.yaml:5: active-region: environment `production` has more than one \
                    active region: a, b.";
     assert_lines(

@@ -18,7 +18,7 @@ use crate::repository::tree::Tree;
 pub(super) fn run(args: &GraphArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
     let tree = Tree::from_folder(&builder.repository)?;
-    let clusters = builder.build(&tree, &args.clusters, None)?;
+    let clusters = builder.build(&tree, &args.clusters.names(), None)?;
     let graphs: Vec<Graph> = clusters.iter().map(Graph::new).collect();
     if args.output == GraphOutput::Svg && graphs.len() != 1 {
         let names: Vec<&str> = graphs.iter().map(|graph| graph.cluster.as_str()).collect();

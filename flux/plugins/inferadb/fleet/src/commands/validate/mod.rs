@@ -40,7 +40,7 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
         RenderReleases::Never,
         false,
     )?;
-    let mut clusters = builder.build(&tree, &args.clusters, releases.as_ref())?;
+    let mut clusters = builder.build(&tree, &args.clusters.names(), releases.as_ref())?;
     clusters
         .iter_mut()
         .for_each(Cluster::remove_meaningless_namespaces);
@@ -54,7 +54,7 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
     let is_built =
         |one: &UnbuiltCluster| clusters.iter().any(|cluster| cluster.folder == one.folder);
     let is_selection =
-        !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
+        !args.clusters.names().is_empty() || !args.render.repository.cluster_folders.is_empty();
     let has_all_clusters = !is_selection
         || (clusters::find(&tree, &[])
             .iter()

@@ -1,0 +1,51 @@
+//! What a new user runs before and after `bootstrap`.
+
+use super::{run, trial};
+
+#[test]
+fn opening_an_environment_needs_an_approval() {
+    let workspace = trial();
+    for option in ["--allowed-client-cidrs", "--admin-cidrs"] {
+        let init = |blocks: &str| run(&workspace, &format!("init trial {option} {blocks}"));
+        let before = workspace.read("environments/trial.yaml");
+        for blocks in ["0.0.0.0/0", "0.0.0.0/1,128.0.0.0/1", "3.0.0.0/8,4.0.0.0/8"] {
+            init(blocks).exits(2).says("Pass `--yes`");
+        }
+        init("203.0.113.7/24")
+            .exits(2)
+            .says("`203.0.113.7/32` for that address, or `203.0.113.0/24`");
+        assert_eq!(workspace.read("environments/trial.yaml"), before);
+        init("0.0.0.0/0 --yes").exits(0);
+        run(&workspace, "init trial")
+            .exits(0)
+            .says("much of the internet");
+        init("10.0.0.0/8,172.16.0.0/12,203.0.113.0/24")
+            .exits(0)
+            .hides(&["much of the internet"]);
+    }
+}
+
+#[test]
+fn an_environment_stands_for_its_only_cluster() {
+    let workspace = trial();
+    run(&workspace, "kubeconfig trial").says("nyc1/trial-nyc1");
+    workspace.add_cluster("trial-lon1", &[]);
+    run(&workspace, "kubeconfig trial")
+        .exits(2)
+        .says("Available: trial-lon1, trial-nyc1");
+}
+
+#[test]
+fn doctor_checks_terraform_and_the_provider_of_a_deployment() {
+    let workspace = trial();
+    run(&workspace, "doctor")
+        .says("ok:       Terraform 1.11.0")
+        .says("ok:       provider ");
+    workspace.write("provider/version", "0.0.1");
+    workspace.write("home/terraform", "#!/bin/sh\necho Terraform v1.9.0\n");
+    run(&workspace, "doctor")
+        .says("1.9.0 is too old")
+        .says("another version than this plugin");
+    workspace.shell("rm -r terraform");
+    run(&workspace, "doctor").hides(&["Terraform", "another version"]);
+}
