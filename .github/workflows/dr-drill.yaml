@@ -66,6 +66,8 @@ jobs:
         run: flux-inferadb drill --dry-run
         env:
           GIT_PASSWORD: ${{ secrets.GIT_PASSWORD }}
+          GIT_PRIVATE_KEY: ${{ secrets.GIT_PRIVATE_KEY }}
+          GIT_KNOWN_HOSTS: ${{ vars.GIT_KNOWN_HOSTS }}
           DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_TOKEN }}
           SPACES_ACCESS_KEY_ID: ${{ secrets.SPACES_ACCESS_KEY_ID }}
           SPACES_SECRET_ACCESS_KEY: ${{ secrets.SPACES_SECRET_ACCESS_KEY }}
@@ -75,6 +77,8 @@ jobs:
         timeout-minutes: 170 # leaves time to clean up
         env:
           GIT_PASSWORD: ${{ secrets.GIT_PASSWORD }}
+          GIT_PRIVATE_KEY: ${{ secrets.GIT_PRIVATE_KEY }}
+          GIT_KNOWN_HOSTS: ${{ vars.GIT_KNOWN_HOSTS }}
           DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_TOKEN }}
           SPACES_ACCESS_KEY_ID: ${{ secrets.SPACES_ACCESS_KEY_ID }}
           SPACES_SECRET_ACCESS_KEY: ${{ secrets.SPACES_SECRET_ACCESS_KEY }}

@@ -94,7 +94,7 @@ async fn credentials_account_and_quota() {
 async fn git_and_images() {
     let fork = with_trial().await;
     assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD= {TRIAL}")).await, @"Flux needs a token to read http://HOST/deploy.git. Set `GIT_PASSWORD` to a read-only token. [2]");
-    assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD=planted-wrong {TRIAL}")).await, @"the token cannot read http://HOST/deploy.git. Set `GIT_PASSWORD` to a token that can, or correct `git_url` in the environment's file. [2]");
+    assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD=planted-wrong {TRIAL}")).await, @"the token cannot read http://HOST/deploy.git. Set `GIT_PASSWORD` to a token that can, or correct `git_url` in the environment's file. For a deploy token of GitLab, also set `GIT_USERNAME`. [2]");
     assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD={WRITE_TOKEN} {TRIAL}")).await, @r#"the token can push to http://HOST/deploy.git, so one cluster could change all others. Use a token that can only read, such as a fine-grained one with "Contents: read-only" on GitHub. [2]"#);
     fork.run("flux inferadb init trial --image-tag control=v2")
         .await

@@ -124,7 +124,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
     assert_snapshot!(errors, @r"
     error: `image_repository` is not set. Registry and path that contain the images engine, control and dashboard. Pass `--image-repository`.
     error: trial has no setting `domain`. Use one of: account, git_url, image_repository, private_registry, image_signer, image_signer_issuer, require_signatures, allowed_client_cidrs, email, admin_cidrs, permissions_boundary, shared_account, activate_cost_tag.
-    error: `git_url` is invalid. HTTPS URL of this Git repository, without credentials. Use a value such as `https://github.com/example/deploy.git`.
+    error: `git_url` is invalid. URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443. Use a value such as `https://github.com/example/deploy.git`.
     error: `ledger=v1` is not the tag of an image. Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: engine, control, dashboard.
     error: environments/staging.yaml: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
     ");

@@ -38,6 +38,16 @@ specs:
           - ports:
               - { port: "443", protocol: TCP }
 
+  - description: Git over SSH
+    endpointSelector:
+      matchLabels:
+        app: source-controller
+    egress:
+      - toEntities: [world]
+        toPorts:
+          - ports:
+              - { port: "22", protocol: TCP }
+
   - description: Download artifacts
     endpointSelector: &artifact-readers
       matchExpressions:

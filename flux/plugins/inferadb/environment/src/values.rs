@@ -96,9 +96,14 @@ pub static SETTINGS: &[Setting] = &[
         "git_url",
         ON_AWS,
         // Flux sends the token with each request, so only loopback may be without TLS.
-        Format::Text(r"(https://[A-Za-z0-9.-]+|http://127\.0\.0\.1)(:[0-9]+)?/[A-Za-z0-9._~%/-]+"),
+        // The network policy of Flux allows SSH on two ports.
+        Format::Text(concat!(
+            r"((https://[A-Za-z0-9.-]+|http://127\.0\.0\.1)(:[0-9]+)?",
+            r"|ssh://[A-Za-z0-9][A-Za-z0-9._-]*@[A-Za-z0-9][A-Za-z0-9.-]*(:22|:443)?)",
+            r"/[A-Za-z0-9._~%/-]+",
+        )),
         "https://github.com/example/deploy.git",
-        "HTTPS URL of this Git repository, without credentials",
+        "URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443",
     ),
     required(
         "image_repository",
@@ -542,6 +547,13 @@ mod tests {
             ),
             ("git_url", json!("http://github.com/example/deploy.git")),
             ("git_url", json!("http://127.0.0.1.example.com/deploy.git")),
+            ("git_url", json!("ssh://git:hunter2@example.com/deploy.git")),
+            (
+                "git_url",
+                json!("ssh://-oProxyCommand@example.com/deploy.git"),
+            ),
+            ("git_url", json!("ssh://git@example.com:2222/deploy.git")),
+            ("git_url", json!("ssh://git@example.com/a';b")),
             ("image_repository", json!("ghcr.io")),
             ("image_repository", json!("example/team")),
             ("image_repository", json!("ghcr.io/a', 'docker.io")),

@@ -170,6 +170,14 @@ pub(crate) fn git_access(
     let Some(references) = advertisement("git-upload-pack")? else {
         return Ok(None);
     };
+    Ok(Some(GitAccess {
+        commit: advertised_commit(&references, reference),
+        can_push: advertisement("git-receive-pack")?.is_some(),
+    }))
+}
+
+/// Returns the commit of a reference in what `git-upload-pack` sends first.
+pub(crate) fn advertised_commit(references: &str, reference: &str) -> Option<String> {
     let commit = references.lines().find_map(|line| {
         let start = line
             .split('\0')
@@ -180,10 +188,7 @@ pub(crate) fn git_access(
             .get(start.len().checked_sub(40)?..)
             .filter(|commit| commit.bytes().all(|byte| byte.is_ascii_hexdigit()))
     });
-    Ok(Some(GitAccess {
-        commit: commit.map(str::to_owned),
-        can_push: advertisement("git-receive-pack")?.is_some(),
-    }))
+    commit.map(str::to_owned)
 }
 
 /// Returns the IPv4 address from which AWS sees this machine's requests.

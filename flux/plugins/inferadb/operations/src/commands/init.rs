@@ -57,7 +57,8 @@ pub struct InitArgs {
     /// UUID of the team for regions on DigitalOcean [default: that of your token]
     #[arg(long, value_name = "UUID")]
     digitalocean_team: Option<String>,
-    /// HTTPS URL from which Flux reads this repository [default: that of the remote `origin`]
+    /// HTTPS or SSH URL from which Flux reads this repository [default: the remote `origin`, over
+    /// HTTPS]
     #[arg(long, value_name = "URL")]
     git_url: Option<String>,
     /// Registry and path that contain the images, such as `ghcr.io/example`

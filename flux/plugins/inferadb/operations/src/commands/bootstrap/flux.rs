@@ -111,16 +111,11 @@ pub(super) async fn install(
         (None, None) => apply_secret(kubernetes, "sops-age", &[]).await?,
         _ => {}
     }
-    if let (Some(name), Some((username, token))) =
+    if let (Some(name), Some(credentials)) =
         (instance.text("/spec/sync/pullSecret"), &git.credentials)
         && (running.is_none() || replaces || get(kinds::SECRET, name).await?.is_none())
     {
-        apply_secret(
-            kubernetes,
-            name,
-            &[("username", username), ("password", token.expose())],
-        )
-        .await?;
+        apply_secret(kubernetes, name, &credentials.secret_data()).await?;
     }
     apply_address(run, cluster, kubernetes).await?;
 

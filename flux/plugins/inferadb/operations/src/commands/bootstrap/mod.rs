@@ -32,7 +32,7 @@ use crate::output::OutputArgs;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
 use crate::{duration, prompt};
-pub(crate) use git::require_git_token;
+pub(crate) use git::require_git_credentials;
 use summary::{Outcome, Summary};
 
 /// How long DNS and the load balancer may need once Flux is ready.
@@ -45,8 +45,8 @@ const SMOKE_TIMEOUT: Duration = Duration::from_mins(10);
 /// resumes. It never overwrites a secret.
 ///
 /// It asks for the secrets that it cannot generate, or reads them from variables: `GIT_PASSWORD`
-/// for Flux' read-only token, `GIT_USERNAME`, and `INFERADB_SECRET_KEY_PROPERTY` for the secret
-/// store. `TF_BIN` selects Terraform or OpenTofu.
+/// for Flux' read-only token, `GIT_USERNAME`, `GIT_PRIVATE_KEY` and `GIT_KNOWN_HOSTS` for SSH, and
+/// `INFERADB_SECRET_KEY_PROPERTY` for the secret store. `TF_BIN` selects Terraform or OpenTofu.
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a phase fails or you
 /// cancel, 3 if it cannot reach a server.

@@ -80,7 +80,7 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     };
     if !args.clean_up && !infrastructure.is_ours().await {
         infrastructure.check_unchanged().await?;
-        bootstrap::require_git_token()?;
+        bootstrap::require_git_credentials(&deployment)?;
         // The way back saves staging's data there.
         home.backups()
             .names(&Bucket::of(&home.cluster, &home.cluster)?)

@@ -1,57 +1,40 @@
 //! Checks that Flux can read the repository, that it cannot write to it, and that it will find what
 //! is in the working tree.
 
+mod credentials;
+mod deploy_key;
+
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Phase, Run, manifests};
-use crate::deployment::{blocking, origin_url};
+use crate::deployment::{Deployment, origin_url};
 use crate::process::Program;
 use crate::progress::Step;
-use crate::secret::Secret;
-use crate::{prompt, remote};
-
-const PASSWORD: &str = "GIT_PASSWORD";
+use credentials::Credentials;
 
 /// What Flux needs and will find.
 #[derive(Default)]
 pub(super) struct Git {
-    /// The user name and the token. Clusters that have theirs need none.
-    pub(super) credentials: Option<(String, Secret)>,
+    /// Clusters that have theirs need none.
+    pub(super) credentials: Option<Credentials>,
     /// The commit of the branch that the clusters sync.
     pub(super) commit: Option<String>,
 }
 
-pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
+pub(super) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git> {
     let Some(url) = run.deployment.values.text("git_url") else {
         return Ok(Git::default());
     };
     let instance = manifests::instance(run.first_cluster()?).await?;
     let reference = instance.text("/spec/sync/ref").unwrap_or("refs/heads/main");
-    let token = match std::env::var(PASSWORD)
-        .ok()
-        .filter(|token| !token.is_empty())
-    {
-        Some(token) => Some(Secret::from(token)),
-        None if needs_token => Some(
-            prompt::ask_secret(&format!("Token that can only read {url}"))
-                .await?
-                .ok_or_else(|| {
-                    Error::new(format!("Flux needs a token to read {url}"))
-                        .next(format!("Set `{PASSWORD}` to a read-only token."))
-                })?,
-        ),
-        None => None,
+    let credentials = match Credentials::from_variables(url)? {
+        None if needs_credentials => Some(Credentials::ask(url).await?),
+        credentials => credentials,
     };
-    let credentials = token.map(|token| {
-        (
-            std::env::var("GIT_USERNAME").unwrap_or_else(|_| "git".to_owned()),
-            token,
-        )
-    });
 
     let step = Step::start("Checking the Git repository");
-    let commit = if let Some(credentials) = credentials.clone() {
-        read_as_flux(url, reference, credentials).await?
+    let commit = if let Some(credentials) = &credentials {
+        credentials.read_commit(url, reference).await?
     } else {
         // The user has credentials for `origin`, but it can be another repository.
         let name = |url: &str| {
@@ -66,11 +49,7 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
             .args([if is_origin { "origin" } else { url }, reference])
             .output()
             .await;
-        let references = references.map_err(|error| {
-            error.next(format!(
-                "Set `{PASSWORD}` to a token that can only read {url}."
-            ))
-        })?;
+        let references = references.map_err(|error| error.next(credentials::advice(url)))?;
         references
             .expose()
             .split_whitespace()
@@ -99,40 +78,12 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     })
 }
 
-/// Fails without the token, for a command that needs it long after its start.
-pub(crate) fn require_git_token() -> Result<()> {
-    let token = std::env::var_os(PASSWORD).filter(|token| !token.is_empty());
-    token.map(drop).ok_or_else(|| {
-        Error::new("Flux needs a token to read the repository")
-            .next(format!("Set `{PASSWORD}` to a read-only token."))
-    })
-}
-
-async fn read_as_flux(
-    url: &str,
-    reference: &str,
-    (username, token): (String, Secret),
-) -> Result<Option<String>> {
-    let own_url = url.to_owned();
-    let reference = reference.to_owned();
-    let access =
-        blocking(move || remote::git_access(&own_url, &reference, &username, token.expose()))
-            .await?;
-    let access = access.ok_or_else(|| {
-        Error::new(format!("the token cannot read {url}")).next(format!(
-            "Set `{PASSWORD}` to a token that can, or correct `git_url` in the environment's file."
-        ))
-    })?;
-    if access.can_push {
-        return Err(Error::new(format!(
-            "the token can push to {url}, so one cluster could change all others"
-        ))
-        .next(
-            "Use a token that can only read, such as a fine-grained one with \"Contents: \
-             read-only\" on GitHub.",
-        ));
+/// Fails without Flux' credentials, for a command that needs them long after its start.
+pub(crate) fn require_git_credentials(deployment: &Deployment) -> Result<()> {
+    match deployment.values.text("git_url") {
+        Some(url) if Credentials::from_variables(url)?.is_none() => Err(credentials::missing(url)),
+        _ => Ok(()),
     }
-    Ok(access.commit)
 }
 
 fn git(run: &Run<'_>, command: &str) -> Program {
