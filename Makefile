@@ -94,9 +94,10 @@ bench: ## Measure the speed of the provider and the Flux plugin; the first build
 	$(BUILD) --release --bins
 	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --bench '*'
 
-release: ## Build and package the provider and the Flux plugin for this platform into .build/release
+release: ## Package both programs for this platform, the modules and the GitOps tree into .build/release
 	@$(XTASK) release build
 	@$(XTASK) release package
+	@$(XTASK) release artifact
 
 sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cdx.json; needs Trivy
 	@mkdir -p .build

@@ -59,6 +59,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     environment: release
+    permissions:
+      contents: read
+      id-token: write # for cosign
+      packages: write
     env:
       TAG: ${{ github.ref_name }}
     steps:
@@ -85,6 +89,13 @@ jobs:
         env:
           GPG_FINGERPRINT: ${{ vars.GPG_FINGERPRINT }}
           PREVIOUS: ${{ hashFiles('.build/previous.yaml') && '.build/previous.yaml' || '' }}
+      - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
+        with:
+          cosign-release: v3.1.2
+      - run: cosign login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - run: .build/packaging/xtask release artifact --tag "$TAG" --push "ghcr.io/${GITHUB_REPOSITORY,,}"
       - run: .build/packaging/xtask release publish --tag "$TAG"
         env:
           GH_TOKEN: ${{ secrets.RELEASE_TOKEN }}

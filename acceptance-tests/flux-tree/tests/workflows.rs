@@ -6,7 +6,8 @@ use serde_json::Value as Json;
 use crate::tree::{files, read, yaml};
 
 /// Commands that prepare a runner.
-const PREPARATIONS: [&str; 7] = [
+const PREPARATIONS: [&str; 8] = [
+    "cosign login ",
     "sudo apt-get ",
     "sudo chown ",
     "cargo install ",

@@ -1,5 +1,6 @@
 //! `cargo xtask release`.
 
+mod artifact;
 mod fixture;
 mod install;
 mod package;

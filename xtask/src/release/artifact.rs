@@ -1,0 +1,124 @@
+//! Packs the Terraform modules and the GitOps tree as an OCI image layout, with the media types of
+//! `flux push artifact`. The same files always give the same digest.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use serde_json::{Value as Json, json};
+use sha2::{Digest as _, Sha256};
+use xshell::{Shell, cmd};
+
+use super::archive::{self, Entry};
+use super::names::{self, RELEASE_FOLDER, REPOSITORY, TAG};
+
+/// The files keep their paths, so that a Git revision of this repository can take its place.
+const CONTENT: [&str; 10] = [
+    "LICENSE",
+    "flux",
+    "terraform/modules",
+    "terraform/talos",
+    ":!flux/clusters",
+    ":!flux/observability",
+    ":!flux/plugins",
+    ":!terraform/modules/*/examples/*",
+    ":!terraform/modules/*/tests/*",
+    ":!*.md",
+];
+const MANIFEST_TYPE: &str = "application/vnd.oci.image.manifest.v1+json";
+const CONFIG_TYPE: &str = "application/vnd.cncf.flux.config.v1+json";
+const CONTENT_TYPE: &str = "application/vnd.cncf.flux.content.v1.tar+gzip";
+
+#[derive(clap::Args)]
+pub(super) struct Args {
+    /// The tag of the release. It must match the version in Cargo.toml
+    #[arg(long, default_value = TAG)]
+    tag: String,
+    /// Where the release goes. Its folder `artifact` is replaced
+    #[arg(long, value_name = "FOLDER", default_value = RELEASE_FOLDER)]
+    release: PathBuf,
+    /// Also push it there and sign it. Needs skopeo, cosign, and a login to the registry
+    #[arg(long, value_name = "REPOSITORY")]
+    push: Option<String>,
+}
+
+pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
+    names::check_tag(&args.tag)?;
+    let content = content(shell)?;
+    let layout = args.release.join("artifact");
+    shell.remove_path(&layout)?;
+    let manifest = json!({
+        "schemaVersion": 2,
+        "mediaType": MANIFEST_TYPE,
+        "config": write_blob(shell, &layout, CONFIG_TYPE, b"{}")?,
+        "layers": [write_blob(shell, &layout, CONTENT_TYPE, &content)?],
+        "annotations": {
+            "org.opencontainers.image.source": format!("https://github.com/{REPOSITORY}"),
+            "org.opencontainers.image.version": TAG,
+        },
+    });
+    let mut descriptor = write_blob(
+        shell,
+        &layout,
+        MANIFEST_TYPE,
+        &serde_json::to_vec(&manifest)?,
+    )?;
+    descriptor["annotations"] = json!({ "org.opencontainers.image.ref.name": TAG });
+    let index = json!({ "schemaVersion": 2, "manifests": [descriptor] });
+    shell.write_file(layout.join("index.json"), index.to_string())?;
+    shell.write_file(
+        layout.join("oci-layout"),
+        r#"{"imageLayoutVersion":"1.0.0"}"#,
+    )?;
+    let digest = descriptor["digest"].as_str().unwrap_or_default();
+    println!("{digest}");
+    match &args.push {
+        Some(repository) => push(shell, &layout, repository, digest),
+        None => Ok(()),
+    }
+}
+
+/// The tag comes last, so that it never names an unsigned artifact.
+fn push(shell: &Shell, layout: &Path, repository: &str, digest: &str) -> Result<()> {
+    let copy = || cmd!(shell, "skopeo copy --preserve-digests oci:{layout}");
+    copy()
+        .arg(format!("docker://{repository}@{digest}"))
+        .run()?;
+    cmd!(shell, "cosign sign --yes {repository}@{digest}").run()?;
+    copy().arg(format!("docker://{repository}:{TAG}")).run()?;
+    Ok(())
+}
+
+/// Only what Git tracks: a state or a key in the working tree must not be published.
+fn content(shell: &Shell) -> Result<Vec<u8>> {
+    let names = cmd!(shell, "git ls-files -z -- {CONTENT...}").read()?;
+    let mut files = Vec::new();
+    for name in names.split_terminator('\0') {
+        let content = shell.read_binary_file(name)?;
+        let permissions = shell.current_dir().join(name).metadata()?.permissions();
+        let mode = if permissions.mode() & 0o100 == 0 {
+            0o644
+        } else {
+            0o755
+        };
+        files.push((name, mode, content));
+    }
+    let entries: Vec<_> = files
+        .iter()
+        .map(|(name, mode, content)| Entry {
+            name,
+            mode: *mode,
+            content,
+        })
+        .collect();
+    archive::tar_gz(&entries, 6)
+}
+
+/// Returns the blob's descriptor.
+fn write_blob(shell: &Shell, layout: &Path, media_type: &str, content: &[u8]) -> Result<Json> {
+    let digest = hex::encode(Sha256::digest(content));
+    shell.write_file(layout.join("blobs/sha256").join(&digest), content)?;
+    Ok(
+        json!({ "mediaType": media_type, "digest": format!("sha256:{digest}"), "size": content.len() }),
+    )
+}
