@@ -6,13 +6,15 @@ pub(crate) fn address() -> String {
     read("provider/package/address").trim().to_owned()
 }
 
-/// With any other address, `terraform init` downloads somebody else's program.
+/// With any other address, `terraform init` downloads someone else's program.
 #[test]
 fn every_configuration_and_page_has_the_address() {
     let source = regex_lite::Regex::new(r#"source\s*=\s*\\?"([\w./-]+/inferadb)\\?""#).unwrap();
     let mut count = 0;
     for file in files() {
-        for captures in source.captures_iter(&read(&file)) {
+        let text = read(&file);
+        let lines = text.lines().filter(|line| line.contains("/inferadb"));
+        for captures in lines.filter_map(|line| source.captures(line)) {
             assert_eq!(captures[1], address(), "{file}");
             count += 1;
         }
