@@ -26,9 +26,10 @@ fn trial() -> Workspace {
         &format!("[url \"{home}/\"]\ninsteadOf = https://git.example/\n"),
     );
     workspace.shell(&format!(
-        "for folder in terraform/accounts/trial terraform/environments/trial flux/apps/trial flux/clusters/trial-nyc1; do
-           mkdir -p $folder && cp -R '{}/../../../'$folder/* $folder
+        "for folder in terraform/accounts/trial terraform/environments/trial terraform/regions flux/apps/trial flux/clusters/trial-nyc1; do
+           mkdir -p $folder && cp -R '{0}/../../../'$folder/* $folder
          done
+         cp '{0}/../../../terraform/prices.yaml' terraform
          touch terraform/accounts/trial/.terraform.lock.hcl terraform/environments/trial/.terraform.lock.hcl
          printf '#!/bin/sh\\necho Terraform v1.11.0\\n' >home/terraform && chmod +x home/terraform
          git init -q -b main && git init -q --bare home/fork.git && git remote add origin git@git.example:fork.git",
