@@ -9,7 +9,7 @@ use clouds::ProviderType;
 use inferadb_environment::{Environment, Format, SERVICES, Setting, Values};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print_message;
+use inferadb_terminal::output::{print_message, print_note, print_warning};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
@@ -57,7 +57,8 @@ pub struct InitArgs {
     /// UUID of the team for regions on DigitalOcean [default: that of your token]
     #[arg(long, value_name = "UUID")]
     digitalocean_team: Option<String>,
-    /// HTTPS URL from which Flux reads this repository [default: that of the remote `origin`]
+    /// HTTPS or SSH URL from which Flux reads this repository [default: the remote `origin`, over
+    /// HTTPS]
     #[arg(long, value_name = "URL")]
     git_url: Option<String>,
     /// Registry and path that contain the images, such as `ghcr.io/example`
@@ -67,6 +68,18 @@ pub struct InitArgs {
     /// `flux/apps/ENVIRONMENT`
     #[arg(long, value_name = "[IMAGE=]TAG")]
     image_tag: Vec<String>,
+    /// Whether the images need credentials, which `bootstrap` asks for [default: false]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    private_registry: Option<bool>,
+    /// Identity that signs the images with cosign, such as the URL of a workflow
+    #[arg(long, value_name = "IDENTITY")]
+    image_signer: Option<String>,
+    /// OIDC issuer of the signer, unless that is a workflow on GitHub
+    #[arg(long, value_name = "URL")]
+    image_signer_issuer: Option<String>,
+    /// Whether clusters refuse unsigned images [default: true in production]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    require_signatures: Option<bool>,
     /// CIDR blocks allowed to reach InferaDB
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     allowed_client_cidrs: Vec<String>,
@@ -90,6 +103,9 @@ pub struct InitArgs {
     /// Create no Tailscale subnet routers. Needs `--admin-cidrs`
     #[arg(long)]
     no_tailscale: bool,
+    /// Accept CIDR blocks that admit much of the internet, without a question
+    #[arg(long, short)]
+    yes: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -135,10 +151,27 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     for (key, value) in args.values() {
         values.set(&environment, key, value).map_err(Error::new)?;
     }
-    for setting in values.missing(&environment) {
+    // An answer can make another value necessary.
+    while let Some(&setting) = values.missing(&environment).first() {
         ask(&root, &environment, setting, &mut values).await?;
     }
     values.check_complete(&environment)?;
+    for key in values.open_to_the_internet() {
+        let risk = if key == "admin_cidrs" {
+            "the Kubernetes and Talos APIs"
+        } else {
+            "images with authentication bugs (docs/images.md)"
+        };
+        print_warning(&format!(
+            "with `{key}`, much of the internet can reach {risk}"
+        ));
+        if previous
+            .as_ref()
+            .is_none_or(|previous| previous.get(key) != values.get(key))
+        {
+            prompt::confirm(&format!("Open {name} to {}?", values.get(key)), args.yes).await?;
+        }
+    }
     let tags = match args.image_tag.as_slice() {
         [] if previous.is_none() && std::io::stdin().is_terminal() => {
             ask_for_tags(&environment, &values).await?
@@ -186,6 +219,10 @@ impl InitArgs {
             ("digitalocean_team", json!(self.digitalocean_team)),
             ("git_url", json!(self.git_url)),
             ("image_repository", json!(self.image_repository)),
+            ("private_registry", json!(self.private_registry)),
+            ("image_signer", json!(self.image_signer)),
+            ("image_signer_issuer", json!(self.image_signer_issuer)),
+            ("require_signatures", json!(self.require_signatures)),
             ("allowed_client_cidrs", list(&self.allowed_client_cidrs)),
             ("email", json!(self.email)),
             ("domain", json!(self.domain)),
@@ -212,6 +249,11 @@ async fn ask(
     let key = setting.key;
     let has_terminal = std::io::stdin().is_terminal();
     let option = format!("--{}", key.replace('_', "-"));
+    if key == "image_signer" {
+        print_note(
+            "clusters will refuse unsigned images. To allow them, pass `--require-signatures=false`.",
+        );
+    }
     let default = match key {
         "account" => account_of_credentials(root, environment.name()).await,
         "digitalocean_team" => Account::team_of_token().await.ok(),
@@ -277,7 +319,7 @@ async fn ask_for_tags(
 ) -> Result<Vec<(&'static str, String)>> {
     let mut tags: Vec<(&str, String)> = Vec::new();
     for image in environment.images(values)? {
-        let default = tags.last().map_or(image.tag, |(_, tag)| tag.clone());
+        let default = image.tag;
         let answer = prompt::ask(
             &format!("Tag of {} [{default}]:", image.name),
             "--image-tag",
