@@ -64,10 +64,10 @@ fn named<'o>(objects: &'o [Json], name: &str) -> &'o Json {
 
 #[test]
 #[ignore = "needs flux-oracle"]
-fn the_policy_trusts_only_the_own_signer_and_production_enforces_it() {
+fn the_policy_trusts_only_the_own_signer_and_a_setting_enforces_it() {
     let issuer = "https://gitlab.com";
     for (required, action, failure_policy) in
-        [(None, "Deny", "Fail"), (Some(false), "Audit", "Ignore")]
+        [(Some(true), "Deny", "Fail"), (None, "Audit", "Ignore")]
     {
         let mut values = vec![
             ("image_signer", json!(SIGNER)),

@@ -79,7 +79,7 @@ impl Environment {
             let changes = self
                 .cluster_settings(values, &settings)?
                 .into_iter()
-                .chain(self.image_settings(values));
+                .chain(Self::image_settings(values));
             files.push(self.edit(
                 format!("{folder}/cluster-settings.yaml"),
                 changes.map(|(key, it)| (format!("/data/{key}"), it)),

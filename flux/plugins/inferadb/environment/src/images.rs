@@ -73,10 +73,10 @@ impl Environment {
     }
 
     /// Returns the settings that say how clusters pull and verify the images.
-    pub(crate) fn image_settings(&self, values: &Values) -> [(&'static str, String); 5] {
+    pub(crate) fn image_settings(values: &Values) -> [(&'static str, String); 5] {
         // An outage of Kyverno must neither admit what it would refuse, nor stop what it would
         // only report.
-        let (action, failure_policy) = if values.requires_signatures(self) {
+        let (action, failure_policy) = if values.requires_signatures() {
             ("Deny", "Fail")
         } else {
             ("Audit", "Ignore")

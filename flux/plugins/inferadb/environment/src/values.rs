@@ -139,8 +139,8 @@ pub static SETTINGS: &[Setting] = &[
         "require_signatures",
         "regions",
         Format::Flag,
-        "false",
-        "Whether clusters refuse unsigned images. Defaults to `true` in production",
+        "true",
+        "Whether clusters refuse unsigned images. Defaults to `false`",
     ),
     required(
         "allowed_client_cidrs",
@@ -406,7 +406,7 @@ impl Values {
     /// Returns the required settings that have no value.
     pub fn missing(&self, environment: &Environment) -> Vec<&'static Setting> {
         let is_needed = |setting: &Setting| match setting.key {
-            "image_signer" => self.requires_signatures(environment),
+            "image_signer" => self.requires_signatures(),
             "image_signer_issuer" => self
                 .text("image_signer")
                 .is_some_and(|signer| !signer.starts_with("https://github.com/")),
@@ -450,10 +450,8 @@ impl Values {
     }
 
     /// Returns whether the clusters refuse images without a signature of `image_signer`.
-    pub fn requires_signatures(&self, environment: &Environment) -> bool {
-        self.get("require_signatures")
-            .as_bool()
-            .unwrap_or(environment.name == "production")
+    pub fn requires_signatures(&self) -> bool {
+        self.get("require_signatures") == true
     }
 
     /// Returns the keys whose CIDR blocks have more public addresses than a /8, which is more than

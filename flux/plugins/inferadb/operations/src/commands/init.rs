@@ -77,7 +77,7 @@ pub struct InitArgs {
     /// OIDC issuer of the signer, unless that is a workflow on GitHub
     #[arg(long, value_name = "URL")]
     image_signer_issuer: Option<String>,
-    /// Whether clusters refuse unsigned images [default: true in production]
+    /// Whether clusters refuse unsigned images [default: false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     require_signatures: Option<bool>,
     /// CIDR blocks allowed to reach InferaDB

@@ -34,9 +34,7 @@ pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Res
 
 async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Result<()> {
     let step = Step::start("Checking the images");
-    let needs_signature = deployment
-        .values
-        .requires_signatures(&deployment.environment);
+    let needs_signature = deployment.values.requires_signatures();
     for image in deployment.environment.images(&deployment.values)? {
         let reference = format!("{}:{}", image.name, image.tag);
         let environment = deployment.name().to_owned();
