@@ -100,12 +100,10 @@ pub(crate) async fn sync(
                 naming::cluster_name(&anchor.scope, &anchor.name),
                 index + 1
             );
-            let tags = tags::of_cluster(
-                &anchor.scope,
-                &anchor.name,
-                &display,
-                &tags::user_tags(&anchor.tags),
-            );
+            // With the anchor's tag for them, the cluster's controllers could change the group.
+            let mut user_tags = tags::user_tags(&anchor.tags);
+            user_tags.remove(&tags::kubernetes_cluster(&anchor.scope, &anchor.name));
+            let tags = tags::of_cluster(&anchor.scope, &anchor.name, &display, &user_tags);
             let name = naming::nodes_to_api_group(&anchor.scope, &anchor.name, index + 1);
             groups.push(
                 security_group::ensure(
