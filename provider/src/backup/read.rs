@@ -27,6 +27,8 @@ pub(super) async fn read(
     let failed = |error: clouds::Error| {
         diagnostics::read_error(&format!("Cannot read backup store `{id}`"), &error)
     };
+    let unrecognized =
+        || ownership::unrecognized(&id.to_string(), &format!("Bucket `{}`", id.name));
     let ownership_id = state.ownership_id.require("ownership_id")?;
     let anchor = connection
         .cloud
@@ -43,11 +45,7 @@ pub(super) async fn read(
         }
         // Otherwise, the state would forget a bucket that still has backups.
         return match connection.cloud.bucket(&id.name, None).await {
-            Ok(_) => Err(ownership::unrecognized(
-                &id.to_string(),
-                &format!("Bucket `{}`", id.name),
-            )
-            .into()),
+            Ok(_) => Err(unrecognized().into()),
             // S3 denies it if another account has taken the name.
             Err(Error::NotFound { .. } | Error::Denied { .. } | Error::Unsupported { .. }) => {
                 Ok(None)
@@ -55,6 +53,10 @@ pub(super) async fn read(
             Err(error) => Err(failed(error).into()),
         };
     };
+    // After the loss of the state, no import would find it.
+    if anchor.scope.environment != id.region.scope().environment {
+        return Err(unrecognized().into());
+    }
     let Some(existing) = connection
         .cloud
         .read_backup(&anchor.id)

@@ -36,7 +36,7 @@ impl Object {
     pub(super) fn label(&self) -> String {
         let noun = match self.kind.as_str() {
             "firewall" => return "the firewall of the nodes".to_owned(),
-            "load_balancer" if self.fields["name"].as_str().unwrap().ends_with("api") => {
+            "api_balancer" => {
                 return "API load balancer has other".to_owned();
             }
             "load_balancer" => return "ingress load balancer has other".to_owned(),
@@ -70,6 +70,9 @@ fn decode(key: &str, mut fields: Json) -> Object {
     match kind {
         "b" => kind = "buckets",
         "bucket" if !key.contains("backup") => kind = "internal-bucket",
+        "load_balancer" if fields["name"].as_str().unwrap().ends_with("api") => {
+            kind = "api_balancer"
+        }
         "secrets" if key.contains("-node-") => kind = "nodeSecrets",
         "instanceGroups" if key.contains("--") => kind = "poolGroups",
         "instances" => {
