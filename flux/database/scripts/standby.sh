@@ -7,7 +7,7 @@ source "$(dirname "$0")/fencing.sh"
 cd "$1"
 
 declare -A own other
-names=(region stamp lock fence source restored operation)
+names=(region stamp lock fence source seal restored operation)
 checked=$(now)
 read_keys own local.cluster "${names[@]}" recovery replication_id
 read_keys other remote.cluster "${names[@]}"
@@ -16,9 +16,14 @@ read_keys other remote.cluster "${names[@]}"
 allow() { # FILE CONDITION...
   if "${@:2}"; then publish "$1" "$(<remote.cluster)"; else : >"$1"; fi
 }
+# A switch to a third region is about to copy into the source. Until the next check, that would pass through to this copy, which
+# would then have the new stamp without following its region. A promotion copies nothing into the source, and seals it.
+is_switching_away() {
+  [[ -n ${other[lock]} && -z ${other[seal]} && -n ${other[source]} && ${other[source]##*.} != "${own[region]}" ]]
+}
 is_source() {
   [[ -n ${own[source]} && ${own[source]} == "${other[stamp]}" && ${other[stamp]##*.} == "${other[region]}" ]] &&
-    [ -z "${other[restored]}" ] && ! is_busy "${other[operation]}"
+    [ -z "${other[restored]}" ] && ! is_busy "${other[operation]}" && ! is_switching_away
 }
 # Only the region that a switch has announced feeds the old one. A third region must not.
 is_successor() {
@@ -39,7 +44,7 @@ is_source || exit 0
 [[ -n ${own[lock]} && -z ${other[lock]} && -n ${own[replication_id]} ]] || exit 0
 ! is_fenced "${own[stamp]}" "${own[fence]}" || exit 0
 # A removed standby can get new commits after a gap. It must not look current.
-[[ $(list_copies remote.cluster)$'\n' == *"${own[replication_id]}"$'\n'* ]] || exit 0
+[[ $(as_admin "$list_copies" remote.cluster | listed_keys)$'\n' == *"${own[replication_id]}"$'\n'* ]] || exit 0
 
 # `standby` says that this region has not been promoted. The echo comes back with the replication: the copy then has all commits
 # before this version of its own database, which needs no clock to tell its age.

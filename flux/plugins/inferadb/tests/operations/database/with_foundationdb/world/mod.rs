@@ -32,6 +32,17 @@ pub(super) const ONE_SERVER: Layout = Layout {
 /// The version of a database that is one year old. The other region's is new, so a copy makes its
 /// version jump.
 pub(super) const OLD_VERSION: u64 = 365 * 86_400 * 1_000_000;
+/// What `bootstrap` would have generated.
+const SECRETS: [(&str, &str); 3] = [
+    (
+        "control",
+        r#"{"master_key": "bWFzdGVy", "private_key": "a"}"#,
+    ),
+    ("engine", r#"{"private_key": "b"}"#),
+    ("foundationdb-ca", r#"{"certificate": "c", "key": "d"}"#),
+];
+const PRINT_LOGS: &str = "tail -n 6 */*.log */pods/*/*.log | cut -c -300
+    cat home/.local/state/flux-inferadb/* | grep -v ': GET ' | tail -n 40 | cut -c -1500";
 
 pub(super) struct World {
     pub(super) fork: Fork,
@@ -57,12 +68,16 @@ struct Plugin {
 #[track_caller]
 pub(super) fn wait_until(event: &str, has_happened: impl Fn() -> bool) -> Duration {
     let started = Instant::now();
+    let mut checked = started;
     while !has_happened() {
         assert!(
             started.elapsed() < Duration::from_mins(6),
             "timed out waiting until {event}"
         );
-        std::thread::sleep(Duration::from_millis(500));
+        // A check that starts programs must leave the CPU to the servers.
+        let pause = checked.elapsed() * 5;
+        std::thread::sleep(pause.clamp(Duration::from_millis(200), Duration::from_secs(4)));
+        checked = Instant::now();
     }
     println!("{event} after {:.1?}", started.elapsed());
     started.elapsed()
@@ -84,8 +99,10 @@ impl World {
         for cluster in &fork.clusters {
             cluster.set_reachable(false);
         }
-        fork.workspace
-            .write("provider/store/control", r#"{"master_key": "bWFzdGVy"}"#);
+        for (name, secret) in SECRETS {
+            fork.workspace
+                .write(&format!("provider/store/{name}"), secret);
+        }
         deliver_fingerprint(&fork.workspace);
         network::issue_certificates(
             &fork.workspace,
@@ -109,13 +126,7 @@ impl World {
         }));
         let report = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
-            println!(
-                "{}",
-                world
-                    .fork
-                    .workspace
-                    .shell("tail -n 6 */*.log */pods/*/*.log | cut -c -300")
-            );
+            println!("{}", world.fork.workspace.shell(PRINT_LOGS));
             report(panic);
             std::process::exit(1);
         }));
@@ -131,6 +142,9 @@ impl World {
         }
         std::thread::spawn(|| world.play_controllers());
         world.await_commits();
+        wait_until("the first region serves", || {
+            world.regions[0].gate() == "open"
+        });
         Some(world)
     }
 
@@ -365,9 +379,11 @@ impl Backend for World {
     fn changed(&self, change: String) {
         let mut plugin = self.plugin.lock().unwrap();
         plugin.changes.push(change.clone());
-        // Values differ between runs.
+        // Values differ between runs. Flux' objects count as one, because `simulated` has a kill
+        // after each of them.
         let words = change
             .split(' ')
+            .filter(|word| !word.contains("/flux-system/"))
             .filter(|word| !word.contains('=') || word.starts_with("pinned"));
         let step = words
             .collect::<String>()

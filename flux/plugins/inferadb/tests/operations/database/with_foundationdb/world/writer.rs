@@ -87,14 +87,11 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
         let transfer = pairs(&read)
             .zip([-amount, amount])
             .map(|((account, balance), change)| {
-                format!(
-                    "set {account} {}; ",
-                    balance.parse::<i64>().unwrap() + change
-                )
+                format!("set {account} {}@{number}; ", amount_of(balance) + change)
             });
         // FoundationDB splits its log of a commit into parts of 10,000 bytes.
         let filler = format!(
-            "set m/filler {}; ",
+            "set m/filler {number}{}; ",
             "x".repeat(if number % 10 == 0 { 25_000 } else { 1 })
         );
         let transfer = transfer.collect::<Vec<_>>().join(&filler);
@@ -114,6 +111,12 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
     client.wait().unwrap();
 }
 
+/// A balance ends with the number of its transfer, because `compare.sh` takes a value that has
+/// returned for one that has not changed.
+fn amount_of(balance: &str) -> i64 {
+    balance.split('@').next().unwrap().parse().unwrap()
+}
+
 fn pairs(output: &str) -> impl Iterator<Item = (&str, &str)> {
     output.lines().filter_map(|line| {
         line.strip_prefix('`')?
@@ -131,9 +134,7 @@ pub(crate) fn keys(region: &Region) -> BTreeSet<String> {
         .map(|(key, _)| key.to_owned())
         .collect();
     let accounts = pairs(&output).filter(|(key, _)| ACCOUNTS.contains(key));
-    let total: i64 = accounts
-        .map(|(_, balance)| balance.parse::<i64>().unwrap())
-        .sum();
+    let total: i64 = accounts.map(|(_, balance)| amount_of(balance)).sum();
     assert!(
         total == TOTAL || (total == 0 && keys.is_empty()),
         "the total of {} is {total}",
