@@ -96,9 +96,14 @@ pub static SETTINGS: &[Setting] = &[
         "git_url",
         ON_AWS,
         // Flux sends the token with each request, so only loopback may be without TLS.
-        Format::Text(r"(https://[A-Za-z0-9.-]+|http://127\.0\.0\.1)(:[0-9]+)?/[A-Za-z0-9._~%/-]+"),
+        // The network policy of Flux allows SSH on two ports.
+        Format::Text(concat!(
+            r"((https://[A-Za-z0-9.-]+|http://127\.0\.0\.1)(:[0-9]+)?",
+            r"|ssh://[A-Za-z0-9][A-Za-z0-9._-]*@[A-Za-z0-9][A-Za-z0-9.-]*(:22|:443)?)",
+            r"/[A-Za-z0-9._~%/-]+",
+        )),
         "https://github.com/example/deploy.git",
-        "HTTPS URL of this Git repository, without credentials",
+        "URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443",
     ),
     required(
         "image_repository",
@@ -108,6 +113,34 @@ pub static SETTINGS: &[Setting] = &[
         ),
         "ghcr.io/example",
         "Registry and path that contain the images engine, control and dashboard",
+    ),
+    optional(
+        "private_registry",
+        ON_AWS,
+        Format::Flag,
+        "true",
+        "Whether the images need the credentials in the secret `registry`. Defaults to `false`",
+    ),
+    optional(
+        "image_signer",
+        "regions",
+        Format::Text(r"(https://|[A-Za-z0-9][A-Za-z0-9._+-]*@)[A-Za-z0-9._~:@+/-]*[A-Za-z0-9]"),
+        "https://github.com/example/deploy/.github/workflows/sign-image.yaml@refs/heads/main",
+        "Identity that signs the images with cosign",
+    ),
+    optional(
+        "image_signer_issuer",
+        "regions",
+        Format::Text(r"https://[A-Za-z0-9._~:/-]*[A-Za-z0-9/]"),
+        "https://gitlab.com",
+        "OIDC issuer of the signer, unless that is a workflow on GitHub",
+    ),
+    optional(
+        "require_signatures",
+        "regions",
+        Format::Flag,
+        "true",
+        "Whether clusters refuse unsigned images. Defaults to `false`",
     ),
     required(
         "allowed_client_cidrs",
@@ -271,12 +304,26 @@ impl Setting {
         } = self;
         if is_valid {
             Ok(())
+        } else if let Some(block) = cidr_blocks(value).find(|block| *block != block.trunc()) {
+            Err(format!(
+                "`{key}` is invalid: `{block}` has host bits. Use `{}/32` for that address, or `{}` for its network.",
+                block.addr(),
+                block.trunc()
+            ))
         } else {
             Err(format!(
                 "`{key}` is invalid. {description}. Use a value such as `{example}`."
             ))
         }
     }
+}
+
+fn cidr_blocks(value: &Json) -> impl Iterator<Item = Ipv4Net> {
+    value
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(|item| item.as_str()?.parse().ok())
 }
 
 fn matches(pattern: &str, text: &str) -> bool {
@@ -358,13 +405,20 @@ impl Values {
 
     /// Returns the required settings that have no value.
     pub fn missing(&self, environment: &Environment) -> Vec<&'static Setting> {
-        let is_missing = |setting: &&Setting| {
-            !self.0.contains_key(setting.key)
-                && (setting.is_required
+        let is_needed = |setting: &Setting| match setting.key {
+            "image_signer" => self.requires_signatures(),
+            "image_signer_issuer" => self
+                .text("image_signer")
+                .is_some_and(|signer| !signer.starts_with("https://github.com/")),
+            _ => {
+                setting.is_required
                     || setting
                         .required_on
-                        .is_some_and(|cloud| environment.uses_cloud(cloud)))
+                        .is_some_and(|cloud| environment.uses_cloud(cloud))
+            }
         };
+        let is_missing =
+            |setting: &&Setting| !self.0.contains_key(setting.key) && is_needed(setting);
         SETTINGS
             .iter()
             .filter(|setting| setting.applies_to(environment))
@@ -393,6 +447,31 @@ impl Values {
             return Ok(());
         };
         Err(Error::Usage(format!("{file}: {problem}")).into())
+    }
+
+    /// Returns whether the clusters refuse images without a signature of `image_signer`.
+    pub fn requires_signatures(&self) -> bool {
+        self.get("require_signatures") == true
+    }
+
+    /// Returns the keys whose CIDR blocks have more public addresses than a /8, which is more than
+    /// one organization has.
+    pub fn open_to_the_internet(&self) -> impl Iterator<Item = &str> {
+        let is_open = |value: &Json| {
+            let sizes = cidr_blocks(value)
+                .filter(|block| !(block.network().is_private() && block.broadcast().is_private()))
+                .map(|block| u64::from(block.hostmask().to_bits()) + 1);
+            sizes.sum::<u64>() > 1 << 24
+        };
+        self.0
+            .iter()
+            .filter(move |(_, value)| is_open(value))
+            .map(|(key, _)| key.as_str())
+    }
+
+    /// Returns whether the images need credentials.
+    pub fn has_private_registry(&self) -> bool {
+        self.get("private_registry") == true
     }
 
     /// Returns whether the APIs of private regions have public addresses.
@@ -466,9 +545,19 @@ mod tests {
             ),
             ("git_url", json!("http://github.com/example/deploy.git")),
             ("git_url", json!("http://127.0.0.1.example.com/deploy.git")),
+            ("git_url", json!("ssh://git:hunter2@example.com/deploy.git")),
+            (
+                "git_url",
+                json!("ssh://-oProxyCommand@example.com/deploy.git"),
+            ),
+            ("git_url", json!("ssh://git@example.com:2222/deploy.git")),
+            ("git_url", json!("ssh://git@example.com/a';b")),
             ("image_repository", json!("ghcr.io")),
             ("image_repository", json!("example/team")),
             ("image_repository", json!("ghcr.io/a', 'docker.io")),
+            ("image_signer", json!("")),
+            ("image_signer", json!("https://github.com/example/*")),
+            ("image_signer", json!("https://example.com/a\nissuer: b")),
             ("allowed_client_cidrs", json!([])),
             ("allowed_client_cidrs", json!(["203.0.113.7/8"])),
             ("domain", json!("example.com\n")),
