@@ -73,9 +73,13 @@ async fn creates_updates_and_destroys(kind: Kind) {
         |setting: &str| format!("boto3.client('s3').delete_{setting}(Bucket='{bucket}')\n");
     world
         .run_boto3(
-            &["bucket_encryption", "public_access_block"]
-                .map(delete)
-                .concat(),
+            &[
+                "bucket_encryption",
+                "bucket_ownership_controls",
+                "public_access_block",
+            ]
+            .map(delete)
+            .concat(),
         )
         .await;
     put_object(&world, bucket).await;

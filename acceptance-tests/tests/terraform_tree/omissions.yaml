@@ -49,10 +49,6 @@ Route 53 must reach the ingress, so the gateway admits the clients:
   layers: [staging, production]
   attributes: [region.ingress_allowed_cidrs]
 
-The variable `permissions_boundary` sets it for all roles:
-  layers: [trial, staging, production]
-  attributes: [cluster.aws.permissions_boundary]
-
 Only Docker has it:
   layers: [trial, staging, production]
   attributes: [region.ports]

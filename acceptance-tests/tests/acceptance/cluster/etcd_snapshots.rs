@@ -33,8 +33,16 @@ async fn has_no_secrets(world: &World, key: &str, outcome: &Outcome) {
     // The certificates, the cluster ID and the details of the cluster are public.
     let secret = |line: &str| {
         let (name, value) = line.trim().split_once(": ")?;
-        (!["crt", "id", "configContract", "podCidr", "serviceCidr"].contains(&name))
-            .then(|| value.trim_matches('"').to_owned())
+        (![
+            "crt",
+            "id",
+            "caGeneration",
+            "configContract",
+            "podCidr",
+            "serviceCidr",
+        ]
+        .contains(&name))
+        .then(|| value.trim_matches('"').to_owned())
     };
     let secrets: Vec<String> = file.lines().filter_map(secret).collect();
     assert_eq!(secrets.len(), 9);
