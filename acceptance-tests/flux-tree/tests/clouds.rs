@@ -9,7 +9,7 @@ use serde_json::json;
 use test_support::clouds::{self, MOVED, Moved};
 
 use crate::apps::{find, list, table};
-use crate::tree::{built_objects, objects_on_other_clouds, read};
+use crate::tree::{built_objects, objects_on_other_clouds, read, setting};
 
 #[test]
 fn init_derives_the_settings_that_the_tests_use() {
@@ -23,10 +23,11 @@ fn init_derives_the_settings_that_the_tests_use() {
         let path = format!("flux/clusters/{cluster}/cluster-settings.yaml");
         let expected = fs::read_to_string(copy.path().join(&path)).unwrap();
         fs::write(copy.path().join(&path), read(&path)).unwrap();
-        let files = Environment::open(copy.path(), environment)
-            .unwrap()
-            .generated_files(&Values::default())
-            .unwrap();
+        let opened = Environment::open(copy.path(), environment).unwrap();
+        let mut values = Values::default();
+        let signer = setting(cluster, "SIGNATURE_SUBJECT");
+        values.set(&opened, "image_signer", signer.into()).unwrap();
+        let files = opened.generated_files(&values).unwrap();
         assert_eq!(
             files.iter().find(|file| file.path == path).unwrap().content,
             expected
