@@ -71,7 +71,7 @@ fn decode(key: &str, mut fields: Json) -> Object {
         "b" => kind = "buckets",
         "bucket" if !key.contains("backup") => kind = "internal-bucket",
         "load_balancer" if fields["name"].as_str().unwrap().ends_with("api") => {
-            kind = "api_balancer"
+            kind = "api_balancer";
         }
         "secrets" if key.contains("-node-") => kind = "nodeSecrets",
         "instanceGroups" if key.contains("--") => kind = "poolGroups",
