@@ -7,7 +7,7 @@ use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-/// A repair that waits for something without effect must not take hours.
+/// A repair that is stuck must not take hours.
 const COMMON: &str = r#"
   tags = { team = "a" }
   timeouts {
