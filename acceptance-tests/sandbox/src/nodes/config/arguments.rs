@@ -22,6 +22,7 @@ const COMMON: &[&str] = &[
     "vmodule",
 ];
 const API_SERVER: &[&str] = &[
+    "api-audiences",
     "audit-log-maxage",
     "audit-log-maxbackup",
     "audit-log-maxsize",
