@@ -98,16 +98,6 @@ pub(super) fn warn_about_result(
             detail,
         );
     }
-    if facts.is_some_and(|facts| {
-        !facts.api_responds && facts.machines.iter().all(|machine| machine.talos.is_some())
-    }) {
-        let detail = "The plan cannot tell whether nodes are ready. Check that Terraform can \
-                      reach `endpoint`.";
-        warn(
-            format!("The Kubernetes API of cluster `{cluster}` does not respond"),
-            detail.to_owned(),
-        );
-    }
 }
 
 fn explain(reason: NoRepair) -> &'static str {
