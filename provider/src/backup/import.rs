@@ -3,7 +3,7 @@
 use clouds::{AnchorResource, ResourceKind};
 use tf_provider::{Diagnostic, Diagnostics, ReadContext};
 
-use super::model::BackupModel;
+use super::model::{BackupModel, DEFAULT_ABORT_DAYS, DEFAULT_NONCURRENT_DAYS};
 use super::state::{REGION_ID_TAG, refreshed};
 use crate::diagnostics;
 use crate::ids::MemberId;
@@ -92,6 +92,8 @@ pub(super) fn new_state(id: &MemberId) -> BackupModel {
         deletion_protection: false.into(),
         force_destroy: false.into(),
         keep_backups: false.into(),
+        noncurrent_days: DEFAULT_NONCURRENT_DAYS.into(),
+        abort_incomplete_days: DEFAULT_ABORT_DAYS.into(),
         id: id.to_string().into(),
         environment: id.region.environment.as_str().into(),
         ..Default::default()

@@ -7,6 +7,10 @@ use tf_provider::{Model, Timeouts, Value};
 use super::validators;
 use crate::cloud_blocks::AwsReplica;
 
+// The defaults of the schema.
+pub(super) const DEFAULT_NONCURRENT_DAYS: i64 = 30;
+pub(super) const DEFAULT_ABORT_DAYS: i64 = 7;
+
 /// A backup store for FoundationDB: a bucket with versioning and encryption at rest, without public
 /// access, for TLS connections only. On Google Cloud and DigitalOcean, it is a private bucket with
 /// versioning. On Docker, it is a container for tests, without versioning, encryption and TLS.

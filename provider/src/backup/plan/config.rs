@@ -3,15 +3,11 @@
 use clouds::{ArchiveClass, ProviderType};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
-use crate::backup::model::BackupModel;
+use crate::backup::model::{BackupModel, DEFAULT_ABORT_DAYS, DEFAULT_NONCURRENT_DAYS};
 use crate::backup::state::member_id;
 use crate::backup::validators::COMPLIANCE;
 use crate::capabilities;
 use crate::deletion_protection;
-
-// A configuration that was generated from the state has the defaults on every cloud.
-const DEFAULT_NONCURRENT_DAYS: i64 = 30;
-const DEFAULT_ABORT_DAYS: i64 = 7;
 
 /// Checks combinations of attributes.
 pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagnostics) {
@@ -78,6 +74,7 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
         Some(COMPLIANCE) => supported.compliance_locks,
         _ => supported.backup_locks,
     };
+    // A configuration that was generated from the state has the defaults on every cloud.
     let is_custom = |days: &Value<i64>, default| days.known().is_some_and(|days| *days != default);
     for (support, is_set, attribute) in [
         (locks, !config.lock_mode.is_null(), path!("lock_mode")),
