@@ -5,6 +5,8 @@
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "benchmark")]
 
+mod cluster;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::process::ExitCode;
@@ -13,10 +15,9 @@ use std::time::Duration;
 use acceptance_tests::terraform::process::provider_of;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Tool, Workspace};
-use sandbox::cli_config::ADDRESS;
 use sandbox::digitalocean::{Config, Sandbox};
 
-const WORKERS: u32 = 500;
+const WORKERS: usize = 500;
 const MAX_RATIO: f64 = 12.0;
 const MAX_MEGABYTES: u32 = 200;
 /// The unit of the CPU times in `/proc`.
@@ -56,19 +57,19 @@ async fn main() -> ExitCode {
     ExitCode::from(u8::from(!are_met))
 }
 
-async fn plan_and_upgrade(workers: u32) -> [Usage; 2] {
+async fn plan_and_upgrade(workers: usize) -> [Usage; 2] {
     let sandbox = Sandbox::start(Config::default()).await.unwrap();
     let mut workspace =
         Workspace::new(Tool::any().await.unwrap(), Install::Override, sandbox.env()).unwrap();
     workspace.allow(Duration::from_hours(1));
     let network = sandbox.vpc_cidr().to_string();
-    workspace
-        .write("main.tf", &configuration(&network, workers, "v1.13.9"))
-        .unwrap();
+    let configure = |version| {
+        let text = cluster::configuration("digitalocean", &network, workers, version);
+        workspace.write("main.tf", &text).unwrap();
+    };
+    configure("v1.13.9");
     workspace.apply().await.unwrap().succeeds();
-    workspace
-        .write("main.tf", &configuration(&network, workers, "v1.14.1"))
-        .unwrap();
+    configure("v1.14.1");
     [
         measure(&workspace, &["plan", "-json", "-out=plan"]).await,
         measure(&workspace, &["apply", "-json", "plan"]).await,
@@ -115,46 +116,4 @@ fn usage(process: u32) -> Option<Usage> {
         cpu: TICK * ticks,
         megabytes: peak.parse::<u32>().ok()?.div_ceil(1024),
     })
-}
-
-fn configuration(cidr_block: &str, workers: u32, talos_version: &str) -> String {
-    format!(
-        r#"
-terraform {{
-  required_providers {{
-    inferadb = {{ source = "{ADDRESS}" }}
-  }}
-}}
-
-provider "inferadb" {{
-  environment = "test"
-}}
-
-resource "inferadb_region" "nyc1" {{
-  name          = "nyc1"
-  provider_type = "digitalocean"
-  cidr_block    = "{cidr_block}"
-}}
-
-resource "inferadb_cluster" "demo" {{
-  name               = "demo"
-  region_id          = inferadb_region.nyc1.id
-  talos_version      = "{talos_version}"
-  kubernetes_version = "1.35.4"
-  pod_cidr           = "10.240.0.0/14"
-
-  control_plane {{
-    count        = 3
-    machine_type = "medium"
-  }}
-
-  worker_pool {{
-    name            = "general"
-    count           = {workers}
-    machine_type    = "large"
-    max_unavailable = 5
-  }}
-}}
-"#
-    )
 }

@@ -11,19 +11,20 @@
     reason = "benchmark"
 )]
 
+mod cluster;
+
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Tool, Workspace};
-use sandbox::cli_config::ADDRESS;
 use sandbox::ledger::{Injection, Matcher};
 use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
 
-const CONTROL_PLANE_NODES: usize = 3;
+use cluster::{CONTROL_PLANE_NODES, MAX_UNAVAILABLE, configuration};
+
 const WORKERS: usize = 50;
-const MAX_UNAVAILABLE: usize = 5;
 /// The upgrade may take at most this many times as long as the critical path.
 const MAX_RATIO: f64 = 1.15;
 
@@ -37,7 +38,7 @@ async fn main() -> ExitCode {
         workspace
             .write(
                 "main.tf",
-                &configuration(&sandbox.vpc_cidr().to_string(), version),
+                &configuration("aws", &sandbox.vpc_cidr().to_string(), WORKERS, version),
             )
             .unwrap();
     };
@@ -101,47 +102,4 @@ fn critical_path(control_plane: &[Duration], workers: &[Duration]) -> Duration {
         *ends.iter_mut().min().unwrap() += *time;
     }
     control_plane.iter().sum::<Duration>() + ends.into_iter().max().unwrap()
-}
-
-fn configuration(cidr_block: &str, talos_version: &str) -> String {
-    format!(
-        r#"
-terraform {{
-  required_providers {{
-    inferadb = {{
-      source = "{ADDRESS}"
-    }}
-  }}
-}}
-
-provider "inferadb" {{
-  environment = "test"
-}}
-
-resource "inferadb_region" "nyc1" {{
-  name          = "nyc1"
-  provider_type = "aws"
-  cidr_block    = "{cidr_block}"
-}}
-
-resource "inferadb_cluster" "demo" {{
-  name               = "demo"
-  region_id          = inferadb_region.nyc1.id
-  talos_version      = "{talos_version}"
-  kubernetes_version = "1.35.4"
-
-  control_plane {{
-    count        = {CONTROL_PLANE_NODES}
-    machine_type = "medium"
-  }}
-
-  worker_pool {{
-    name            = "general"
-    count           = {WORKERS}
-    machine_type    = "large"
-    max_unavailable = {MAX_UNAVAILABLE}
-  }}
-}}
-"#
-    )
 }

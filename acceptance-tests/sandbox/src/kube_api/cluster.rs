@@ -1,6 +1,6 @@
 //! The objects of a cluster, which all its API servers share.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -107,6 +107,11 @@ impl KubeCluster {
             .list(Resource::Nodes, None)
             .map(|(key, _)| key.name.clone())
             .collect()
+    }
+
+    /// Returns the names of the Nodes that have changed since the previous call.
+    pub(crate) fn take_changed_nodes(&self) -> BTreeSet<String> {
+        std::mem::take(&mut self.store().changed_nodes)
     }
 
     /// Returns the names of all namespaces in alphabetical order.

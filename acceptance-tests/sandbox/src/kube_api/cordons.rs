@@ -22,11 +22,8 @@ impl KubeCluster {
     /// Returns what Talos publishes of a Node object: whether it is cordoned, its labels and its
     /// annotations.
     pub(crate) fn published_fields(&self, node: &str) -> Json {
-        let node = self
-            .store()
-            .get(&Key::node(node))
-            .cloned()
-            .unwrap_or_default();
+        let store = self.store();
+        let node = store.get(&Key::node(node)).unwrap_or(&Json::Null);
         let map = |field: &str| {
             Some(node["metadata"][field].clone())
                 .filter(Json::is_object)
@@ -41,7 +38,7 @@ impl KubeCluster {
 
     /// Waits until these fields are different.
     pub(crate) async fn published_fields_changed(&self, node: &str, before: &Json) {
-        let mut changes = self.changes();
+        let mut changes = self.store().watch_node(node);
         while self.published_fields(node) == *before {
             if changes.changed().await.is_err() {
                 std::future::pending::<()>().await;

@@ -144,7 +144,7 @@ fn remaining_disruptions(name: &str, budget: &Json, pod: &Json) -> Result<u64, S
 impl KubeCluster {
     /// Returns when a pod on a node terminates whose containers run.
     pub(crate) async fn pod_terminates(&self, node: &str) {
-        let mut changes = self.changes();
+        let mut changes = self.store().watch_node(node);
         while self.terminating_pods(node).is_empty() {
             if changes.changed().await.is_err() {
                 std::future::pending::<()>().await;

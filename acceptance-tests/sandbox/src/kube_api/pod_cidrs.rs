@@ -1,6 +1,8 @@
 //! Gives each Node a block of the pod network (`pkg/controller/nodeipam/ipam/range_allocator.go` of
 //! Kubernetes).
 
+use std::collections::BTreeSet;
+
 use ipnet::Ipv4Net;
 
 use super::cluster::KubeCluster;
@@ -19,17 +21,16 @@ impl KubeCluster {
             else {
                 return true;
             };
-            let is_free = |block: &String| {
-                store
-                    .list(Resource::Nodes, None)
-                    .all(|(_, other)| other["spec"]["podCIDR"] != *block)
-            };
+            let used: BTreeSet<&str> = store
+                .list(Resource::Nodes, None)
+                .filter_map(|(_, other)| other["spec"]["podCIDR"].as_str())
+                .collect();
             let mut blocks = pods
                 .subnets(mask)
                 .into_iter()
                 .flatten()
                 .map(|block| block.to_string());
-            let Some(block) = blocks.find(is_free) else {
+            let Some(block) = blocks.find(|block| !used.contains(block.as_str())) else {
                 return false;
             };
             node["spec"]["podCIDR"] = block.into();

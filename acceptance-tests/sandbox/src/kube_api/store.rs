@@ -1,8 +1,9 @@
 //! Storage for the objects. Like etcd, it gives each change a version.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::{Value as Json, json};
+use tokio::sync::watch;
 
 /// Number of changes that watches can start from. Older versions return 410, as after a compaction.
 const LOG_LENGTH: usize = 10_000;
@@ -160,6 +161,9 @@ pub(super) struct Store {
     version: u64,
     objects: BTreeMap<Key, Json>,
     log: VecDeque<Change>,
+    /// Names of the Node objects whose changes their nodes have not seen yet.
+    pub(super) changed_nodes: BTreeSet<String>,
+    node_watches: BTreeMap<String, watch::Sender<()>>,
 }
 
 impl Store {
@@ -168,6 +172,8 @@ impl Store {
             version: 1,
             objects: BTreeMap::new(),
             log: VecDeque::new(),
+            changed_nodes: BTreeSet::new(),
+            node_watches: BTreeMap::new(),
         }
     }
 
@@ -186,7 +192,8 @@ impl Store {
         resource: Resource,
         namespace: Option<&'a str>,
     ) -> impl Iterator<Item = (&'a Key, &'a Json)> + 'a {
-        self.objects.iter().filter(move |(key, _)| {
+        let first = Key::new(resource, namespace.unwrap_or_default(), "");
+        self.objects.range(first..).take_while(move |(key, _)| {
             key.resource == resource && namespace.is_none_or(|expected| expected == key.namespace)
         })
     }
@@ -245,7 +252,25 @@ impl Store {
         )
     }
 
+    /// Returns a receiver that is notified when a Node object or one of its pods changes.
+    pub(super) fn watch_node(&mut self, name: &str) -> watch::Receiver<()> {
+        self.node_watches
+            .entry(name.to_owned())
+            .or_default()
+            .subscribe()
+    }
+
     fn record(&mut self, change: Change) {
+        let node = if change.resource == Resource::Nodes {
+            let name = change.object["metadata"]["name"].as_str();
+            self.changed_nodes.extend(name.map(str::to_owned));
+            name
+        } else {
+            change.object["spec"]["nodeName"].as_str()
+        };
+        if let Some(watch) = node.and_then(|node| self.node_watches.get(node)) {
+            watch.send_replace(());
+        }
         if self.log.len() == LOG_LENGTH {
             self.log.pop_front();
         }

@@ -225,14 +225,8 @@ fn certificate_error(error: &PkiError) -> String {
 /// Sets the stage `running` when all services are up. A control-plane node without a bootstrap
 /// reaches it after a timeout.
 async fn finish(runtime: Arc<Runtime>, id: String, boot: u64) {
-    let all_up = runtime.state.wait_for(|state| {
-        state
-            .nodes
-            .get(&id)?
-            .services
-            .iter()
-            .all(Service::is_up)
-            .then_some(())
+    let all_up = runtime.state.wait_for_node(&id, |node| {
+        node.services.iter().all(Service::is_up).then_some(())
     });
     let _ = tokio::time::timeout(runtime.timing.settle, all_up).await;
     runtime.state.update(|state| {

@@ -238,13 +238,7 @@ impl NodeHost {
             )
         };
         state
-            .wait_for(|state| {
-                state
-                    .nodes
-                    .get(instance_id)
-                    .filter(|node| is_unhealthy(node))
-                    .map(drop)
-            })
+            .wait_for_node(instance_id, |node| is_unhealthy(node).then_some(()))
             .await;
         state.update(|state| {
             let services = state
@@ -390,7 +384,7 @@ async fn boot_after_reboots(runtime: Arc<Runtime>, id: String) {
     loop {
         runtime
             .state
-            .wait_for(|state| state.nodes.get(&id)?.rebooting.then_some(()))
+            .wait_for_node(&id, |node| node.rebooting.then_some(()))
             .await;
         boot::power_on(&runtime, &id);
     }

@@ -41,12 +41,8 @@ pub(crate) fn open<F>(
         let runtime = Arc::clone(runtime);
         Arc::clone(&runtime).spawn(&id.clone(), async move {
             // A powered-off node is not closed: its connections hang.
-            let closed = runtime.state.wait_for(|state| {
-                let node = state
-                    .nodes
-                    .get(&id)
-                    .filter(|node| node.boot == boot && !node.powered_off)?;
-                (!is_open(node)).then_some(())
+            let closed = runtime.state.wait_for_node(&id, |node| {
+                (node.boot == boot && !node.powered_off && !is_open(node)).then_some(())
             });
             let close = CancellationToken::new();
             let _close_guard = close.clone().drop_guard();

@@ -17,7 +17,7 @@ pub(crate) fn signer(state: &State, config: &MachineConfig) -> Option<MachineCon
         return Some(config.clone());
     }
     let servers = state
-        .cluster_nodes(config.cluster_key())
+        .control_plane(config.cluster_key())
         .filter(|node| node.service("trustd").is_some_and(Service::is_up));
     let mut configs = servers.filter_map(|node| node.config.as_ref());
     configs

@@ -14,7 +14,7 @@ use tonic::Status;
 use super::Call;
 use super::grpc::Reply;
 use super::resource_types::{NAMESPACES, is_sensitive, known_name};
-use crate::nodes::state::Resources;
+use crate::nodes::state::{MEMBERS, Resources};
 
 pub(super) const METHODS: &[&str] = &["Get", "List", "Create", "Update", "Destroy", "Watch"];
 
@@ -25,8 +25,8 @@ pub(super) fn requested_resource(message: &Bytes) -> Option<(String, String, Str
     Some((request.namespace, request.r#type, request.id))
 }
 
-/// Checks whether the client can read a type.
-fn authorize(call: &Call, namespace: &str, kind: &str) -> Result<(), Status> {
+/// Checks whether the client can read a type, and makes the node publish it.
+fn open_type(call: &Call, namespace: &str, kind: &str) -> Result<(), Status> {
     match is_sensitive(kind) {
         None => {
             return Err(Status::permission_denied(format!(
@@ -40,6 +40,10 @@ fn authorize(call: &Call, namespace: &str, kind: &str) -> Result<(), Status> {
         return Err(Status::permission_denied(format!(
             "namespace {namespace:?} is not supported"
         )));
+    }
+    if kind.eq_ignore_ascii_case(MEMBERS) {
+        let state = &call.runtime.state;
+        state.update(|state| state.member_listers.insert(call.id.clone()));
     }
     Ok(())
 }
@@ -58,7 +62,7 @@ pub(super) fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
 
 fn get(call: &Call) -> Result<Reply, Status> {
     let request: GetRequest = call.decode()?;
-    authorize(call, &request.namespace, &request.r#type)?;
+    open_type(call, &request.namespace, &request.r#type)?;
     if request.namespace == "meta"
         && let Some(definition) = definition(&request)
     {
@@ -104,7 +108,7 @@ fn definition(request: &GetRequest) -> Option<Resource> {
 
 fn list(call: &Call) -> Result<Reply, Status> {
     let request: ListRequest = call.decode()?;
-    authorize(call, &request.namespace, &request.r#type)?;
+    open_type(call, &request.namespace, &request.r#type)?;
     let state = call.runtime.state.read();
     let resources = state
         .nodes
@@ -160,10 +164,10 @@ fn without_content(namespace: &str, kind: &str, id: &str) -> Resource {
 
 fn watch(call: &Call) -> Result<Reply, Status> {
     let request: WatchRequest = call.decode()?;
-    authorize(call, &request.namespace, &request.r#type)?;
+    open_type(call, &request.namespace, &request.r#type)?;
     // The first message is empty: it confirms the watch.
     let mut first = vec![WatchResponse::default()];
-    let changes = call.runtime.state.subscribe();
+    let changes = call.runtime.state.subscribe(&call.id);
     let sent = {
         let state = call.runtime.state.read();
         let Some(node) = state.nodes.get(&call.id) else {

@@ -21,7 +21,7 @@ pub(super) fn stream(call: &Call) -> Result<Reply, Status> {
         )));
         return Ok(Reply::Many(stream::iter(first).boxed()));
     }
-    let changes = call.runtime.state.subscribe();
+    let changes = call.runtime.state.subscribe(&call.id);
     let sent = {
         let state = call.runtime.state.read();
         let events = state

@@ -15,11 +15,13 @@ use crate::nodes::state::{Node, State, provider_id};
 /// for its cloud.
 pub(super) async fn run(runtime: &Runtime, id: &str) {
     let state = &runtime.state;
+    state
+        .wait_for_node(id, |node| node.is_control_plane().then_some(()))
+        .await;
     let connect = |state: &State| {
         let node = state.nodes.get(id).filter(|node| {
-            node.is_control_plane()
-                && (node.instance.instance_profile.is_some()
-                    || node.instance.platform == Platform::DigitalOcean)
+            node.instance.instance_profile.is_some()
+                || node.instance.platform == Platform::DigitalOcean
         })?;
         Some(Arc::clone(
             &state.kubernetes[state.reachable_kubernetes(&node.cluster_key()?)?],

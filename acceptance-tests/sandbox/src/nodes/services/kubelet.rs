@@ -13,7 +13,7 @@ use crate::nodes::{registry, versions};
 
 /// Runs the kubelet during one boot.
 pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
-    let settings = settings(&runtime.state.read(), &id);
+    let settings = runtime.state.read().nodes.get(&id).and_then(settings);
     start(&runtime, &id, boot).await;
     let is_worker = runtime
         .state
@@ -74,8 +74,7 @@ async fn start(runtime: &Runtime, id: &str, boot: u64) {
 /// version of the CAs.
 type Settings = (serde_json::Value, String, u64);
 
-fn settings(state: &State, id: &str) -> Option<Settings> {
-    let node = state.nodes.get(id)?;
+fn settings(node: &Node) -> Option<Settings> {
     let config = node.config.as_ref()?;
     Some((
         config.kubelet_settings(),
@@ -91,7 +90,9 @@ async fn restart_on_changes(runtime: &Runtime, id: &str, boot: u64, mut current:
     let state = &runtime.state;
     loop {
         current = state
-            .wait_for(|state| settings(state, id).filter(|new| Some(new) != current.as_ref()))
+            .wait_for_node(id, |node| {
+                settings(node).filter(|new| Some(new) != current.as_ref())
+            })
             .await
             .into();
         state.update(|state| {
@@ -215,10 +216,8 @@ async fn register(runtime: &Arc<Runtime>, id: &str) {
         pull_cni_image(runtime, id).await;
         sleep(timing.ready).await;
         let is_ready = state.update(|state| {
-            let control_plane = state
-                .cluster_nodes(&cluster_key)
-                .filter(|node| node.is_control_plane());
-            let network = control_plane
+            let network = state
+                .control_plane(&cluster_key)
                 .filter_map(|node| node.config.as_ref())
                 .find_map(MachineConfig::pod_network);
             let mut has_block = false;

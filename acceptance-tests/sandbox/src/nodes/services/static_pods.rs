@@ -44,7 +44,7 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64) {
             )
         };
         tokio::select! {
-            () = state.wait_for(|state| state.nodes.get(id)?.has_outdated_static_pods().then_some(())) => {
+            () = state.wait_for_node(id, |node| node.has_outdated_static_pods().then_some(())) => {
                 sleep(timing.static_pod).await;
                 let images = state.read().nodes.get(id).map(Node::new_static_pod_images).unwrap_or_default();
                 let mut missing = Vec::new();

@@ -22,45 +22,60 @@ pub struct Availability {
 
 /// The history of the availability.
 #[derive(Default)]
-pub(crate) struct Recorder(Vec<Availability>);
+pub(crate) struct Recorder {
+    history: Vec<Availability>,
+    /// The pool of each instance that has joined, and whether it is available.
+    nodes: BTreeMap<String, (String, bool)>,
+}
 
 impl Recorder {
     /// Returns the history, and starts a new one with the current state.
     pub(crate) fn take(&mut self) -> Vec<Availability> {
-        let latest = self.0.last().cloned();
-        std::mem::replace(&mut self.0, latest.into_iter().collect())
+        let latest = self.history.last().cloned();
+        std::mem::replace(&mut self.history, latest.into_iter().collect())
+    }
+
+    fn record(&mut self, quorum: bool) {
+        let mut current = Availability {
+            quorum,
+            ..Availability::default()
+        };
+        for (id, (pool, is_available)) in &self.nodes {
+            if *is_available {
+                *current.available.entry(pool.clone()).or_default() += 1;
+            } else {
+                let unavailable = current.unavailable.entry(pool.clone()).or_default();
+                unavailable.insert(id.clone());
+            }
+        }
+        self.history.push(current);
     }
 }
 
+fn pool(node: &Node) -> String {
+    let tag = node
+        .instance
+        .tags
+        .get(POOL_TAG)
+        .filter(|pool| !pool.is_empty());
+    tag.map_or("control-plane", String::as_str).to_owned()
+}
+
 impl State {
-    pub(super) fn record_availability(&mut self) {
-        for node in self.nodes.values_mut() {
-            node.has_joined |= node.ready == Some(true);
+    pub(super) fn record_availability(&mut self, affected: &BTreeSet<String>) {
+        let quorum = self.has_all_quorums();
+        let latest = self.availability.history.last();
+        let mut has_changed = latest.is_none_or(|latest| latest.quorum != quorum);
+        for id in affected {
+            // Nodes that have never been ready are still being created.
+            let node = self.nodes.get(id).filter(|node| node.has_joined);
+            let current = node.map(|node| (pool(node), self.is_available(node)));
+            let nodes = &mut self.availability.nodes;
+            has_changed |= nodes.remove(id) != current;
+            nodes.extend(current.map(|current| (id.clone(), current)));
         }
-        let mut current = Availability {
-            quorum: self.has_all_quorums(),
-            ..Availability::default()
-        };
-        // Nodes that have never been ready are still being created.
-        for (id, node) in self.nodes.iter().filter(|(_, node)| node.has_joined) {
-            let pool = node
-                .instance
-                .tags
-                .get(POOL_TAG)
-                .filter(|pool| !pool.is_empty())
-                .map_or("control-plane", String::as_str);
-            if self.is_available(node) {
-                *current.available.entry(pool.to_owned()).or_default() += 1;
-            } else {
-                current
-                    .unavailable
-                    .entry(pool.to_owned())
-                    .or_default()
-                    .insert(id.clone());
-            }
-        }
-        if self.availability.0.last() != Some(&current) {
-            self.availability.0.push(current);
+        if has_changed {
+            self.availability.record(quorum);
         }
     }
 

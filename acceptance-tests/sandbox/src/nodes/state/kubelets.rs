@@ -10,7 +10,7 @@ impl State {
         let nodes = node
             .config
             .iter()
-            .flat_map(|config| self.cluster_nodes(config.cluster_key()));
+            .flat_map(|config| self.control_plane(config.cluster_key()));
         nodes
             .filter(|node| node.api_server)
             .filter_map(|node| node.api_server_config.as_ref())
@@ -25,33 +25,25 @@ impl State {
             .find(|server| node.can_use(server))
     }
 
-    /// Gives the running kubelets their client certificates. It is a violation if a worker can use
-    /// none of the API servers.
-    pub(super) fn connect_kubelets(&mut self) {
-        let mut connections = Vec::new();
-        for (id, node) in self
-            .nodes
-            .iter()
-            .filter(|(_, node)| node.service("kubelet").is_some_and(Service::is_up))
-        {
-            if let Some(server) = self.api_server_of(node) {
-                connections.push((
-                    id.clone(),
-                    node.kubelet_ca().or(server.issuing.as_ref()).cloned(),
-                ));
-            } else if !node.is_control_plane() && self.api_servers(node).next().is_some() {
-                let text = format!(
-                    "the kubelet of `{id}` and the API servers do not accept the CAs of each other"
-                );
-                if !self.violations.contains(&text) {
-                    self.violations.push(text);
-                }
-            }
-        }
-        for (id, ca) in connections {
-            if let Some(node) = self.nodes.get_mut(&id) {
+    /// Gives a running kubelet its client certificate. It is a violation if a worker can use none
+    /// of the API servers.
+    pub(super) fn connect_kubelet(&mut self, id: &str) {
+        let has_kubelet = |node: &&Node| node.service("kubelet").is_some_and(Service::is_up);
+        let Some(node) = self.nodes.get(id).filter(has_kubelet) else {
+            return;
+        };
+        if let Some(server) = self.api_server_of(node) {
+            let ca = node.kubelet_ca().or(server.issuing.as_ref()).cloned();
+            if let Some(node) = self.nodes.get_to_reconcile(id) {
                 node.kubelet_has_synced = true;
                 node.disk.kubelet_ca = ca;
+            }
+        } else if !node.is_control_plane() && self.api_servers(node).next().is_some() {
+            let text = format!(
+                "the kubelet of `{id}` and the API servers do not accept the CAs of each other"
+            );
+            if !self.violations.contains(&text) {
+                self.violations.push(text);
             }
         }
     }
@@ -60,7 +52,7 @@ impl State {
     /// possible.
     pub(super) fn publish_root_cas(&self) {
         for (index, kubernetes) in self.kubernetes.iter().enumerate() {
-            let nodes = self.nodes.values().filter(|node| {
+            let nodes = self.nodes.control_plane().filter(|node| {
                 node.api_server && node.disk.etcd.is_some_and(|data| data.cluster == index)
             });
             let cas = nodes.filter_map(|node| {

@@ -7,13 +7,15 @@ mod etcd;
 mod events;
 mod kubelets;
 mod node;
+mod nodes;
+mod reconcile;
 mod resources;
 mod snapshot;
 mod static_pods;
 mod status;
 mod tokens;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -21,7 +23,7 @@ use tokio::sync::watch;
 
 pub use availability::Availability;
 pub(crate) use availability::Recorder;
-pub(crate) use controllers::provider_id;
+pub(crate) use controllers::{MEMBERS, provider_id};
 pub(crate) use etcd::{EtcdCluster, Member, MemberError};
 pub(crate) use events::service_health;
 pub(crate) use node::{Api, EtcdData, Node, Recovery, System};
@@ -31,9 +33,6 @@ pub(crate) use status::{Health, Service, Stage};
 
 use super::versions;
 use crate::kube_api::KubeCluster;
-
-const MACHINE_STATUS: (&str, &str, &str) =
-    ("runtime", "MachineStatuses.runtime.talos.dev", "machine");
 
 /// Why a node has no API.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +46,11 @@ pub struct BootFailure {
 /// All nodes by instance ID, and their clusters.
 #[derive(Default)]
 pub(crate) struct State {
-    pub(crate) nodes: BTreeMap<String, Node>,
+    pub(crate) nodes: nodes::Nodes,
+    /// The nodes that a client has asked for the members of their cluster. Only these list them,
+    /// because each change of any node changes the list.
+    pub(crate) member_listers: BTreeSet<String>,
+    api_servers: reconcile::ApiServers,
     /// etcd clusters. Nodes refer to them by index.
     pub(crate) etcd: Vec<EtcdCluster>,
     /// The Kubernetes objects in each etcd cluster.
@@ -92,19 +95,22 @@ impl State {
 
     /// Returns the running nodes of a cluster.
     pub(crate) fn cluster_nodes(&self, cluster_key: &str) -> impl Iterator<Item = &Node> {
-        self.nodes.values().filter(move |node| {
-            !node.powered_off
-                && node
-                    .config
-                    .as_ref()
-                    .is_some_and(|config| config.cluster_key() == cluster_key)
-        })
+        self.nodes
+            .values()
+            .filter(move |node| node.runs_in(cluster_key))
+    }
+
+    /// Returns the running control-plane nodes of a cluster.
+    pub(crate) fn control_plane(&self, cluster_key: &str) -> impl Iterator<Item = &Node> {
+        self.nodes
+            .control_plane()
+            .filter(move |node| node.runs_in(cluster_key))
     }
 
     /// Returns the oldest minor version of the API servers that nodes of a cluster run.
     pub(crate) fn oldest_api_server(&self, cluster_key: &str) -> Option<u32> {
         let pods = self
-            .cluster_nodes(cluster_key)
+            .control_plane(cluster_key)
             .filter_map(|node| node.static_pods.get("kube-apiserver"));
         pods.map(|pod| versions::minor(&pod.version)).min()
     }
@@ -112,7 +118,7 @@ impl State {
     /// Returns the members of an etcd cluster that run.
     pub(crate) fn running_members(&self, cluster: usize) -> BTreeSet<u64> {
         self.nodes
-            .values()
+            .control_plane()
             .filter(|node| {
                 !node.powered_off
                     && node
@@ -171,7 +177,7 @@ impl State {
                 && !node.powered_off
                 && node.disk.etcd.is_some_and(|data| data.cluster == cluster)
         };
-        self.has_quorum(cluster) && self.nodes.values().any(serves)
+        self.has_quorum(cluster) && self.nodes.control_plane().any(serves)
     }
 
     /// Returns the Kubernetes cluster of a node and the name of its Node object, if the API
@@ -203,87 +209,13 @@ impl State {
             .push(format!("{}: {}", failure.instance_id, failure.message));
         self.boot_failures.push(failure);
     }
-
-    /// Updates everything that depends on other state: etcd leaders, the readiness that nodes know,
-    /// COSI resources and mirror pods.
-    fn reconcile(&mut self) {
-        for cluster in 0..self.etcd.len() {
-            let running = self.running_members(cluster);
-            if let Some((active, voters)) = self.etcd[cluster].check_quorum(&running) {
-                self.quorum_losses
-                    .push(format!("only {active} of {voters} voting members run"));
-            }
-            self.etcd[cluster].elect(&running);
-        }
-        self.connect_kubelets();
-        self.publish_root_cas();
-        self.tokens.observe(self.nodes.values());
-        let readiness: Vec<(String, Option<bool>)> = self
-            .nodes
-            .iter()
-            .map(|(id, node)| (id.clone(), self.known_readiness(node)))
-            .collect();
-        for (id, ready) in readiness {
-            if let Some(node) = self.nodes.get_mut(&id) {
-                node.ready = ready;
-            }
-        }
-        let resources: Vec<_> = self
-            .nodes
-            .iter()
-            .filter(|(_, node)| !node.powered_off)
-            .map(|(id, node)| (id.clone(), controllers::resources(self, node)))
-            .collect();
-        for (id, resources) in resources {
-            if let Some(node) = self.nodes.get_mut(&id) {
-                let (namespace, kind, name) = MACHINE_STATUS;
-                let before = node.resources.version(namespace, kind, name);
-                node.resources.update(resources);
-                if node.resources.version(namespace, kind, name) != before {
-                    node.record_status_event();
-                }
-            }
-        }
-        self.report_static_pods();
-        self.record_availability();
-    }
-
-    /// Reports the static pods of all nodes to the Kubernetes API, as far as it responds.
-    fn report_static_pods(&self) {
-        for node in self
-            .nodes
-            .values()
-            .filter(|node| !node.powered_off && !node.static_pods.is_empty())
-        {
-            let cluster = node
-                .cluster_key()
-                .and_then(|key| self.reachable_kubernetes(&key));
-            if let Some(cluster) = cluster.filter(|_| self.api_server_of(node).is_some()) {
-                self.kubernetes[cluster].report_static_pods(
-                    &node.node_name(),
-                    node.instance.private_ip,
-                    &node.static_pods,
-                );
-            }
-        }
-    }
-
-    /// Returns whether a node's Node object is ready, as far as the node knows.
-    fn known_readiness(&self, node: &Node) -> Option<bool> {
-        let cluster_key = node.cluster_key()?;
-        match self.reachable_kubernetes(&cluster_key) {
-            Some(cluster) => self.kubernetes[cluster].is_ready(&node.node_name()),
-            // Without an API, the node keeps what it knew.
-            None => node.ready,
-        }
-    }
 }
 
 /// The state, and notifications about its changes.
 #[derive(Default)]
 pub(crate) struct SharedState {
     state: Mutex<State>,
-    changes: watch::Sender<u64>,
+    changes: watch::Sender<()>,
 }
 
 impl SharedState {
@@ -298,13 +230,30 @@ impl SharedState {
         let result = change(&mut state);
         state.reconcile();
         drop(state);
-        self.changes.send_modify(|count| *count += 1);
+        self.changes.send_replace(());
         result
     }
 
     /// Waits until the function returns a value. It is called after every change.
-    pub(crate) async fn wait_for<T>(&self, mut condition: impl FnMut(&State) -> Option<T>) -> T {
-        let mut changes = self.subscribe();
+    pub(crate) async fn wait_for<T>(&self, condition: impl FnMut(&State) -> Option<T>) -> T {
+        self.wait(self.changes.subscribe(), condition).await
+    }
+
+    /// Waits until the function returns a value. It is called after every change of one node.
+    pub(crate) async fn wait_for_node<T>(
+        &self,
+        id: &str,
+        mut condition: impl FnMut(&Node) -> Option<T>,
+    ) -> T {
+        self.wait(self.subscribe(id), |state| condition(state.nodes.get(id)?))
+            .await
+    }
+
+    async fn wait<T>(
+        &self,
+        mut changes: watch::Receiver<()>,
+        mut condition: impl FnMut(&State) -> Option<T>,
+    ) -> T {
         loop {
             changes.borrow_and_update();
             if let Some(value) = condition(&self.read()) {
@@ -316,8 +265,11 @@ impl SharedState {
         }
     }
 
-    /// Returns a receiver that is notified after every change.
-    pub(crate) fn subscribe(&self) -> watch::Receiver<u64> {
-        self.changes.subscribe()
+    /// Returns a receiver that is notified after every change of a node, and closed without one.
+    pub(crate) fn subscribe(&self, id: &str) -> watch::Receiver<()> {
+        match self.read().nodes.get(id) {
+            Some(node) => node.changes.subscribe(),
+            None => watch::channel(()).1,
+        }
     }
 }

@@ -7,6 +7,7 @@ use std::time::SystemTime;
 
 use rustls::ServerConfig;
 use rustls_pki_types::CertificateDer;
+use tokio::sync::watch;
 
 use super::resources::Resources;
 use super::status::{Health, Service, Stage};
@@ -155,6 +156,7 @@ pub(crate) struct Node {
     pub(crate) resources: Resources,
     /// Past events, as encoded messages.
     pub(crate) events: Vec<bytes::Bytes>,
+    pub(super) changes: watch::Sender<()>,
 }
 
 impl Node {
@@ -196,6 +198,7 @@ impl Node {
             has_joined: false,
             resources: Resources::default(),
             events: Vec::new(),
+            changes: watch::Sender::default(),
         }
     }
 
@@ -313,6 +316,11 @@ impl Node {
         self.config
             .as_ref()
             .map(|config| config.cluster_key().to_owned())
+    }
+
+    pub(super) fn runs_in(&self, cluster_key: &str) -> bool {
+        !self.powered_off
+            && self.config.as_ref().map(MachineConfig::cluster_key) == Some(cluster_key)
     }
 
     /// Returns the names and addresses in the certificate of the Talos API.

@@ -8,10 +8,11 @@ use crate::nodes::state::State;
 use crate::nodes::state::resources::Spec;
 use crate::nodes::state::{Node, Service};
 
+/// The type of the resources that list the nodes of a cluster.
+pub(crate) const MEMBERS: &str = "Members.cluster.talos.dev";
+
 impl Outputs {
-    pub(super) fn cluster(&mut self, state: &State, node: &Node) {
-        let Some(config) = &node.config else { return };
-        let key = config.cluster_key();
+    fn members(&mut self, state: &State, node: &Node, key: &str) {
         // Without the discovery service, nodes know each other once they are registered in
         // Kubernetes. Stopped nodes stay members for 30 minutes.
         let known = |peer: &&Node| {
@@ -47,15 +48,19 @@ impl Outputs {
                 proto = proto.nested(6, &Spec::default().number(1, 6443));
             }
             self.add(
-                (
-                    "cluster",
-                    "Members.cluster.talos.dev",
-                    "cluster.MemberController",
-                ),
+                ("cluster", MEMBERS, "cluster.MemberController"),
                 hostname,
                 yaml,
                 proto,
             );
+        }
+    }
+
+    pub(super) fn cluster(&mut self, state: &State, node: &Node) {
+        let Some(config) = &node.config else { return };
+        let key = config.cluster_key();
+        if state.member_listers.contains(&node.instance.instance_id) {
+            self.members(state, node, key);
         }
         // Only while etcd is healthy (`internal/app/machined/pkg/controllers/etcd/member.go`): not
         // during a boot, and not as a learner.

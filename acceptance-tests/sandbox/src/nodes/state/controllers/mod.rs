@@ -6,6 +6,8 @@ mod kubernetes;
 
 use std::fmt::Write;
 
+pub(crate) use cluster::MEMBERS;
+
 use super::State;
 use super::node::Node;
 use super::resources::{Output, Spec};
