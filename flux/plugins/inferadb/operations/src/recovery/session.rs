@@ -3,7 +3,9 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use inferadb_recovery::{Action, Limit, Name, Plan, Reason, Refusal, Request, Run, Step};
+use inferadb_recovery::{
+    Action, Limit, Name, Observation, Plan, Reason, Refusal, Request, Run, Step,
+};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use inferadb_terminal::output::print_warning;
 
@@ -72,21 +74,8 @@ impl<'a> Session<'a> {
             "Reading the databases of {}",
             self.regions.environment
         ));
-        let mut attempts = 1..MAX_ATTEMPTS;
-        let (snapshot, observation, plan) = loop {
-            self.regions.forget_silence();
-            let snapshot = self.observe().await;
-            let observation = snapshot.observation(&self.observer);
-            match self.run.propose(&observation) {
-                Ok(plan) => break (snapshot, observation, plan),
-                Err(refusal)
-                    if may_be_recovery(&snapshot, &refusal) && attempts.next().is_some() =>
-                {
-                    tokio::time::sleep(RETRY_PAUSE).await;
-                }
-                Err(refusal) => return Err(self.explain(&snapshot, &refusal)),
-            }
-        };
+        self.regions.forget_silence();
+        let (snapshot, observation, plan) = self.decide(Run::propose).await?;
         drop(step);
         for problem in snapshot.0.keys().filter_map(|name| snapshot.problem(*name)) {
             print_warning(problem.problem());
@@ -136,7 +125,7 @@ impl<'a> Session<'a> {
     async fn take_steps(&mut self) -> Result<()> {
         let mut failures = 0;
         for _ in 0..MAX_STEPS {
-            let (snapshot, plan) = self.decide().await?;
+            let (snapshot, _, plan) = self.decide(Run::next).await?;
             let Some(&step) = plan.steps.first() else {
                 return Ok(());
             };
@@ -167,12 +156,16 @@ impl<'a> Session<'a> {
             .next("This is a bug in the plugin. Please report it with the transcript."))
     }
 
-    async fn decide(&self) -> Result<(Snapshot, Plan)> {
+    /// Observes until the planner returns a plan, or a refusal that waiting cannot change.
+    async fn decide(
+        &self,
+        planner: fn(&Run, &Observation) -> std::result::Result<Plan, Refusal>,
+    ) -> Result<(Snapshot, Observation, Plan)> {
         let mut attempts = 1..MAX_ATTEMPTS;
         loop {
             let snapshot = self.observe().await;
             let observation = snapshot.observation(&self.observer);
-            let decision = self.run.next(&observation);
+            let decision = planner(&self.run, &observation);
             tracing::debug!(
                 "decided {:?}",
                 decision
@@ -180,7 +173,7 @@ impl<'a> Session<'a> {
                     .map(|plan| (plan.steps.first(), plan.loss))
             );
             let refusal = match decision {
-                Ok(plan) => return Ok((snapshot, plan)),
+                Ok(plan) => return Ok((snapshot, observation, plan)),
                 Err(refusal) => refusal,
             };
             // One failed read must not end a command that has locked a database.
