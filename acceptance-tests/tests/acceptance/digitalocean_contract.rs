@@ -13,11 +13,7 @@ use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 /// The sandbox has these for other clients. The provider does not call them.
-const NOT_CALLED: [&str; 3] = [
-    "GET /v2/droplets/{droplet_id}",
-    "POST /v2/volumes",
-    "POST /v2/volumes/{volume_id}/actions",
-];
+const NOT_CALLED: [&str; 2] = ["POST /v2/volumes", "POST /v2/volumes/{volume_id}/actions"];
 
 const REGION: &str = r#"
   ingress_proxy_protocol = true

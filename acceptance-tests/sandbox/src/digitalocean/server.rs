@@ -86,7 +86,8 @@ impl Server {
             .as_ref()
             .map_or(parts.uri.path(), |(route, _)| route.path);
         let id = route.as_ref().and_then(|(_, ids)| ids.last());
-        let detail = json!({ "Name": body["name"], "ResourceId": id });
+        let detail =
+            json!({ "Name": body["name"], "ResourceId": id, "NameFilter": query.get("name") });
         let ticket = self.ledger.begin(
             Plane::Cloud,
             "digitalocean",

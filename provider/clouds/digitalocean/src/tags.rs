@@ -125,9 +125,8 @@ pub(crate) async fn add(api: &Api, name: &str, droplets: &[Droplet]) -> Result<(
         Some(&resources(&droplets)),
     )
     .await?;
-    api.wait(*last, "tagged", |droplet| droplet.has_tag(name))
+    api.wait_for_droplet(last, "tagged", |droplet| droplet.has_tag(name))
         .await
-        .map(drop)
 }
 
 /// Removes a tag from the Droplets that have it, and waits until the list shows it.
@@ -151,9 +150,8 @@ pub(crate) async fn remove(api: &Api, name: &str, droplets: &[Droplet]) -> Resul
         Some(&resources(&droplets)),
     )
     .await?;
-    api.wait(*last, "untagged", |droplet| !droplet.has_tag(name))
+    api.wait_for_droplet(last, "untagged", |droplet| !droplet.has_tag(name))
         .await
-        .map(drop)
 }
 
 fn resources(droplets: &[&Droplet]) -> Json {

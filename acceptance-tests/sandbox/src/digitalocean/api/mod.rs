@@ -314,10 +314,19 @@ impl Route {
         let id = request.ids.last().copied().unwrap_or_default();
         let object = match self.handler {
             List => {
+                // An exact match that ignores case (`droplet_name` in the API's description).
+                let has_name = |object: &Json| {
+                    let name = object["name"].as_str().unwrap_or_default();
+                    request
+                        .query
+                        .get("name")
+                        .is_none_or(|wanted| wanted.eq_ignore_ascii_case(name))
+                };
                 let listed = state
                     .objects
                     .iter()
-                    .filter(|(key, _)| key.0 == self.kind && !state.unlisted.contains(key));
+                    .filter(|(key, _)| key.0 == self.kind && !state.unlisted.contains(key))
+                    .filter(|(_, object)| has_name(object));
                 return Ok(self.page(
                     state,
                     request,

@@ -233,13 +233,13 @@ pub(crate) async fn tag(aws: &Aws, id: &str, key: &str, value: &str) -> Result<(
     .await?;
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     loop {
-        let all = aws.instances(FRESH).await?;
-        let instance = all
-            .iter()
-            .find(|instance| instance.instance_id() == Some(id));
+        // An upgrade tags every node, so listing all of them would be quadratic.
+        let instance = by_id(aws, id).await?;
         if instance.is_some_and(|instance| {
             tags::from_ec2(instance.tags()).get(key).map(String::as_str) == Some(value)
         }) {
+            // Another task can have cached a list without the tag.
+            aws.caches().instances.invalidate();
             return Ok(());
         }
         poll.pause_or_timeout(&format!("tag `{key}` of machine `{id}`"), "updated")

@@ -1,6 +1,6 @@
 //! Calls to DigitalOcean's API.
 //!
-//! A token has 250 calls a minute and 5,000 an hour. So all reads and waits share one list of each
+//! A token has 250 calls a minute and 5,000 an hour. So most reads and waits share one list of each
 //! kind of object.
 
 pub(crate) mod types;
@@ -13,6 +13,7 @@ use clouds::poll::Poll;
 use clouds::shared_read::SharedRead;
 use clouds::{Error, Result};
 use http::{Method, Request, header};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -20,7 +21,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-use self::types::{Caches, Resource, Size};
+use self::types::{Caches, Droplet, Resource, Size};
 use crate::requests::{self, BUSY, Failure, Repeat, Sender, if_exists};
 
 /// Maximum age for reads that may use the cache. Enough for one refresh of a large state.
@@ -268,6 +269,36 @@ impl Api {
                 .cloned()
         });
         done.await?.ok_or_else(|| timeout(object, awaited))
+    }
+
+    /// Like [`Api::wait`], but lists only the Droplets with one name. An upgrade waits for every
+    /// node, so reading all pages each time would use up the rate limit of a large cluster.
+    pub(crate) async fn wait_for_droplet(
+        &self,
+        droplet: &Droplet,
+        awaited: &'static str,
+        is_done: impl Fn(&Droplet) -> bool,
+    ) -> Result<()> {
+        let query = format!(
+            "&name={}",
+            utf8_percent_encode(&droplet.name, NON_ALPHANUMERIC)
+        );
+        let mut poll = Poll::new(CHANGE_TIMEOUT, LONGEST_PAUSE);
+        loop {
+            let listed: Vec<Droplet> = self
+                .pages(Droplet::READ, Droplet::PATH, &query, "droplets")
+                .await?;
+            Droplet::cache(&self.0.caches).invalidate();
+            if listed
+                .iter()
+                .any(|one| one.id == droplet.id && is_done(one))
+            {
+                return Ok(());
+            }
+            if !poll.pause().await {
+                return Err(timeout(droplet, awaited));
+            }
+        }
     }
 
     /// Starts to create an object. `is_same` recognizes it.

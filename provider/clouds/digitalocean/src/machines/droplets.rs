@@ -6,9 +6,10 @@ use clouds::tags::{self, Tags};
 use clouds::{Machine, MachineRole, MachineStatus, Result};
 
 use super::launches;
-use crate::api::Api;
-use crate::api::types::Droplet;
+use crate::api::types::{Droplet, Resource};
+use crate::api::{Api, CACHED};
 use crate::client::DigitalOcean;
+use crate::requests::if_exists;
 use crate::tags::MachineTag;
 
 /// Tag with the name that a Droplet was created with. Anyone can rename it.
@@ -37,8 +38,16 @@ pub(crate) async fn of_cluster(
     Ok(all.iter().filter(is_own).cloned().collect())
 }
 
-pub(super) async fn by_id(api: &Api, id: &str, max_age: Duration) -> Result<Option<Droplet>> {
-    api.find(max_age, |droplet: &Droplet| {
+/// Reads a Droplet before a change.
+pub(super) async fn current(api: &Api, id: &str) -> Result<Option<Droplet>> {
+    let path = format!("{}/{id}", Droplet::PATH);
+    let droplet = if_exists(api.get::<Droplet>(Droplet::READ, &path, Droplet::KEY).await)?;
+    Ok(droplet.filter(|droplet| droplet.status != "archive"))
+}
+
+/// Finds a Droplet in the list that all reads share.
+pub(super) async fn by_id(api: &Api, id: &str) -> Result<Option<Droplet>> {
+    api.find(CACHED, |droplet: &Droplet| {
         droplet.status != "archive" && droplet.id.to_string() == id
     })
     .await

@@ -68,12 +68,12 @@ impl MachineApi for DigitalOcean {
         machine_id: &str,
         tags: &Tags,
     ) -> Result<Option<Machine>> {
-        let droplet = droplets::by_id(&self.api, machine_id, CACHED).await?;
+        let droplet = droplets::by_id(&self.api, machine_id).await?;
         Ok(droplet.and_then(|droplet| droplets::machine_with(&droplet, self.region(), tags)))
     }
 
     async fn restore_machine(&self, cluster_anchor_id: &str, machine: &Machine) -> Result<()> {
-        let Some(droplet) = droplets::by_id(&self.api, &machine.id, FRESH).await? else {
+        let Some(droplet) = droplets::current(&self.api, &machine.id).await? else {
             return Ok(());
         };
         let launch = Launch {
@@ -117,7 +117,7 @@ impl MachineApi for DigitalOcean {
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
         let missing = || anchors::deleted("Droplet", machine_id);
-        let droplet = droplets::by_id(&self.api, machine_id, FRESH)
+        let droplet = droplets::current(&self.api, machine_id)
             .await?
             .ok_or_else(missing)?;
         let cluster_id = droplets::cluster_id(&droplet).ok_or_else(missing)?;

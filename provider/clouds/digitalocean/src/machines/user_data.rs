@@ -5,7 +5,6 @@ use clouds::{Result, UserDataApi, UserDataTooLarge};
 use zeroize::Zeroizing;
 
 use super::{droplets, launches};
-use crate::api::CACHED;
 use crate::client::DigitalOcean;
 
 const LIMIT: usize = 64 << 10;
@@ -24,7 +23,7 @@ impl UserDataApi for DigitalOcean {
     }
 
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let Some(droplet) = droplets::by_id(&self.api, machine_id, CACHED).await? else {
+        let Some(droplet) = droplets::by_id(&self.api, machine_id).await? else {
             return Ok(None);
         };
         let Some(launch) = launches::of_droplet(self, &droplet).await? else {

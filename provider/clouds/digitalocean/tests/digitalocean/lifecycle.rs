@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use clouds::{Error, OwnershipId, ResourceKind, VolumePolicy};
+use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
 use crate::fixture::{BUCKET, Run, assert_complete, destroy, list, start};
@@ -259,4 +260,25 @@ async fn only_the_owner_deletes() {
         anchor.finished && anchor.ownership_id.is_none(),
         "it needs an import: {anchor:?}"
     );
+}
+
+#[tokio::test]
+async fn tagging_a_droplet_does_not_list_the_others() {
+    let sandbox = start().await;
+    let run = Run::new(&sandbox);
+    let key = "inferadb.com/installs";
+    let (_, cluster, machine) = run.apply().await.unwrap();
+    let list = Matcher::action("GET /v2/droplets");
+    for value in ["first", "second"] {
+        let before = sandbox.ledger().newest();
+        run.cloud
+            .tag_machine(&machine.id, key, value)
+            .await
+            .unwrap();
+        for call in sandbox.ledger().calls_after(before) {
+            assert!(!list.matches(&call) || call.detail["NameFilter"].is_string());
+        }
+        let machines = run.cloud.machines(&cluster.anchor_id).await.unwrap();
+        assert_eq!(machines[0].tags[key], value);
+    }
 }
