@@ -75,6 +75,10 @@ fn a_third_region_stays_intact_until_it_is_copied_again() {
         .says("has old data");
 
     world.fork.pull();
+    // The data of lon1 cannot be deleted until the copy in nyc1 is complete. This waits for that.
+    world
+        .run("failback production --region nyc1 --yes")
+        .exits(0);
     world
         .run("failback production --region lon1 --yes")
         .exits(0)
