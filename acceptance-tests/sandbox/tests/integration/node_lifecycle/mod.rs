@@ -131,6 +131,16 @@ impl Cluster {
         .await
     }
 
+    /// On a busy machine, the node can be down before its answer is sent. The ledger still has it.
+    async fn reboot(&self, number: u8) {
+        let before = self.ledger.newest();
+        self.machine(number, "Reboot", Vec::new()).await;
+        let calls = self.ledger.calls_after(before);
+        let reboot = Matcher::talos("Reboot");
+        let call = calls.iter().find(|call| reboot.matches(call));
+        assert_eq!(call.map(|call| &call.outcome), Some(&Outcome::Ok));
+    }
+
     async fn apply(&self, number: u8, config: &str, mode: Mode) -> (String, Option<Mode>) {
         let request = ApplyConfigurationRequest {
             data: config.as_bytes().to_vec(),
@@ -290,7 +300,7 @@ async fn a_reboot_changes_the_boot_id_and_connections_hang() {
     };
     let rebooting = async {
         tokio::time::sleep(Duration::from_millis(50)).await;
-        assert_eq!(cluster.machine(10, "Reboot", Vec::new()).await.code, "OK");
+        cluster.reboot(10).await;
         cluster
             .wait_until("another boot", async || cluster.host.boots(&id(10)) == 2)
             .await;

@@ -203,7 +203,7 @@ async fn the_lifecycle_service_installs_for_the_next_boot() {
         Some("v1.13.9")
     );
 
-    assert_eq!(cluster.machine(10, "Reboot", Vec::new()).await.code, "OK");
+    cluster.reboot(10).await;
     assert_eq!(cluster.version_after_reboot().await, "v1.14.1");
     assert_eq!(cluster.host.violations(), Vec::<String>::new());
 }
@@ -231,7 +231,7 @@ async fn a_fault_keeps_a_node_from_coming_back() {
         Injection::Fault(Fault::ServerError),
         Some(1),
     );
-    assert_eq!(cluster.machine(10, "Reboot", Vec::new()).await.code, "OK");
+    cluster.reboot(10).await;
     let boot = cluster
         .ledger
         .wait_answered(&Matcher::node("boot"), 1, TIMEOUT)
