@@ -149,13 +149,17 @@ impl tf_provider::Provider for Inferadb {
         _cx: &tf_provider::ConfigureContext,
         config: ProviderModel,
     ) -> Result<Arc<ProviderData>, Diagnostics> {
-        let clouds = CloudSettings::new(
+        let mut clouds = CloudSettings::new(
             self.connectors,
             &config.aws,
             &config.digitalocean,
             &config.docker,
             &config.gcp,
         )?;
+        let safeguards = Safeguards::new(&config.strict_refresh)?;
+        if safeguards.skip_global_services {
+            clouds.skip_global_services();
+        }
         let mut data = ProviderData::new(
             config.environment,
             config.allowed_account_ids,
@@ -163,7 +167,7 @@ impl tf_provider::Provider for Inferadb {
             image_factory(config.image_factory)?,
             clouds,
         );
-        data.safeguards = Safeguards::new(&config.strict_refresh)?;
+        data.safeguards = safeguards;
         Ok(Arc::new(data))
     }
 

@@ -1,4 +1,5 @@
-//! Settings that make an unattended run stop: the limit on disruption, and the strict refresh.
+//! Settings that limit a run: its disruption, what a refresh may leave unchecked, and the services
+//! that it calls.
 
 use std::str::FromStr;
 
@@ -6,6 +7,7 @@ use tf_provider::{Diagnostic, Value};
 
 pub(crate) const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 pub(crate) const STRICT_REFRESH: &str = "INFERADB_STRICT_REFRESH";
+pub(crate) const SKIP_GLOBAL_SERVICES: &str = "INFERADB_SKIP_GLOBAL_SERVICES";
 
 /// The most that an apply does to running nodes. Each level includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,6 +49,8 @@ impl FromStr for Disruption {
 pub(crate) struct Safeguards {
     pub(crate) max_disruption: Option<Disruption>,
     pub(crate) strict_refresh: bool,
+    /// Whether the run only repairs existing clusters, while IAM and Route 53 are unavailable.
+    pub(crate) skip_global_services: bool,
 }
 
 impl Safeguards {
@@ -54,10 +58,47 @@ impl Safeguards {
     /// configuration cannot loosen what its CI job demands.
     pub(crate) fn new(strict_refresh: &Value<bool>) -> Result<Self, Diagnostic> {
         let is_configured = !matches!(strict_refresh, Value::Null | Value::Known(false));
-        Ok(Self {
+        let safeguards = Self {
             max_disruption: variable(MAX_DISRUPTION, "`none`, `reboot` or `replace`")?,
             strict_refresh: variable(STRICT_REFRESH, "`true` or `false`")? == Some(true)
                 || is_configured,
+            skip_global_services: variable(SKIP_GLOBAL_SERVICES, "`true` or `false`")?
+                == Some(true),
+        };
+        if safeguards.strict_refresh && safeguards.skip_global_services {
+            return Err(
+                Diagnostic::error("A strict refresh cannot skip IAM and Route 53").detail(format!(
+                    "Unset `{SKIP_GLOBAL_SERVICES}`, or run Terraform without `strict_refresh` and \
+                     `{STRICT_REFRESH}`."
+                )),
+            );
+        }
+        Ok(safeguards)
+    }
+
+    /// Refuses an operation that would stop halfway without IAM and Route 53, or would take a
+    /// record that it has not read for a missing one.
+    pub(crate) fn require_global_services(&self, operation: &str) -> Result<(), Diagnostic> {
+        if !self.skip_global_services {
+            return Ok(());
+        }
+        Err(
+            Diagnostic::error(format!("Cannot {operation} without IAM and Route 53")).detail(
+                format!(
+                    "`{SKIP_GLOBAL_SERVICES}` only allows updates of existing clusters. Nothing \
+                     was changed. Revert the other changes, or unset the variable."
+                ),
+            ),
+        )
+    }
+
+    /// Returns the warning about what a refresh leaves out, if it skips the global services.
+    pub(crate) fn skipped(&self, objects: &str) -> Option<Diagnostic> {
+        self.skip_global_services.then(|| {
+            Diagnostic::warning(format!("Not checked: {objects}")).detail(format!(
+                "`{SKIP_GLOBAL_SERVICES}` is set. Apply again without it when IAM and Route 53 \
+                 are available."
+            ))
         })
     }
 }

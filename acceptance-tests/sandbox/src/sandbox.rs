@@ -225,6 +225,36 @@ impl Sandbox {
         self.aws.set_policy(policy);
     }
 
+    /// Fails every call to an AWS region until [`Ledger::clear`]. Its instances keep running.
+    ///
+    /// us-east-1 also has the only APIs of the global services, and S3 needs it to create, delete
+    /// and configure buckets in any region ("Global services" in AWS' whitepaper "AWS Fault
+    /// Isolation Boundaries").
+    pub fn take_down_aws_region(&self, region: &str) {
+        let mut matchers = vec![Matcher::any().with("Region", region)];
+        if region == "us-east-1" {
+            let services = ["budgets", "ce", "iam", "route53"];
+            matchers.extend(services.map(|service| Matcher::any().on(service)));
+            let bucket_actions = [
+                "CreateBucket",
+                "DeleteBucket",
+                "PutBucketAcl",
+                "PutBucketEncryption",
+                "PutBucketLifecycleConfiguration",
+                "PutBucketPolicy",
+                "PutBucketReplication",
+                "PutBucketTagging",
+                "PutBucketVersioning",
+                "PutPublicAccessBlock",
+            ];
+            matchers.extend(bucket_actions.map(|action| Matcher::cloud("s3", action)));
+        }
+        for matcher in matchers {
+            let failure = Injection::Fault(Fault::ServerError);
+            self.site.ledger.inject(matcher, failure, None);
+        }
+    }
+
     /// Denies an action until [`Ledger::withdraw`]. Services are `ec2`, `elasticloadbalancing`,
     /// `iam`, `route53`, `s3` and `sts`.
     pub fn deny(&self, service: &str, action: &str) -> InjectionId {

@@ -210,6 +210,7 @@ fn known_settings(block: &Aws) -> Option<Result<AwsSettings, Diagnostic>> {
         no_proxy: optional(&block.no_proxy)?,
         skip_credentials_validation: optional(&block.skip_credentials_validation)?
             .unwrap_or_default(),
+        skip_global_services: false,
         s3_use_path_style: optional(&block.s3_use_path_style)?.unwrap_or_default(),
         use_fips_endpoint: optional(&block.use_fips_endpoint)?,
         use_dualstack_endpoint: optional(&block.use_dualstack_endpoint)?,

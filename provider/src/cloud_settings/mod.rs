@@ -71,6 +71,13 @@ impl CloudSettings {
         })
     }
 
+    /// Leaves out the services that an outage of another region can stop.
+    pub(crate) fn skip_global_services(&mut self) {
+        if let Some(aws) = &mut self.aws {
+            aws.skip_global_services = true;
+        }
+    }
+
     /// Returns whether all settings of a cloud are known.
     pub(crate) fn are_known(&self, cloud: ProviderType) -> bool {
         match cloud {

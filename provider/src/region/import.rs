@@ -51,6 +51,9 @@ pub(super) async fn describe(
     connection: &Connection,
     anchor: &AnchorResource,
 ) -> Result<Option<RegionModel>, Diagnostic> {
+    provider
+        .safeguards
+        .require_global_services("read a region")?;
     let failed = |error: clouds::Error| {
         diagnostics::read_error(&format!("Cannot read region `{id}`"), &error)
     };

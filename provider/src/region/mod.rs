@@ -67,6 +67,9 @@ impl Resource for RegionResource {
         config: &RegionModel,
         plan: &mut RegionModel,
     ) -> Result<ReplacementKey, Diagnostics> {
+        cx.provider_data
+            .safeguards
+            .require_global_services("create a region")?;
         plan::create(cx, config, plan).await
     }
 
@@ -88,6 +91,9 @@ impl Resource for RegionResource {
         _private: Option<&()>,
         prior: &RegionModel,
     ) -> Result<ReplacementKey, Diagnostics> {
+        cx.provider_data
+            .safeguards
+            .require_global_services("delete a region")?;
         ownership::plan_destroy(cx, ResourceKind::Region, prior.id.require("id")?)?;
         Ok(ReplacementKey::default())
     }
@@ -107,6 +113,14 @@ impl Resource for RegionResource {
         private: Option<()>,
         state: RegionModel,
     ) -> Result<Option<(RegionModel, Option<()>)>, Diagnostics> {
+        if let Some(warning) = cx
+            .provider_data
+            .safeguards
+            .skipped("the region and its DNS record")
+        {
+            cx.warn(warning);
+            return Ok(Some((state, private)));
+        }
         // Terraform counts other private data as drift.
         Ok(shared_read::refresh(Box::pin(read::read(cx, state)))
             .await?

@@ -33,6 +33,9 @@ pub struct AwsSettings {
     pub no_proxy: Option<String>,
     /// Whether to take the account from the credentials, if they name it, instead of asking STS.
     pub skip_credentials_validation: bool,
+    /// Whether to read and update existing clusters without IAM and Route 53, whose APIs are in
+    /// us-east-1. Regions then appear to have no DNS record.
+    pub skip_global_services: bool,
     /// Whether to use `https://host/bucket/key` instead of `https://bucket.host/key`.
     pub s3_use_path_style: bool,
     /// Whether to use FIPS endpoints. Defaults to `AWS_USE_FIPS_ENDPOINT`, then to the profile's

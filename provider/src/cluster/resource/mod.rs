@@ -66,6 +66,9 @@ impl Resource for ClusterResource {
         config: &ClusterModel,
         plan: &mut ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
+        cx.provider_data
+            .safeguards
+            .require_global_services("create a cluster")?;
         if let Some(id) = config.configured_id() {
             cx.label_warnings(&id);
         }
@@ -94,6 +97,14 @@ impl Resource for ClusterResource {
             plan,
         );
         let approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
+        if plan.cloud_integration != prior.cloud_integration
+            || plan.oidc_issuer_url != prior.oidc_issuer_url
+            || plan.aws != prior.aws
+        {
+            cx.provider_data.safeguards.require_global_services(
+                "change `cloud_integration`, `oidc_issuer_url` or `aws`",
+            )?;
+        }
         // The plan during the apply could come to other steps, which Terraform would refuse.
         if !cx.is_config_known || plan.tags_all.is_unknown() {
             plan.rollout = Value::unknown();
@@ -110,6 +121,9 @@ impl Resource for ClusterResource {
         _private: Option<&ClusterPrivate>,
         prior: &ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
+        cx.provider_data
+            .safeguards
+            .require_global_services("delete a cluster")?;
         delete::check_protection(prior)?;
         let id = prior.id.require("id")?;
         cx.label_warnings(id);

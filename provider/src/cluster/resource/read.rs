@@ -34,6 +34,13 @@ pub(super) async fn read(
 ) -> Result<Option<(ClusterModel, Option<ClusterPrivate>)>, Diagnostics> {
     let id = state.id.require("id")?.clone();
     cx.label_warnings(&id);
+    if let Some(warning) = cx
+        .provider_data
+        .safeguards
+        .skipped("the cluster's IAM roles and OIDC issuer")
+    {
+        cx.warn(warning);
+    }
     let region_id = parse_region_id(&state.region_id)?;
     let connection = cx
         .provider_data

@@ -180,6 +180,12 @@ pub(super) async fn update(
             .await;
     }
     plan_zones(cx, prior, config, plan);
+    // Before the checks that would wait for Route 53.
+    if plan != prior {
+        cx.provider_data
+            .safeguards
+            .require_global_services("update a region")?;
+    }
     if let Some(attribute) = replacement_with_same_id(prior, config) {
         cloud::check_unused(cx, prior, attribute).await?;
     } else if plan.dns != prior.dns

@@ -73,6 +73,17 @@ fn managed_profiles(state: &IntegrationState) -> impl Iterator<Item = &str> {
         .map(|profile| profile.name.as_str())
 }
 
+/// Returns the roles of the machines whose instance profiles this run checks and updates.
+fn roles_in_iam(aws: &Aws, state: &IntegrationState) -> Vec<MachineRole> {
+    if aws.settings().skip_global_services {
+        return Vec::new();
+    }
+    let roles = PROFILE_TAGS.into_iter().map(|(role, _)| role);
+    roles
+        .filter(|role| state.identity(*role).is_managed)
+        .collect()
+}
+
 /// Creates, updates or removes the integration. `all` are the tags of every object in the cluster.
 pub(crate) async fn apply(
     aws: &Aws,
@@ -122,10 +133,7 @@ pub(crate) async fn apply(
     .await?;
 
     let instances = aws.instances(FRESH).await?;
-    let managed = PROFILE_TAGS
-        .into_iter()
-        .filter(|(role, _)| desired.identity(*role).is_managed);
-    let profiles = managed.map(|(role, _)| {
+    let profiles = roles_in_iam(aws, desired).into_iter().map(|role| {
         instance_profiles::ensure(
             aws,
             desired,
@@ -245,7 +253,8 @@ pub(crate) async fn delete(
     Ok(volumes && load_balancers)
 }
 
-/// Returns why controllers cannot use the cloud, one sentence for each reason.
+/// Returns why controllers cannot use the cloud, one sentence for each reason. It must not call
+/// IAM: a failover reads the cluster for its credentials, also while us-east-1 is down.
 pub(crate) async fn drift(
     aws: &Aws,
     anchor: &AnchorResource,
@@ -255,17 +264,6 @@ pub(crate) async fn drift(
         return Ok(Vec::new());
     };
     let mut drift = Vec::new();
-    for name in managed_profiles(&state) {
-        if !instance_profiles::usable(aws, max_age)
-            .await?
-            .iter()
-            .any(|usable| usable == name)
-        {
-            drift.push(format!(
-                "the instance profile `{name}` or its role is missing"
-            ));
-        }
-    }
     let instances = aws.instances(max_age).await?;
     for machine in associations::outdated(&instances, anchor, Some(&state)) {
         drift.push(format!(
@@ -289,10 +287,14 @@ pub(crate) async fn spec_drift(
         return Ok(Vec::new());
     };
     let mut drift = Vec::new();
-    for (role, _) in PROFILE_TAGS {
-        if state.identity(role).is_managed {
-            drift.extend(instance_profiles::drift(aws, spec, &state, role).await?);
+    for role in roles_in_iam(aws, &state) {
+        let name = &state.identity(role).name;
+        if !instance_profiles::usable(aws, CACHED).await?.contains(name) {
+            drift.push(format!(
+                "the instance profile `{name}` or its role is missing"
+            ));
         }
+        drift.extend(instance_profiles::drift(aws, spec, &state, role).await?);
     }
     for (ids, _) in discovery::untagged_subnets(
         &aws.all_subnets(CACHED).await?,

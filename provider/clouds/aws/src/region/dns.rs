@@ -166,6 +166,9 @@ pub(crate) enum RecordState {
 
 /// Returns the state of the record.
 pub(crate) async fn read(aws: &Aws, anchor: &AnchorResource) -> Result<RecordState> {
+    if aws.settings().skip_global_services {
+        return Ok(RecordState::None);
+    }
     let Some((zone_id, fqdn)) = recorded_name(anchor) else {
         return Ok(RecordState::None);
     };

@@ -42,6 +42,11 @@ pub(crate) async fn apply(
 ) -> Result<TokenIssuer> {
     let bucket_url = bucket_url(aws, &cluster.anchor_id);
     let url = spec.url.clone().unwrap_or_else(|| bucket_url.clone());
+    // S3 also needs us-east-1 to configure a bucket.
+    if aws.settings().skip_global_services {
+        let provider_id = Some(oidc_provider::arn(aws.identity().await?, &url));
+        return Ok(TokenIssuer { url, provider_id });
+    }
     record(aws, cluster, &url).await?;
     let display = format!(
         "{}-oidc",
@@ -104,6 +109,9 @@ pub(crate) async fn drift(
     anchor: &AnchorResource,
     keys: Option<&str>,
 ) -> Result<Vec<String>> {
+    if aws.settings().skip_global_services {
+        return Ok(Vec::new());
+    }
     let Some(issuer) = recorded(aws, anchor).await? else {
         return Ok(Vec::new());
     };
