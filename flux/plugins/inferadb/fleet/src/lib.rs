@@ -1,5 +1,5 @@
 //! The commands of `flux inferadb` that work on all clusters of any Flux repository, without a
-//! cluster. Only `schemas` uses the network.
+//! cluster. Only `schemas` and `release` use the network.
 //!
 //! `cli` parses the arguments and `commands` runs the command. Most commands take these steps:
 //!
@@ -18,6 +18,7 @@ pub mod error;
 mod helm;
 pub mod http;
 pub mod kubernetes;
+pub mod release;
 mod render;
 pub mod repository;
 mod runtime;

@@ -20,7 +20,7 @@ pub(super) type Records = BTreeMap<(String, &'static str, String), BTreeSet<Stri
 
 impl Checker<'_> {
     /// Records that a rule could not check an object, unless the rule is off.
-    pub(super) fn not_checked(
+    pub fn not_checked(
         &self,
         rule: &'static str,
         cluster: &Cluster,

@@ -38,17 +38,10 @@ impl Cache {
         std::fs::read_to_string(self.0.as_ref()?.join(key)).ok()
     }
 
-    /// Stores a text. The write is atomic, since other processes may read it at the same time.
+    /// Stores a text.
     pub(crate) fn put(&self, key: &str, text: &str) {
         let Some(folder) = &self.0 else { return };
-        let write = || -> std::io::Result<()> {
-            create_private_folder(folder)?;
-            let file = tempfile::NamedTempFile::new_in(folder)?;
-            std::fs::write(file.path(), text)?;
-            file.persist(folder.join(key))?;
-            Ok(())
-        };
-        let _ = write();
+        let _ = write_atomically(&folder.join(key), text.as_bytes());
         // Counting the entries is slow, so only one in 256 keys triggers it.
         if key.starts_with("00") {
             self.remove_oldest();
@@ -91,6 +84,16 @@ impl Cache {
             }
         }
     }
+}
+
+/// Writes a file of the cache, which other processes may read at the same time.
+pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> std::io::Result<()> {
+    let folder = path.parent().unwrap_or(path);
+    create_private_folder(folder)?;
+    let file = tempfile::NamedTempFile::new_in(folder)?;
+    std::fs::write(file.path(), content)?;
+    file.persist(path)?;
+    Ok(())
 }
 
 /// Creates a folder that only the user can read, since manifests may be confidential.

@@ -17,7 +17,7 @@ pub(crate) fn download_chart(client: &Client, pin: &Pin) -> Result<Option<Vec<u8
     match &pin.origin {
         Origin::HelmRepository(url) => from_index(client, url, pin).map(Some),
         Origin::Oci { url, digest } => {
-            from_oci(client, url, &pin.version, digest.as_deref()).map(Some)
+            download_layer(client, url, &pin.version, digest.as_deref()).map(Some)
         }
         Origin::OpenApi(_) | Origin::Manifests(_) => Ok(None),
     }
@@ -50,7 +50,7 @@ fn from_index(client: &Client, repository: &str, pin: &Pin) -> Result<Vec<u8>> {
         .strip_prefix("oci://")
         .and_then(|reference| reference.rsplit_once(':'))
     {
-        return from_oci(client, &format!("https://{path}"), tag, None);
+        return download_layer(client, &format!("https://{path}"), tag, None);
     }
     let resolve = || {
         UriRef::parse(location)
@@ -71,7 +71,7 @@ fn from_index(client: &Client, repository: &str, pin: &Pin) -> Result<Vec<u8>> {
 }
 
 /// <https://github.com/opencontainers/distribution-spec/blob/v1.1.1/spec.md#pull>
-fn from_oci(
+pub(crate) fn download_layer(
     client: &Client,
     repository: &str,
     version: &str,

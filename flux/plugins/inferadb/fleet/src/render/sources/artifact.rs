@@ -179,7 +179,7 @@ pub(super) enum ArtifactKey {
         folder: String,
         selection: Selection,
     },
-    /// Another folder on this machine.
+    /// Another folder on this machine, or a release.
     Folder { path: String, selection: Selection },
     /// Copied from other artifacts by an ArtifactGenerator.
     Generated {

@@ -1,6 +1,6 @@
-//! A cluster's Flux sources, and the files in their artifacts. Nothing is downloaded: a source is
-//! this repository, a part of it that an ArtifactGenerator copies, or replaced by a local folder
-//! (`--source`).
+//! A cluster's Flux sources, and the files in their artifacts. A source is this repository, a part
+//! of it that an ArtifactGenerator copies, a release of the product, or replaced by a local folder
+//! (`--source`). Only a release is downloaded.
 //!
 //! `checkout` selects the files of a source, `generator` copies those of an ExternalArtifact, and
 //! `artifact` holds the result.
@@ -21,6 +21,7 @@ use crate::error::{Error, Result};
 use crate::kubernetes::object::{
     FLUX_GENERATOR_GROUP, FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object,
 };
+use crate::release::ReleaseSource;
 use crate::repository::tree::Tree;
 pub(crate) use artifact::{Artifact, Artifacts};
 use artifact::{ArtifactKey, Layout};
@@ -51,6 +52,7 @@ pub(crate) struct Sources {
     root_folder: String,
     /// The specs of the root's source, and of those that the cluster's Kustomizations render.
     specs: HashMap<String, Value>,
+    releases: HashMap<String, ReleaseSource>,
     generators: Vec<Object>,
 }
 
@@ -60,6 +62,7 @@ impl Sources {
             root_source,
             root_folder,
             specs: HashMap::new(),
+            releases: HashMap::new(),
             generators: Vec::new(),
         }
     }
@@ -70,6 +73,12 @@ impl Sources {
         match (object.group(), object.kind()) {
             (FLUX_SOURCE_GROUP, kind) => {
                 let key = format!("{kind}/{}/{}", object.namespace(), object.name());
+                if let Some(release) = ReleaseSource::of(object)
+                    && key != self.root_source
+                    && !self.specs.contains_key(&key)
+                {
+                    self.releases.insert(key.clone(), release);
+                }
                 self.specs.entry(key).or_insert_with(|| spec.clone());
             }
             (FLUX_GENERATOR_GROUP, "ArtifactGenerator") => self.generators.push(object.clone()),
@@ -197,7 +206,7 @@ impl Sources {
         self.check_out(source, repository, overrides, artifacts, &mut includes_left)
     }
 
-    /// Returns the artifact of a source that is this repository or a local folder.
+    /// Returns the artifact of a source that is this repository, a release or a local folder.
     fn check_out(
         &self,
         source: &str,
@@ -207,7 +216,12 @@ impl Sources {
         includes_left: &mut usize,
     ) -> Result<Arc<Artifact>> {
         let local = overrides.get(source);
-        if local.is_none() && source != self.root_source && !self.is_this_repository(source) {
+        let release = self.releases.get(source);
+        if local.is_none()
+            && release.is_none()
+            && source != self.root_source
+            && !self.is_this_repository(source)
+        {
             return Err(self.not_available(source));
         }
         let mut selection = checkout::selection(source, self.spec(source).unwrap_or(&Value::Null));
@@ -248,6 +262,13 @@ impl Sources {
             return artifacts.get_or_create(key, || {
                 select(&Tree::from_folder(path)?.with_contents(secret_files))
             });
+        }
+        if let Some(release) = release {
+            let key = ArtifactKey::Folder {
+                path: release.name(),
+                selection: selection.clone(),
+            };
+            return artifacts.get_or_create(key, || select(&release.files()?));
         }
         let folder = &self.root_folder;
         let key = ArtifactKey::Repository {
