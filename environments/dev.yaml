@@ -1,8 +1,45 @@
-# Your own values for dev. After a change, run `flux inferadb init dev` and commit the result.
-# Sizes and versions are in terraform/environments/dev/terraform.tfvars.
+# yaml-language-server: $schema=schema.json
+# After a change, run `flux inferadb init dev` and commit the result.
 
-# Registry and path that contain the images engine, control and dashboard.
-image_repository: "ghcr.io/inferadb"
+# What the environment is for. Choose it before `bootstrap`.
+profile: dev
+
+# Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes it. `local` uses the files of this repository.
+release: local
+
+# Registry and path of your images, such as engine, control and dashboard.
+image_repository: ghcr.io/inferadb
 
 # Identity that signs the images with cosign.
-image_signer: "https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main"
+image_signer: https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main
+
+# Tags of InferaDB's images. The profile `staging` uses them until it finds a build.
+image_tags: { engine: v1.2.3, control: v1.2.3, dashboard: v1.2.3 }
+
+# Number of pods of each service.
+replicas:
+  engine: { min: 1, max: 1 }
+  control: { min: 1, max: 1 }
+  dashboard: 1
+
+# FoundationDB.
+database: { redundancy: single, volume_size: 8Gi }
+
+# Talos version. A change upgrades one node at a time.
+talos_version: v1.14.1
+
+# Kubernetes version.
+kubernetes_version: 1.36.8
+
+# Regions by name. The first has the secrets that the others copy, so add new ones at the end.
+regions:
+  local:
+    cloud: docker
+    region: local
+    zones: [local]
+    cidr_block: 10.5.0.0/16
+    pod_cidr: 10.105.0.0/16
+    service_cidr: 10.205.0.0/16
+    control_plane: { count: 1, machine_type: medium }
+    worker_pools:
+      general: { count: 1, machine_type: medium }

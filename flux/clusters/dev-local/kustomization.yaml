@@ -1,8 +1,9 @@
-# The root of the cluster. The component adds the Kustomizations that Flux applies next.
+# Generated from environments/dev.yaml by `flux inferadb init dev`. Do not edit.
+
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - cluster-settings.yaml
-  - flux-system/flux-instance.yaml
+- cluster-settings.yaml
+- flux-system/flux-instance.yaml
 components:
-  - ../../components/cluster
+- ../../components/cluster

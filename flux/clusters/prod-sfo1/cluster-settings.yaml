@@ -1,5 +1,5 @@
-# Everything that differs between clusters. Manifests can use each setting as a variable.
-# The values come from Terraform's output `cluster_settings`, and from `flux inferadb init`.
+# Generated from environments/production.yaml by `flux inferadb init production`. Do not edit.
+
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,23 +13,36 @@ data:
   CLUSTER_NAME: "prod-sfo1"
   DATABASE_ROLE: "standby"
   ACTIVE_REGION_DNS: "10.210.0.10"
+  HELD_IMAGES: "ghcr.io/inferadb/engine:v1.2.3,ghcr.io/inferadb/control:v1.2.3"
   ENVIRONMENT: "production"
+  PROFILE: "production"
   REGION: "sfo1"
+  FLEET_CLUSTERS: "[{\"cluster\":\"prod-nyc1\"},{\"cluster\":\"prod-sfo1\"}]"
   ACCOUNT_ID: "210987654321"
   AWS_REGION: "us-west-2"
   PROVIDER_TYPE: "aws"
   PROVIDER_REGION: "us-west-2"
   AUTOSCALING_GROUPS: "[]"
   POD_CIDR: "10.120.0.0/16"
+  DEV_REGISTRY_ADDRESS: ""
   DNS_ZONE: "inferadb.com"
   DNS_RECORD: "api"
   ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
+  TLS_ISSUER: "letsencrypt-production"
+  SECRET_STORE: "production"
+  RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
+  LOGS_RETENTION: "720h"
+  TRACES_RETENTION: "168h"
+  METRICS_RETENTION: "365d"
   IMAGE_REPOSITORY: "ghcr.io/inferadb"
   REGISTRY_ACCESS: "public"
   SIGNATURE_SUBJECT: "https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main"
   SIGNATURE_ISSUER: "https://token.actions.githubusercontent.com"
-  SIGNATURE_ACTION: "Audit"
-  SIGNATURE_FAILURE_POLICY: "Ignore"
+  SIGNATURE_ACTION: "Deny"
+  SIGNATURE_FAILURE_POLICY: "Fail"
+  ENGINE_TAG: "v1.2.3"
+  CONTROL_TAG: "v1.2.3"
+  DASHBOARD_TAG: "v1.2.3"
   ENGINE_REPLICAS_MIN: "3"
   ENGINE_REPLICAS_MAX: "15"
   CONTROL_REPLICAS_MIN: "2"
@@ -44,5 +57,4 @@ data:
   FDB_BACKUP_REPLICATED: "true"
   FDB_BACKUP_SNAPSHOT_SECONDS: "86400"
   FDB_BACKUP_RETENTION_DAYS: "30"
-  TLS_ISSUER: "letsencrypt-production"
-  SECRET_STORE: "production"
+  APP_REGISTRIES: "[]"

@@ -1,5 +1,5 @@
-# Everything that differs between clusters. Manifests can use each setting as a variable.
-# The values come from Terraform's output `cluster_settings`, and from `flux inferadb init`.
+# Generated from environments/staging.yaml by `flux inferadb init staging`. Do not edit.
+
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,23 +13,36 @@ data:
   CLUSTER_NAME: "staging-nyc1"
   DATABASE_ROLE: "active"
   ACTIVE_REGION_DNS: "10.230.0.10"
+  HELD_IMAGES: ""
   ENVIRONMENT: "staging"
+  PROFILE: "staging"
   REGION: "nyc1"
+  FLEET_CLUSTERS: "[{\"cluster\":\"staging-nyc1\"}]"
   ACCOUNT_ID: "123456789012"
   AWS_REGION: "us-east-1"
   PROVIDER_TYPE: "aws"
   PROVIDER_REGION: "us-east-1"
   AUTOSCALING_GROUPS: "[]"
   POD_CIDR: "10.130.0.0/16"
+  DEV_REGISTRY_ADDRESS: ""
   DNS_ZONE: "staging.inferadb.com"
   DNS_RECORD: "api"
   ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
+  TLS_ISSUER: "letsencrypt-staging"
+  SECRET_STORE: "staging"
+  RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
+  LOGS_RETENTION: "720h"
+  TRACES_RETENTION: "168h"
+  METRICS_RETENTION: "90d"
   IMAGE_REPOSITORY: "ghcr.io/inferadb"
   REGISTRY_ACCESS: "public"
   SIGNATURE_SUBJECT: "https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main"
   SIGNATURE_ISSUER: "https://token.actions.githubusercontent.com"
   SIGNATURE_ACTION: "Audit"
   SIGNATURE_FAILURE_POLICY: "Ignore"
+  ENGINE_TAG: "main-1768110286-a31e3c3"
+  CONTROL_TAG: "main-1768713631-1f3c7a2"
+  DASHBOARD_TAG: "main-1768950422-42ef251"
   ENGINE_REPLICAS_MIN: "2"
   ENGINE_REPLICAS_MAX: "2"
   CONTROL_REPLICAS_MIN: "2"
@@ -44,5 +57,4 @@ data:
   FDB_BACKUP_REPLICATED: "true"
   FDB_BACKUP_SNAPSHOT_SECONDS: "86400"
   FDB_BACKUP_RETENTION_DAYS: "30"
-  TLS_ISSUER: "letsencrypt-staging"
-  SECRET_STORE: "staging"
+  APP_REGISTRIES: "[]"

@@ -1,5 +1,5 @@
-# Everything that differs between clusters. Manifests can use each setting as a variable.
-# The values come from Terraform's output `cluster_settings`, and from `flux inferadb init`.
+# Generated from environments/trial.yaml by `flux inferadb init trial`. Do not edit.
+
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,23 +13,36 @@ data:
   CLUSTER_NAME: "trial-nyc1"
   DATABASE_ROLE: "active"
   ACTIVE_REGION_DNS: "10.206.0.10"
+  HELD_IMAGES: ""
   ENVIRONMENT: "trial"
+  PROFILE: "trial"
   REGION: "nyc1"
+  FLEET_CLUSTERS: "[{\"cluster\":\"trial-nyc1\"}]"
   ACCOUNT_ID: "123456789012"
   AWS_REGION: "us-east-1"
   PROVIDER_TYPE: "aws"
   PROVIDER_REGION: "us-east-1"
   AUTOSCALING_GROUPS: "[]"
   POD_CIDR: "10.106.0.0/16"
+  DEV_REGISTRY_ADDRESS: ""
   DNS_ZONE: "localhost"
   DNS_RECORD: "api"
   ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
+  TLS_ISSUER: "cluster-ca"
+  SECRET_STORE: "trial"
+  RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
+  LOGS_RETENTION: ""
+  TRACES_RETENTION: ""
+  METRICS_RETENTION: ""
   IMAGE_REPOSITORY: "ghcr.io/inferadb"
   REGISTRY_ACCESS: "public"
   SIGNATURE_SUBJECT: "https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main"
   SIGNATURE_ISSUER: "https://token.actions.githubusercontent.com"
   SIGNATURE_ACTION: "Audit"
   SIGNATURE_FAILURE_POLICY: "Ignore"
+  ENGINE_TAG: "a31e3c3"
+  CONTROL_TAG: "1f3c7a2"
+  DASHBOARD_TAG: "42ef251"
   ENGINE_REPLICAS_MIN: "1"
   ENGINE_REPLICAS_MAX: "1"
   CONTROL_REPLICAS_MIN: "1"
@@ -44,5 +57,4 @@ data:
   FDB_BACKUP_REPLICATED: "false"
   FDB_BACKUP_SNAPSHOT_SECONDS: "0"
   FDB_BACKUP_RETENTION_DAYS: "0"
-  TLS_ISSUER: "cluster-ca"
-  SECRET_STORE: "trial"
+  APP_REGISTRIES: "[]"

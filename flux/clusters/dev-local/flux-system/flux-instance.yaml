@@ -1,5 +1,6 @@
-# Flux as flux-operator installs it, and the directory that it syncs. Only `sync` and patches for its source differ between
-# clusters.
+# Generated from environments/dev.yaml by `flux inferadb init dev`. Do not edit.
+
+# Flux as flux-operator installs it, and the directory that it syncs.
 apiVersion: fluxcd.controlplane.io/v1
 kind: FluxInstance
 metadata:
@@ -23,11 +24,6 @@ spec:
     type: kubernetes
     size: small
     networkPolicy: false # its policies allow all egress; ours is in infrastructure/base/controllers/network-policies
-  sync:
-    kind: OCIRepository
-    url: oci://10.5.255.250:5000/inferadb-deploy # `flux inferadb bootstrap dev` starts this registry
-    ref: dev
-    path: flux/clusters/dev-local
   kustomize:
     patches:
       - target:
@@ -53,7 +49,7 @@ spec:
       - target:
           kind: Deployment
           name: source-controller
-        # A new pod starts with the last artifact, if infrastructure/shared/operations/artifact-copy has saved it.
+        # A new pod starts with the last artifacts, if infrastructure/shared/operations/artifact-copy has saved them.
         patch: |
           apiVersion: apps/v1
           kind: Deployment
@@ -69,8 +65,10 @@ spec:
                     command: [sh, -c]
                     args:
                       - |
-                        mkdir -p gitrepository/flux-system/flux-system
-                        cp ../artifact-copy/*.tar.gz gitrepository/flux-system/flux-system || true
+                        for file in ../artifact-copy/*.tar.gz; do
+                          path=./$(basename "$file" | sed 's|_|/|g; s|--|:|')
+                          mkdir -p "$(dirname "$path")" && cp "$file" "$path" || true
+                        done
                     resources:
                       requests: { cpu: 5m, memory: 8Mi }
                       limits: { memory: 64Mi }
@@ -85,7 +83,11 @@ spec:
                       - { name: artifact-copy, mountPath: /artifact-copy, readOnly: true }
                 volumes:
                   - { name: data, emptyDir: {} }
-                  - { name: artifact-copy, configMap: { name: artifact-copy, optional: true } }
+                  - name: artifact-copy
+                    projected:
+                      sources:
+                        - configMap: { name: artifact-copy, optional: true }
+                        - configMap: { name: release-copy, optional: true }
       - target:
           kind: OCIRepository
           name: flux-system
@@ -93,3 +95,8 @@ spec:
           - op: add
             path: /spec/insecure
             value: true
+  sync:
+    kind: OCIRepository
+    url: oci://10.5.255.250:5000/inferadb-deploy
+    ref: dev
+    path: flux/clusters/dev-local

@@ -1,5 +1,6 @@
-# Flux as flux-operator installs it, and the directory that it syncs. Only `sync` and patches for its source differ between
-# clusters.
+# Generated from environments/staging.yaml by `flux inferadb init staging`. Do not edit.
+
+# Flux as flux-operator installs it, and the directory that it syncs.
 apiVersion: fluxcd.controlplane.io/v1
 kind: FluxInstance
 metadata:
@@ -23,12 +24,6 @@ spec:
     type: kubernetes
     size: small
     networkPolicy: false # its policies allow all egress; ours is in infrastructure/base/controllers/network-policies
-  sync:
-    kind: GitRepository
-    url: https://github.com/inferadb/deploy.git
-    ref: refs/heads/main
-    path: flux/clusters/staging-sfo1
-    pullSecret: flux-system
   kustomize:
     patches:
       - target:
@@ -54,7 +49,7 @@ spec:
       - target:
           kind: Deployment
           name: source-controller
-        # A new pod starts with the last artifact, if infrastructure/shared/operations/artifact-copy has saved it.
+        # A new pod starts with the last artifacts, if infrastructure/shared/operations/artifact-copy has saved them.
         patch: |
           apiVersion: apps/v1
           kind: Deployment
@@ -70,8 +65,10 @@ spec:
                     command: [sh, -c]
                     args:
                       - |
-                        mkdir -p gitrepository/flux-system/flux-system
-                        cp ../artifact-copy/*.tar.gz gitrepository/flux-system/flux-system || true
+                        for file in ../artifact-copy/*.tar.gz; do
+                          path=./$(basename "$file" | sed 's|_|/|g; s|--|:|')
+                          mkdir -p "$(dirname "$path")" && cp "$file" "$path" || true
+                        done
                     resources:
                       requests: { cpu: 5m, memory: 8Mi }
                       limits: { memory: 64Mi }
@@ -86,4 +83,14 @@ spec:
                       - { name: artifact-copy, mountPath: /artifact-copy, readOnly: true }
                 volumes:
                   - { name: data, emptyDir: {} }
-                  - { name: artifact-copy, configMap: { name: artifact-copy, optional: true } }
+                  - name: artifact-copy
+                    projected:
+                      sources:
+                        - configMap: { name: artifact-copy, optional: true }
+                        - configMap: { name: release-copy, optional: true }
+  sync:
+    kind: GitRepository
+    url: https://github.com/inferadb/deploy.git
+    ref: refs/heads/main
+    path: flux/clusters/staging-sfo1
+    pullSecret: flux-system

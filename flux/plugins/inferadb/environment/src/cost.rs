@@ -1,12 +1,17 @@
 //! What an environment costs, from its sizes, the volumes in `flux/` and the list prices in
 //! `terraform/prices.yaml`.
 
+use std::collections::BTreeSet;
+
 use clouds::ProviderType;
 use inferadb_fleet::error::Result;
 use serde_json::{Value as Json, json};
 
+use crate::environment::Environment;
+use crate::error::EnvironmentError;
 use crate::prices::Prices;
-use crate::{Environment, EnvironmentError, Values};
+use crate::settings::Region;
+use crate::yaml_edit;
 
 const HOURS_PER_MONTH: f64 = 730.0;
 const SECONDS_PER_DAY: f64 = 86_400.0;
@@ -42,8 +47,6 @@ pub struct Estimate {
     pub items: Vec<CostItem>,
     /// Machine types without a price. The items do not include them.
     pub unpriced: Vec<String>,
-    /// The number of NAT gateways in each region on AWS.
-    pub nat_gateways: f64,
 }
 
 impl Estimate {
@@ -124,7 +127,7 @@ impl Volumes {
     }
 }
 
-/// Instances of one size in each region.
+/// Instances of one size in a region.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pool {
     /// An alias or an instance type.
@@ -138,28 +141,20 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// Adapts the pool to a cloud as `clouds.tf` of the environment does.
-    fn new(pool: &Json, cloud: ProviderType, machine_type: &Json) -> Self {
-        let limits = match cloud {
-            ProviderType::DigitalOcean => ["min", "min"],
-            ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp => ["min", "max"],
-        };
-        let sizes = limits.map(|limit| {
+    /// Reads `control_plane` or one of `worker_pools`.
+    fn new(pool: &Json) -> Self {
+        let sizes = ["min", "max"].map(|limit| {
             pool["autoscaling"][limit]
                 .as_f64()
                 .unwrap_or_else(|| number(&pool["count"]))
         });
-        let base = match (cloud, pool["spot"].is_object()) {
-            (ProviderType::Aws, true) => number(&pool["spot"]["on_demand_base"]),
-            (ProviderType::Gcp, true) => 0.0,
-            (ProviderType::DigitalOcean | ProviderType::Docker, true) | (_, false) => f64::INFINITY,
+        let base = if pool["spot"].is_object() {
+            number(&pool["spot"]["on_demand_base"])
+        } else {
+            f64::INFINITY
         };
         Self {
-            machine_type: machine_type
-                .as_str()
-                .or(pool["machine_type"].as_str())
-                .unwrap_or_default()
-                .to_owned(),
+            machine_type: pool["machine_type"].as_str().unwrap_or_default().to_owned(),
             on_demand: sizes.map(|size| size.min(base)),
             spot: sizes.map(|size| (size - base).max(0.0)),
             disk_size: pool["disk_size"].as_f64().unwrap_or(DISK_SIZE),
@@ -174,7 +169,7 @@ impl Pool {
 /// The name of an item, the unit and the name of its price, and its quantity.
 type Row = (&'static str, &'static str, &'static str, f64);
 
-/// Variables that are not set count as 0.
+/// Values that are not set count as 0.
 fn number(value: &Json) -> f64 {
     value
         .as_f64()
@@ -183,64 +178,42 @@ fn number(value: &Json) -> f64 {
 }
 
 impl Environment {
-    /// Returns the nodes and subnet routers of a region on a cloud.
-    pub fn pools(&self, values: &Values, cloud: ProviderType) -> Vec<Pool> {
-        let mut workers = self.variable("worker_pools").clone();
-        if let Some(count) = workers.pointer_mut("/database/count") {
-            *count = json!(self.size(values).database_nodes);
-        }
-        let workers = workers
-            .as_object()
-            .into_iter()
-            .flatten()
-            .map(|(name, pool)| (name.as_str(), pool));
-        let nodes = [("control_plane", self.variable("control_plane"))]
-            .into_iter()
-            .chain(workers);
-        let router_type = match cloud {
+    /// Returns the nodes and subnet routers of a region.
+    pub fn pools(&self, region: &Region) -> Vec<Pool> {
+        let router_type = match region.cloud {
             ProviderType::Aws => Some("t4g.micro"),
             ProviderType::Gcp => Some("e2-micro"),
             ProviderType::DigitalOcean | ProviderType::Docker => None,
         };
         let routers = router_type
-            .filter(|_| values.has_tailscale(self))
-            .map(|machine_type| {
-                let pool =
-                    json!({ "machine_type": machine_type, "count": ROUTERS, "disk_size": 10 });
-                Pool::new(&pool, cloud, &Json::Null)
-            });
-        nodes
-            .map(|(name, pool)| {
-                Pool::new(
-                    pool,
-                    cloud,
-                    &self.variable("machine_types")[cloud.as_str()][name],
-                )
-            })
+            .filter(|_| self.settings().has_tailscale())
+            .map(|name| json!({ "machine_type": name, "count": ROUTERS, "disk_size": 10 }));
+        std::iter::once(json!(region.control_plane))
+            .chain(region.worker_pools.values().map(|pool| json!(pool)))
             .chain(routers)
+            .map(|pool| Pool::new(&pool))
             .collect()
     }
 
-    /// Returns the volumes that Flux creates in a region.
-    pub fn volumes(&self, values: &Values) -> Result<Volumes, EnvironmentError> {
-        let settings = self
-            .clusters()?
-            .into_iter()
-            .next()
-            .map(|(_, settings)| settings)
-            .unwrap_or_default();
-        // Each node has a storage process and a log process.
+    /// Returns the volumes that the release creates in a region.
+    pub fn volumes(&self, region: &Region) -> Result<Volumes, EnvironmentError> {
+        let tree = self.release_tree(self.release(region))?;
+        let read =
+            |path: &str| yaml_edit::parse(path, &tree.text(path)?).map(|node| node.to_json());
         let mut total = Volumes::default();
-        total.add(
-            2.0 * self.size(values).database_nodes.unwrap_or(1.0),
-            number(&settings["FDB_VOLUME_SIZE"]),
-        );
+        if let Some(database) = &self.settings().database {
+            // Each node has a storage process and a log process.
+            total.add(
+                2.0 * f64::from(region.database_nodes()),
+                number(&json!(database.volume_size)),
+            );
+        }
         let path = format!(
             "flux/infrastructure/{}/controllers/prometheus.yaml",
-            self.name
+            self.profile()
         );
-        let release = if self.tree.has_file(&path) {
-            self.yaml(&path)?.to_json()
+        let release = if tree.has_file(&path) {
+            read(&path)?
         } else {
             Json::Null
         };
@@ -249,7 +222,7 @@ impl Environment {
             &prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"],
         );
         total.add(prometheus["replicas"].as_f64().unwrap_or(1.0), size);
-        if self.declares("observability_retention_days") {
+        if self.profile().is_full() {
             for (file, pointer) in [
                 (
                     "loki/helmrelease.yaml",
@@ -257,9 +230,7 @@ impl Environment {
                 ),
                 ("thanos/volume.yaml", "/spec/resources/requests/storage"),
             ] {
-                let object = self
-                    .yaml(&format!("flux/infrastructure/base/observability/{file}"))?
-                    .to_json();
+                let object = read(&format!("flux/infrastructure/base/observability/{file}"))?;
                 total.add(1.0, object.pointer(pointer).map_or(0.0, number));
             }
         }
@@ -269,60 +240,36 @@ impl Environment {
     /// Returns what the backup of `data` GB uses once the first snapshots expire. Each snapshot is
     /// a full copy.
     pub fn backups(&self, prices: &Prices, data: f64) -> Backups {
-        let backup = self.variable("backup");
-        let settings = self.variable("settings");
-        let period = number(&settings["FDB_BACKUP_SNAPSHOT_SECONDS"]);
-        if backup.is_null() || period <= 0.0 {
+        let Some(backup) = &self.settings().backup else {
             return Backups::default();
-        }
+        };
+        let period = f64::from(backup.snapshot_seconds);
         let daily = data * (SECONDS_PER_DAY / period + number(&prices.0["daily_writes_share"]));
         // The buckets keep expired objects as noncurrent versions.
-        let days =
-            number(&settings["FDB_BACKUP_RETENTION_DAYS"]) + number(&backup["noncurrent_days"]);
-        let replicas = if backup["replicate"] == false {
-            0.0
-        } else {
-            1.0
-        };
+        let days = f64::from(backup.restorable_days) + f64::from(backup.noncurrent_days);
+        let replicas = f64::from(u8::from(backup.replicate));
         Backups {
             stored: (daily * days * (1.0 + replicas)).round(),
             transferred: (daily * replicas * HOURS_PER_MONTH / 24.0).round(),
         }
     }
 
-    /// Estimates the monthly costs.
-    pub fn estimate(&self, values: &Values) -> Result<Estimate, EnvironmentError> {
-        let placements = self
-            .regions()
-            .keys()
-            .map(|region| self.placement(region))
-            .collect::<Result<Vec<_>, _>>()?;
-        self.estimate_on(
-            values,
-            &placements
-                .iter()
-                .map(|placement| placement.provider_type)
-                .collect::<Vec<_>>(),
-        )
-    }
-
-    /// Estimates the monthly costs with a region on each of `clouds`.
-    pub fn estimate_on(
-        &self,
-        values: &Values,
-        clouds: &[ProviderType],
-    ) -> Result<Estimate, EnvironmentError> {
+    /// Estimates the monthly costs, without those of a drill.
+    pub fn estimate(&self) -> Result<Estimate, EnvironmentError> {
         let prices = self.prices()?;
         let mut estimate = Estimate {
             items: Vec::new(),
             unpriced: Vec::new(),
-            nat_gateways: self.nat_gateways(),
         };
-        let usage = |name: &str| number(&prices.0["usage"][&self.name][name]);
-        for &cloud in clouds {
+        if !self.profile().is_on_cloud() {
+            return Ok(estimate);
+        }
+        let usage = |name: &str| number(&prices.0["usage"][self.profile().as_str()][name]);
+        for region in self.permanent_regions() {
+            let cloud = region.cloud;
             let prices = prices.of(cloud);
-            estimate.add_pools(&prices, &self.pools(values, cloud));
-            for (name, unit, price, quantity) in self.rows_of_region(values, cloud, &usage)? {
+            estimate.add_pools(&prices, &self.pools(region));
+            for (name, unit, price, quantity) in self.rows_of_region(region, &usage)? {
                 let name = if cloud == ProviderType::Aws {
                     name.to_owned()
                 } else {
@@ -331,9 +278,16 @@ impl Environment {
                 estimate.add(name, prices.get(unit, price)?, unit == "hour", quantity);
             }
         }
-        let regions: f64 = clouds.iter().map(|_| 1.0).sum();
+        let regions: f64 = self.permanent_regions().map(|_| 1.0).sum();
+        // Each state bucket has its own key.
+        let mut state_regions: BTreeSet<&str> = self
+            .regions()
+            .iter()
+            .filter_map(Region::aws_region)
+            .collect();
+        state_regions.extend(self.settings().state_regions.iter().map(String::as_str));
         let backups = self.backups(&prices, usage("data"));
-        let zones = f64::from(u8::from(self.declares("dns_zone")));
+        let zones = f64::from(u8::from(self.profile().is_full()));
         for (name, unit, price, quantity) in [
             (
                 "GB of backups, all copies",
@@ -355,12 +309,20 @@ impl Environment {
             ),
             ("health check", "month", "health_check", zones * regions),
             ("hosted zone", "month", "hosted_zone", zones),
-            ("KMS key", "month", "kms_key", 1.0),
+            (
+                "KMS key",
+                "month",
+                "kms_key",
+                state_regions.iter().map(|_| 1.0).sum(),
+            ),
             ("secret", "month", "secret", usage("secrets") * regions),
         ] {
             estimate.add(name.to_owned(), prices.get(unit, price)?, false, quantity);
         }
-        for _ in clouds.iter().filter(|cloud| **cloud != ProviderType::Aws) {
+        for _ in self
+            .permanent_regions()
+            .filter(|region| region.cloud != ProviderType::Aws)
+        {
             estimate.add(
                 "GB from S3 to other clouds".to_owned(),
                 prices.get("gb", "internet")?,
@@ -371,17 +333,10 @@ impl Environment {
         Ok(estimate)
     }
 
-    /// Returns whether the API load balancers of private regions have public addresses.
-    pub fn has_public_endpoint(&self, values: &Values) -> bool {
-        values.has_public_endpoint() || self.variable("public_endpoint") == true
-    }
-
-    /// Returns the number of NAT gateways in a region on AWS.
-    pub fn nat_gateways(&self) -> f64 {
-        match (
-            self.declares("single_nat_gateway"),
-            self.variable("single_nat_gateway") == true,
-        ) {
+    /// Returns the number of AWS NAT gateways in a region.
+    pub fn nat_gateways(&self, region: &Region) -> f64 {
+        let is_private = region.cloud == ProviderType::Aws && self.profile().is_full();
+        match (is_private, region.single_nat_gateway) {
             (false, _) => 0.0,
             (true, true) => 1.0,
             (true, false) => 3.0,
@@ -391,23 +346,22 @@ impl Environment {
     /// Returns what the cloud of a region bills besides its instances.
     fn rows_of_region(
         &self,
-        values: &Values,
-        cloud: ProviderType,
+        region: &Region,
         usage: &dyn Fn(&str) -> f64,
     ) -> Result<Vec<Row>, EnvironmentError> {
-        let pools = self.pools(values, cloud);
-        let volumes = self.volumes(values)?.gib;
-        let gateways = self.nat_gateways();
+        let pools = self.pools(region);
+        let volumes = self.volumes(region)?.gib;
+        let gateways = self.nat_gateways(region);
         let instances: f64 = pools.iter().map(Pool::size).sum();
         let disks: f64 = pools.iter().map(|pool| pool.size() * pool.disk_size).sum();
-        let has_public_endpoint = self.has_public_endpoint(values);
+        let has_public_endpoint = self.settings().has_public_endpoint();
         let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
-        let routers = if values.has_tailscale(self) {
+        let routers = if self.settings().has_tailscale() {
             ROUTERS
         } else {
             0.0
         };
-        Ok(match cloud {
+        Ok(match region.cloud {
             ProviderType::Gcp => vec![
                 (
                     "GiB of disk and volumes",

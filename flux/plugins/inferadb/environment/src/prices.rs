@@ -4,7 +4,9 @@ use clouds::ProviderType;
 use inferadb_fleet::error::{Error, Result};
 use serde_json::Value as Json;
 
-use crate::{Environment, EnvironmentError};
+use crate::environment::Environment;
+use crate::error::EnvironmentError;
+use crate::yaml_edit;
 
 const PRICES: &str = "terraform/prices.yaml";
 
@@ -43,8 +45,9 @@ impl Prices {
 }
 
 impl Environment {
-    /// Reads the list prices.
+    /// Reads the list prices in the environment's release.
     pub fn prices(&self) -> Result<Prices, EnvironmentError> {
-        Ok(Prices(self.yaml(PRICES)?.to_json()))
+        let text = self.release_tree(&self.settings().release)?.text(PRICES)?;
+        Ok(Prices(yaml_edit::parse(PRICES, &text)?.to_json()))
     }
 }

@@ -1,0 +1,3 @@
+# The release that each cluster follows. Only `flux inferadb apply` changes it.
+nyc1: local
+sfo1: local

@@ -1,0 +1,118 @@
+# yaml-language-server: $schema=schema.json
+# After a change, run `flux inferadb init production` and commit the result.
+
+# What the environment is for. Choose it before `bootstrap`.
+profile: production
+
+# Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes it. `local` uses the files of this repository.
+release: local
+
+# Start of the clusters' names. Defaults to the environment's name. A change replaces the clusters.
+cluster_prefix: prod
+
+# ID of the AWS account.
+account: "210987654321"
+
+# URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443.
+git_url: https://github.com/inferadb/deploy.git
+
+# AWS regions with a bucket for Terraform states, besides those of `regions`. The first has the account's state, so keep it.
+state_regions: [us-east-1, us-west-2]
+
+# Domain that you delegate to this environment.
+domain: inferadb.com
+
+# Email address for budget alerts.
+email: platform-team@inferadb.com
+
+# Budget of all regions together.
+costs: { monthly_limit: 4900, urgent_emails: [oncall@inferadb.com] }
+
+# CIDR blocks allowed to reach InferaDB and your apps.
+allowed_client_cidrs: [192.0.2.0/24]
+
+# Registry and path of your images, such as engine, control and dashboard.
+image_repository: ghcr.io/inferadb
+
+# Identity that signs the images with cosign.
+image_signer: https://github.com/inferadb/deploy/.github/workflows/sign-image.yaml@refs/heads/main
+
+# Tags of InferaDB's images. The profile `staging` uses them until it finds a build.
+image_tags: { engine: v1.2.3, control: v1.2.3, dashboard: v1.2.3 }
+
+# Number of pods of each service.
+replicas:
+  engine: { min: 3, max: 15 }
+  control: { min: 2, max: 6 }
+  dashboard: 2
+
+# FoundationDB.
+database: { redundancy: three_data_hall, volume_size: 64Gi }
+
+# Backups of the database.
+backup:
+  restorable_days: 30
+  snapshot_seconds: 86400
+  noncurrent_days: 30
+
+# Prefix of bucket names. Defaults to `idb-ACCOUNT`.
+bucket_prefix: inferadb
+
+# Days after which buckets delete logs, traces and metrics.
+observability_retention_days: { logs: 30, traces: 7, metrics: 365 }
+
+# Whether Terraform refuses to destroy or replace clusters and backup stores. Defaults to `false`.
+deletion_protection: true
+
+# Talos version. A change upgrades one node at a time.
+talos_version: v1.14.1
+
+# Kubernetes version.
+kubernetes_version: 1.36.8
+
+# Regions by name. The first has the secrets that the others copy, so add new ones at the end.
+regions:
+  nyc1:
+    cloud: aws
+    region: us-east-1
+    zones: [us-east-1a, us-east-1b, us-east-1c]
+    backup_replica_region: us-west-2
+    cidr_block: 10.10.0.0/16
+    pod_cidr: 10.110.0.0/16
+    service_cidr: 10.210.0.0/16
+    failover: PRIMARY
+    control_plane: { count: 3, machine_type: t4g.large }
+    worker_pools:
+      general: { count: 3, machine_type: t3a.xlarge }
+      database:
+        count: 9
+        disk_size: 100
+        taints: [dedicated=database:NoSchedule]
+        machine_type: r7g.large
+      stateless:
+        autoscaling: { min: 3, max: 9 }
+        spot: { instance_types: [t3a.xlarge, m5.xlarge, m5a.xlarge] }
+        order: 1
+        machine_type: t3.xlarge
+  sfo1:
+    cloud: aws
+    region: us-west-2
+    zones: [us-west-2a, us-west-2b, us-west-2c]
+    backup_replica_region: us-east-1
+    cidr_block: 10.20.0.0/16
+    pod_cidr: 10.120.0.0/16
+    service_cidr: 10.220.0.0/16
+    failover: SECONDARY
+    control_plane: { count: 3, machine_type: t4g.large }
+    worker_pools:
+      general: { count: 3, machine_type: t3a.xlarge }
+      database:
+        count: 9
+        disk_size: 100
+        taints: [dedicated=database:NoSchedule]
+        machine_type: r7g.large
+      stateless:
+        autoscaling: { min: 3, max: 9 }
+        spot: { instance_types: [t3a.xlarge, m5.xlarge, m5a.xlarge] }
+        order: 1
+        machine_type: t3.xlarge

@@ -1,0 +1,36 @@
+settings:
+  costs: { monthly_limit: 2450 } # for one region
+  image_tags: { engine: v1.2.3, control: v1.2.3, dashboard: v1.2.3 }
+  replicas:
+    engine: { min: 3, max: 15 }
+    control: { min: 2, max: 6 }
+    dashboard: 2
+  database: { redundancy: three_data_hall, volume_size: 64Gi }
+  backup: { restorable_days: 30, snapshot_seconds: 86400, noncurrent_days: 30 }
+  observability_retention_days: { logs: 30, traces: 7, metrics: 365 }
+  deletion_protection: true
+  talos_version: v1.14.1
+  kubernetes_version: 1.36.8
+
+network_number: 10
+region:
+  control_plane: { count: 3 }
+  worker_pools:
+    general: { count: 3 }
+    database: { count: 9, disk_size: 100, taints: ["dedicated=database:NoSchedule"] }
+    stateless:
+      autoscaling: { min: 3, max: 9 }
+      spot: { instance_types: [t3a.xlarge, m5.xlarge, m5a.xlarge] }
+      order: 1
+
+# With the same memory on each cloud. The services only need images for amd64, so `general` and `stateless` are not on Graviton.
+machine_types:
+  aws: { control_plane: t4g.large, general: t3a.xlarge, database: r7g.large, stateless: t3.xlarge }
+  gcp: { control_plane: e2-standard-2, general: e2-standard-4, database: n2-highmem-2, stateless: e2-standard-4 }
+  digitalocean: { control_plane: s-4vcpu-8gb, general: s-4vcpu-16gb-amd, database: m-2vcpu-16gb, stateless: s-4vcpu-16gb-amd }
+
+# For `init --size`. docs/cost-estimation.md says what each survives.
+sizes:
+  standard: { nodes: 9, redundancy: three_data_hall, monthly_limit: 2450 }
+  # Exactly one node in each zone: with more, `double` can keep both copies in the same zone.
+  small: { nodes: 3, redundancy: double, monthly_limit: 1700 }

@@ -1,0 +1,213 @@
+//! The values of a file that can still be incomplete.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use inferadb_fleet::repository::tree::Tree;
+use serde::Deserialize as _;
+use serde_json::{Value as Json, json};
+
+use super::profiles::{self, Size};
+use crate::environment::{Environment, file_of};
+use crate::error::{EnvironmentError, Result};
+use crate::generated_file::GeneratedFile;
+use crate::settings::{self, Profile, Release, schema};
+use crate::yaml_edit;
+
+/// Changes to an environment's file. Nothing is written before [`Draft::save`].
+#[derive(Clone, Debug)]
+pub struct Draft {
+    pub(super) name: String,
+    pub(super) tree: Tree,
+    pub(super) values: Json,
+    /// The text of an existing file. It is edited, so that the user's comments stay.
+    text: Option<String>,
+}
+
+impl Draft {
+    /// Starts a new environment with the values of a profile. It has no region yet.
+    pub fn new(root: &Path, name: &str, profile: Profile, release: &Release) -> Result<Self> {
+        settings::check_name(name).map_err(EnvironmentError::Usage)?;
+        let mut values = profiles::read(profile)?["settings"].take();
+        values["profile"] = json!(profile);
+        values["release"] = json!(release);
+        // The runbooks call these clusters `prod-REGION`.
+        if name == "production" {
+            values["cluster_prefix"] = json!("prod");
+        }
+        Ok(Self {
+            name: name.to_owned(),
+            tree: Tree::from_folder(root)?,
+            values,
+            text: None,
+        })
+    }
+
+    /// Reads the file of an environment, if it exists.
+    pub fn open(root: &Path, name: &str) -> Result<Option<Self>> {
+        settings::check_name(name).map_err(EnvironmentError::Usage)?;
+        let tree = Tree::from_folder(root)?;
+        let file = file_of(name);
+        if !tree.has_file(&file) {
+            // A new draft would overwrite it.
+            if root.join(&file).symlink_metadata().is_ok() {
+                return Err(EnvironmentError::Usage(format!(
+                    "`{file}` is a link, or Git ignores it. Make it a file that Git tracks."
+                )));
+            }
+            return Ok(None);
+        }
+        let text = tree.text(&file)?;
+        let values = yaml_edit::parse(&file, &text)?.to_json();
+        Ok(Some(Self {
+            name: name.to_owned(),
+            tree,
+            values,
+            text: Some(text),
+        }))
+    }
+
+    /// Returns whether the file does not exist yet.
+    pub fn is_new(&self) -> bool {
+        self.text.is_none()
+    }
+
+    /// Returns whether the file already has these values.
+    pub fn is_saved(&self) -> bool {
+        self.tree
+            .text(&file_of(&self.name))
+            .is_ok_and(|old| old == self.text())
+    }
+
+    /// Returns the value at a path such as `replicas.engine.max`, or null.
+    pub fn get(&self, path: &str) -> &Json {
+        path.split('.').fold(&self.values, |value, key| &value[key])
+    }
+
+    /// Sets the value at a path such as `replicas.engine.max`. Null removes the key.
+    pub fn set(&mut self, path: &str, value: impl Into<Json>) -> Result<()> {
+        let path: Vec<&str> = path.split('.').collect();
+        let value = value.into();
+        if !value.is_null() {
+            settings::check_value(&path, &value).map_err(EnvironmentError::Usage)?;
+        }
+        if let Some(text) = &mut self.text {
+            *text = yaml_edit::set(&file_of(&self.name), text, &path, &value)?;
+        }
+        yaml_edit::set_in(&mut self.values, &path, &value);
+        Ok(())
+    }
+
+    /// Leaves out InferaDB, with the keys and the nodes that only it needs.
+    pub fn remove_inferadb(&mut self) -> Result<()> {
+        self.set("inferadb", false)?;
+        for key in ["image_tags", "replicas", "database", "backup"] {
+            self.set(key, Json::Null)?;
+        }
+        for region in self.region_names() {
+            self.set(
+                &format!("regions.{region}.backup_replica_region"),
+                Json::Null,
+            )?;
+            self.set(
+                &format!("regions.{region}.worker_pools.database"),
+                Json::Null,
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Gives the database of each region a size of the profile, and adapts the budget.
+    pub fn set_size(&mut self, size: Size) -> Result<()> {
+        let profile = self.profile()?;
+        let size = &profiles::read(profile)?["sizes"][size.as_str()];
+        let Some(limit) = size["monthly_limit"].as_u64() else {
+            return Err(EnvironmentError::Usage(format!(
+                "the profile `{profile}` has only one size. Remove `--size`."
+            )));
+        };
+        self.set("database.redundancy", size["redundancy"].clone())?;
+        self.set(
+            "costs.monthly_limit",
+            limit * self.permanent_regions().max(1),
+        )?;
+        for region in self.region_names() {
+            self.set(
+                &format!("regions.{region}.worker_pools.database.count"),
+                size["nodes"].clone(),
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Returns the required keys that have no value. An answer can make another key required.
+    pub fn missing_keys(&self) -> Vec<&'static str> {
+        settings::missing_keys(&self.values)
+    }
+
+    /// Checks all values, and returns the environment that they describe.
+    pub fn environment(&self) -> Result<Environment> {
+        Environment::from_text(&self.tree, &self.name, &self.text()).map_err(|error| match error {
+            // The user cannot look that line up.
+            EnvironmentError::Invalid { message, .. } if !self.is_saved() => {
+                EnvironmentError::Usage(message)
+            }
+            error => error,
+        })
+    }
+
+    /// Writes the file and all that follow from it. Returns the paths that it wrote or deleted.
+    pub fn save(&self, root: &Path) -> Result<Vec<String>> {
+        let file = GeneratedFile::new(&self.tree, file_of(&self.name), self.text());
+        self.environment()?.write_with(root, vec![file])
+    }
+
+    /// Returns the text of the file.
+    pub fn text(&self) -> String {
+        self.text.clone().unwrap_or_else(|| self.first_text())
+    }
+
+    fn first_text(&self) -> String {
+        let name = &self.name;
+        let release = Release::deserialize(&self.values["release"]).unwrap_or(Release::Local);
+        let mut text = format!(
+            "# yaml-language-server: $schema={}\n\
+             # After a change, run `flux inferadb init {name}` and commit the result.\n",
+            release.schema_file(name)
+        );
+        for (key, schema) in schema()["properties"].as_object().into_iter().flatten() {
+            if let Some(value) = self.values.get(key) {
+                let description = schema["description"].as_str().unwrap_or_default();
+                let _ = write!(
+                    text,
+                    "\n# {description}\n{}",
+                    yaml_edit::entry(key, value, 0)
+                );
+            }
+        }
+        text
+    }
+
+    pub(super) fn profile(&self) -> Result<Profile> {
+        Profile::deserialize(&self.values["profile"]).map_err(|error| {
+            EnvironmentError::Usage(format!(
+                "{}: correct `profile`: {error}.",
+                file_of(&self.name)
+            ))
+        })
+    }
+
+    pub(super) fn regions(&self) -> impl Iterator<Item = (&String, &Json)> {
+        self.values["regions"].as_object().into_iter().flatten()
+    }
+
+    pub(super) fn permanent_regions(&self) -> u64 {
+        self.regions()
+            .map(|(_, region)| u64::from(region["drill"] != true))
+            .sum()
+    }
+
+    fn region_names(&self) -> Vec<String> {
+        self.regions().map(|(name, _)| name.clone()).collect()
+    }
+}

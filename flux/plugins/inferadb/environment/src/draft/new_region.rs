@@ -1,0 +1,263 @@
+//! Adds a region to an environment's file.
+
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clouds::ProviderType;
+use ipnet::Ipv4Net;
+use serde_json::{Value as Json, json};
+
+use super::file::Draft;
+use super::{cidr_blocks, locations, profiles};
+use crate::error::{EnvironmentError, Result};
+use crate::settings::{Profile, check_region_name, check_value};
+use crate::yaml_edit::set_in;
+
+/// What the user chooses about a new region.
+#[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
+pub struct NewRegion {
+    /// Cloud of the region [default: aws, or docker in the profile dev]
+    #[arg(long, value_parser = clouds())]
+    pub cloud: Option<ProviderType>,
+    /// The cloud's name of the region, such as `eu-central-1`. An existing environment gets it as
+    /// a further region [default: one near New York]
+    #[arg(long)]
+    pub region: Option<String>,
+    /// Name of the region in the environment [default: a short name, such as `fra1`]
+    #[arg(long = "region-name", value_name = "NAME", requires = "region")]
+    pub name: Option<String>,
+    /// Availability zones [default: the first three of the region]
+    #[arg(long, value_name = "ZONE", value_delimiter = ',', requires = "region")]
+    pub zones: Vec<String>,
+    /// AWS region for the state, secrets and buckets of a region on another cloud [default: a
+    /// nearby one]
+    #[arg(long, value_name = "REGION", requires = "region")]
+    pub aws_region: Option<String>,
+    /// AWS region to copy backups to [default: a nearby one]
+    #[arg(long, value_name = "REGION", requires = "region")]
+    pub backup_replica_region: Option<String>,
+    /// CIDR block of the network [default: an unused block]
+    #[arg(long, requires = "region")]
+    pub cidr: Option<Ipv4Net>,
+    /// CIDR block for pods [default: an unused block]
+    #[arg(long, value_name = "CIDR", requires = "region")]
+    pub pod_cidr: Option<Ipv4Net>,
+    /// CIDR block for services [default: an unused block]
+    #[arg(long, value_name = "CIDR", requires = "region")]
+    pub service_cidr: Option<Ipv4Net>,
+    /// Add a region that exists only during `flux inferadb drill`
+    #[arg(long, requires = "region")]
+    pub drill: bool,
+}
+
+fn clouds() -> impl TypedValueParser<Value = ProviderType> {
+    PossibleValuesParser::new(ProviderType::ALL.iter().map(|cloud| cloud.as_str()))
+        .try_map(|name| name.parse::<ProviderType>())
+}
+
+impl NewRegion {
+    /// Returns whether an existing region has everything that was chosen.
+    fn describes(&self, existing: &Json) -> bool {
+        [
+            (
+                "zones",
+                json!(Some(&self.zones).filter(|zones| !zones.is_empty())),
+            ),
+            ("aws_region", json!(self.aws_region)),
+            ("backup_replica_region", json!(self.backup_replica_region)),
+            ("cidr_block", json!(self.cidr)),
+            ("pod_cidr", json!(self.pod_cidr)),
+            ("service_cidr", json!(self.service_cidr)),
+        ]
+        .iter()
+        .all(|(key, value)| value.is_null() || existing[key] == *value)
+            && self.drill == (existing["drill"] == true)
+    }
+}
+
+impl Draft {
+    /// Adds a region and returns its name. Returns `None` if the environment has that region, so
+    /// that a command can be repeated.
+    pub fn add_region(&mut self, new: &NewRegion) -> Result<Option<String>> {
+        let usage = EnvironmentError::Usage;
+        let profile = self.profile()?;
+        let cloud = new.cloud.unwrap_or(if profile.is_on_cloud() {
+            ProviderType::Aws
+        } else {
+            ProviderType::Docker
+        });
+        profile.check_cloud(cloud).map_err(usage)?;
+        let region = new.region.as_deref().unwrap_or(match cloud {
+            ProviderType::Aws => "us-east-1",
+            ProviderType::DigitalOcean => "nyc1",
+            ProviderType::Docker => "local",
+            ProviderType::Gcp => "us-east4",
+        });
+        check_region_name(cloud, region).map_err(usage)?;
+        let is_there = |other: &Json| other["cloud"] == cloud.as_str() && other["region"] == region;
+        let existing = self
+            .regions()
+            .find(|(_, other)| is_there(other))
+            .map(|(name, _)| name);
+        let name = new
+            .name
+            .as_ref()
+            .or(existing)
+            .cloned()
+            .unwrap_or_else(|| locations::name_of(region));
+        if let Some(existing) = self.values["regions"].get(&name) {
+            if is_there(existing) && new.describes(existing) {
+                return Ok(None);
+            }
+            return Err(usage(format!(
+                "{} already has a different region `{name}`. Change it in the environment's file, \
+                 or pass another `--region-name`.",
+                self.name
+            )));
+        }
+
+        let mut values = self.placement(new, profile, cloud, region)?;
+        let template = profiles::read(profile)?;
+        let number = template["network_number"]
+            .as_u64()
+            .and_then(|number| number.try_into().ok());
+        let blocks = cidr_blocks::choose(
+            self,
+            cloud,
+            [new.cidr, new.pod_cidr, new.service_cidr],
+            number,
+        )?;
+        for (key, block) in cidr_blocks::KEYS.into_iter().zip(blocks) {
+            values[key] = json!(block);
+        }
+        let others = self.permanent_regions();
+        if new.drill {
+            values["drill"] = json!(true);
+        } else if profile.is_full() {
+            values["failover"] = json!(if others == 0 { "PRIMARY" } else { "SECONDARY" });
+        }
+        let nodes = self.nodes_on(cloud, &template);
+        for key in ["single_nat_gateway", "control_plane", "worker_pools"] {
+            set_in(&mut values, &[key], &nodes[key]);
+        }
+        check_value(&["regions"], &json!({&name: values})).map_err(usage)?;
+
+        // Listed here, the state bucket stays when the region is removed.
+        if profile.is_on_cloud() {
+            let aws_region = values.get("aws_region").unwrap_or(&values["region"]);
+            let mut regions = self
+                .get("state_regions")
+                .as_array()
+                .cloned()
+                .unwrap_or_default();
+            if !regions.contains(aws_region) {
+                regions.push(aws_region.clone());
+            }
+            self.set("state_regions", regions)?;
+        }
+        let limit = self
+            .get("costs.monthly_limit")
+            .as_u64()
+            .filter(|_| !new.drill);
+        if let Some(raised) = limit.and_then(|limit| limit.checked_add(limit.checked_div(others)?))
+        {
+            self.set("costs.monthly_limit", raised)?;
+        }
+        self.set(&format!("regions.{name}"), values)?;
+        Ok(Some(name))
+    }
+
+    /// Returns the keys that say where a region and its buckets are.
+    fn placement(
+        &self,
+        new: &NewRegion,
+        profile: Profile,
+        cloud: ProviderType,
+        region: &str,
+    ) -> Result<Json> {
+        let count = profile.zones_on(cloud);
+        let mut zones = new.zones.clone();
+        if zones.is_empty() {
+            zones.extend(locations::zones_of(cloud, region).into_iter().take(count));
+            if zones.len() < count {
+                return Err(EnvironmentError::Usage(format!(
+                    "most accounts have only two zones in `{region}`. Choose another region, or \
+                     pass three with `--zones`."
+                )));
+            }
+        }
+        // Where data may be stored is not ours to guess.
+        let location = |region: &str, option: &str| {
+            locations::find(region).ok_or_else(|| {
+                EnvironmentError::Usage(format!(
+                    "`{option}` has no default for `{region}`. Pass an AWS region in which you may \
+                     store data."
+                ))
+            })
+        };
+        let mut aws_region = new.aws_region.as_deref();
+        if aws_region.is_none() && profile.is_on_cloud() && cloud != ProviderType::Aws {
+            aws_region = Some(location(region, "--aws-region")?.aws_region);
+        }
+        let mut replica = new.backup_replica_region.as_deref();
+        if replica.is_none()
+            && self.get("backup").is_object()
+            && self.get("backup.replicate") != false
+        {
+            replica = Some(
+                location(aws_region.unwrap_or(region), "--backup-replica-region")?.replica_region,
+            );
+        }
+        let mut values = json!({"cloud": cloud.as_str(), "region": region, "zones": zones});
+        set_in(&mut values, &["aws_region"], &json!(aws_region));
+        set_in(&mut values, &["backup_replica_region"], &json!(replica));
+        Ok(values)
+    }
+
+    /// Returns a region whose nodes the new one copies. A standby must carry the same load, so an
+    /// existing region takes precedence over the profile.
+    fn nodes_on(&self, cloud: ProviderType, profile: &Json) -> Json {
+        let regions = || self.regions().map(|(_, region)| region);
+        if let Some(region) = regions().find(|region| region["cloud"] == cloud.as_str()) {
+            return region.clone();
+        }
+        let mut region = regions().next().unwrap_or(&profile["region"]).clone();
+        if self.get("inferadb") == false {
+            set_in(&mut region, &["worker_pools", "database"], &Json::Null);
+        }
+        let shares_gateway = profile["region"]
+            .get("single_nat_gateway")
+            .filter(|_| cloud == ProviderType::Aws);
+        set_in(&mut region, &["single_nat_gateway"], &json!(shares_gateway));
+        let types = &profile["machine_types"][cloud.as_str()];
+        if let Some(nodes) = region.get_mut("control_plane") {
+            adapt(nodes, cloud, &types["control_plane"]);
+        }
+        for (name, pool) in region
+            .get_mut("worker_pools")
+            .and_then(Json::as_object_mut)
+            .into_iter()
+            .flatten()
+        {
+            adapt(pool, cloud, types.get(name).unwrap_or(&types["general"]));
+        }
+        region
+    }
+}
+
+/// Gives a pool a cloud's machine type, and removes what that cloud does not support.
+fn adapt(pool: &mut Json, cloud: ProviderType, machine_type: &Json) {
+    set_in(pool, &["machine_type"], machine_type);
+    set_in(pool, &["disk_type"], &Json::Null);
+    match cloud {
+        ProviderType::Gcp if pool["spot"].is_object() => pool["spot"] = json!({}),
+        ProviderType::DigitalOcean => {
+            if let Some(min) = pool["autoscaling"]["min"].as_u64() {
+                pool["count"] = json!(min);
+            }
+            for key in ["autoscaling", "disk_size", "spot"] {
+                set_in(pool, &[key], &Json::Null);
+            }
+        }
+        ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp => {}
+    }
+}

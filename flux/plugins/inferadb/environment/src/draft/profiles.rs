@@ -1,0 +1,36 @@
+//! The files in `profiles`. `init` copies their values once, so no release resizes nodes.
+
+use serde_json::Value as Json;
+
+use crate::error::Result;
+use crate::settings::Profile;
+use crate::yaml_edit;
+
+/// A size of production's database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum Size {
+    /// Nine nodes in each region
+    Standard,
+    /// Three nodes in each region
+    Small,
+}
+
+impl Size {
+    pub(super) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Standard => "standard",
+            Self::Small => "small",
+        }
+    }
+}
+
+/// Returns a profile's `settings`, its `region`, and its `machine_types` on each cloud.
+pub(super) fn read(profile: Profile) -> Result<Json> {
+    let text = match profile {
+        Profile::Dev => include_str!("../../profiles/dev.yaml"),
+        Profile::Trial => include_str!("../../profiles/trial.yaml"),
+        Profile::Staging => include_str!("../../profiles/staging.yaml"),
+        Profile::Production => include_str!("../../profiles/production.yaml"),
+    };
+    Ok(yaml_edit::parse(profile.as_str(), text)?.to_json())
+}

@@ -1,0 +1,191 @@
+//! An environment, its regions, and where their files are.
+
+use std::path::Path;
+
+use clouds::ProviderType;
+use inferadb_fleet::repository::tree::Tree;
+
+use crate::error::{EnvironmentError, Result};
+use crate::records::Records;
+use crate::settings::{self, Profile, Redundancy, Region, Release, Settings};
+
+/// An environment whose file is complete and valid.
+#[derive(Clone, Debug)]
+pub struct Environment {
+    name: String,
+    settings: Settings,
+    pub(crate) records: Records,
+    /// The repository.
+    pub(crate) tree: Tree,
+}
+
+impl Environment {
+    /// Reads an environment of the repository in `root`.
+    pub fn open(root: &Path, name: &str) -> Result<Self> {
+        Self::from_tree(&Tree::from_folder(root)?, name)
+    }
+
+    /// Reads an environment from the files of a repository.
+    pub fn from_tree(tree: &Tree, name: &str) -> Result<Self> {
+        let names = Self::names_in(tree);
+        if names.is_empty() {
+            return Err(EnvironmentError::Usage(format!(
+                "this repository has no environments. Run `flux inferadb init {name}` to create one."
+            )));
+        }
+        if !names.contains(&name) {
+            return Err(EnvironmentError::Usage(format!(
+                "unknown environment `{name}`. Use one of: {}.",
+                names.join(", ")
+            )));
+        }
+        Self::from_text(tree, name, &tree.text(&file_of(name))?)
+    }
+
+    /// Reads an environment as if its file had this text.
+    pub fn from_text(tree: &Tree, name: &str, text: &str) -> Result<Self> {
+        settings::check_name(name).map_err(EnvironmentError::Usage)?;
+        let settings = settings::parse(name, &file_of(name), text)?;
+        Ok(Self {
+            name: name.to_owned(),
+            records: Records::read(tree, name, &settings)?,
+            settings,
+            tree: tree.clone(),
+        })
+    }
+
+    /// Returns the names of the environments of the repository in `root`.
+    pub fn names(root: &Path) -> Result<Vec<String>> {
+        let tree = Tree::from_folder(root)?;
+        Ok(Self::names_in(&tree)
+            .into_iter()
+            .map(str::to_owned)
+            .collect())
+    }
+
+    pub(crate) fn names_in(tree: &Tree) -> Vec<&str> {
+        tree.files_below("environments")
+            .into_iter()
+            .filter_map(|path| path.strip_prefix("environments/")?.strip_suffix(".yaml"))
+            .filter(|name| !name.contains(['/', '.']))
+            .collect()
+    }
+
+    /// Returns the name, such as `staging`.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the content of its file.
+    pub fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    /// Returns the profile.
+    pub fn profile(&self) -> Profile {
+        self.settings.profile
+    }
+
+    /// Returns the path of its file.
+    pub fn file(&self) -> String {
+        file_of(&self.name)
+    }
+
+    /// Returns all regions in the order of the file. The first is never that of a drill.
+    pub fn regions(&self) -> &[Region] {
+        &self.settings.regions
+    }
+
+    /// Returns the regions that also exist outside of a drill.
+    pub fn permanent_regions(&self) -> impl Iterator<Item = &Region> {
+        self.regions().iter().filter(|region| !region.drill)
+    }
+
+    /// Returns a region by its name.
+    pub fn region(&self, name: &str) -> Result<&Region> {
+        let regions = || self.regions().iter();
+        regions().find(|region| region.name == name).ok_or_else(|| {
+            let names: Vec<&str> = regions().map(|region| region.name.as_str()).collect();
+            EnvironmentError::Usage(format!(
+                "{} has no region `{name}`. Use one of: {}.",
+                self.name,
+                names.join(", ")
+            ))
+        })
+    }
+
+    /// Returns whether a region is on a cloud. That of a drill counts.
+    pub fn uses_cloud(&self, cloud: ProviderType) -> bool {
+        self.regions().iter().any(|region| region.cloud == cloud)
+    }
+
+    /// Returns whether the database has backups.
+    pub fn has_backups(&self) -> bool {
+        self.settings.backup.is_some()
+    }
+
+    /// Returns the Terraform root with the state buckets and the DNS zone. Docker has none.
+    pub fn account_folder(&self) -> Option<String> {
+        self.profile()
+            .is_on_cloud()
+            .then(|| format!("terraform/accounts/{}", self.name))
+    }
+
+    /// Returns the Terraform root of a region.
+    pub fn region_folder(&self, region: &Region) -> String {
+        format!("terraform/environments/{}/{}", self.name, region.name)
+    }
+
+    /// Returns the name of a region's cluster, such as `prod-nyc1`.
+    pub fn cluster_name(&self, region: &Region) -> String {
+        self.settings.cluster_name(&self.name, region)
+    }
+
+    /// Returns the folder that Flux syncs in a region.
+    pub fn cluster_folder(&self, region: &Region) -> String {
+        format!("flux/clusters/{}", self.cluster_name(region))
+    }
+
+    /// Returns the release that a region should run. Its Terraform root follows this one.
+    pub fn release<'a>(&'a self, region: &'a Region) -> &'a Release {
+        region.release.as_ref().unwrap_or(&self.settings.release)
+    }
+
+    /// Returns the release that a region's cluster follows. Only `apply` changes it.
+    pub fn applied_release<'a>(&'a self, region: &'a Region) -> &'a Release {
+        self.records
+            .applied
+            .get(&region.name)
+            .unwrap_or_else(|| self.release(region))
+    }
+
+    /// Returns the name of the region whose database accepts writes. Only `failover` changes it.
+    pub fn active_region(&self) -> &str {
+        &self.records.roles.active_region
+    }
+
+    /// Returns the Talos version of a region.
+    pub fn talos_version<'a>(&'a self, region: &'a Region) -> &'a str {
+        region
+            .talos_version
+            .as_ref()
+            .unwrap_or(&self.settings.talos_version)
+    }
+
+    /// Returns the Kubernetes version of a region.
+    pub fn kubernetes_version<'a>(&'a self, region: &'a Region) -> &'a str {
+        region
+            .kubernetes_version
+            .as_ref()
+            .unwrap_or(&self.settings.kubernetes_version)
+    }
+
+    /// Returns the redundancy mode of a region's database, or `single` if it has none.
+    pub fn redundancy(&self, region: &Region) -> Redundancy {
+        self.settings.redundancy(region)
+    }
+}
+
+pub(crate) fn file_of(name: &str) -> String {
+    format!("environments/{name}.yaml")
+}

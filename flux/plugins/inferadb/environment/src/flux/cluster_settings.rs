@@ -1,0 +1,316 @@
+//! The ConfigMap `cluster-settings`, whose keys are the variables of the GitOps tree.
+
+use clouds::ProviderType;
+use serde_json::{Value as Json, json};
+use sha2::{Digest as _, Sha256};
+
+use super::sources::registry_address;
+use crate::environment::Environment;
+use crate::error::{EnvironmentError, Result};
+use crate::settings::{Profile, Region, Settings};
+use crate::yaml_edit;
+
+pub(super) const FILE: &str = "cluster-settings.yaml";
+
+const START: &str = "\
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: cluster-settings
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
+  labels:
+    reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
+data:
+";
+const UPSTREAM: &str = "https://github.com/inferadb/deploy";
+const GITHUB_ISSUER: &str = "https://token.actions.githubusercontent.com";
+/// Matches no certificate, because it is neither a URL nor an email address. An empty subject could
+/// match all.
+const NO_SIGNER: &str = "nobody";
+
+/// Keys with their values. Null becomes an empty string, and a list becomes JSON.
+type Values = Vec<(&'static str, Json)>;
+
+pub(super) fn text(environment: &Environment, region: &Region) -> Result<String> {
+    let settings = environment.settings();
+    let values = [
+        vec![("CLUSTER_NAME", json!(environment.cluster_name(region)))],
+        role(environment, region)?,
+        platform(environment, region),
+        retention(settings),
+        images(settings),
+        services(settings),
+        database(environment, region),
+        own_apps(settings),
+    ];
+    let lines = values.iter().flatten().map(|(key, value)| line(key, value));
+    Ok(START.to_owned() + &lines.collect::<String>())
+}
+
+/// Returns the path and the existing text of a cluster's settings, with the role that it should have.
+pub(crate) fn settings_with_role(
+    environment: &Environment,
+    region: &Region,
+) -> Result<(String, String)> {
+    let path = format!("{}/{FILE}", environment.cluster_folder(region));
+    let values = role(environment, region)?;
+    let replace = |old: &str| match values
+        .iter()
+        .find(|(key, _)| old.starts_with(&format!("  {key}:")))
+    {
+        Some((key, value)) => line(key, value),
+        None => old.to_owned(),
+    };
+    let text: String = environment
+        .tree
+        .text(&path)?
+        .split_inclusive('\n')
+        .map(replace)
+        .collect();
+    let data = &yaml_edit::parse(&path, &text)?.to_json()["data"];
+    match values
+        .iter()
+        .find(|(key, value)| data[key] != as_text(value))
+    {
+        None => Ok((path, text)),
+        Some((key, _)) => Err(EnvironmentError::Usage(format!(
+            "{path}: cannot set `{key}`. Run `flux inferadb init {}` to restore the file.",
+            environment.name()
+        ))),
+    }
+}
+
+fn as_text(value: &Json) -> String {
+    match value {
+        Json::Null => String::new(),
+        Json::String(text) => text.clone(),
+        _ => value.to_string(),
+    }
+}
+
+fn line(key: &str, value: &Json) -> String {
+    format!("  {key}: {}\n", json!(as_text(value)))
+}
+
+fn role(environment: &Environment, region: &Region) -> Result<Values> {
+    let active = environment.region(environment.active_region())?;
+    let role = if active.name == region.name {
+        "active"
+    } else {
+        "standby"
+    };
+    Ok(vec![
+        ("DATABASE_ROLE", json!(role)),
+        ("ACTIVE_REGION_DNS", json!(active.dns_address())),
+        (
+            "HELD_IMAGES",
+            json!(environment.held_images(region).join(",")),
+        ),
+    ])
+}
+
+fn platform(environment: &Environment, region: &Region) -> Values {
+    let settings = environment.settings();
+    let (issuer, store) = match settings.profile {
+        Profile::Dev => ("self-signed", "local"),
+        Profile::Trial => ("cluster-ca", environment.name()),
+        Profile::Staging => ("letsencrypt-staging", environment.name()),
+        Profile::Production => ("letsencrypt-production", environment.name()),
+    };
+    let clients = if settings.profile.is_on_cloud() {
+        json!(settings.allowed_client_cidrs)
+    } else {
+        json!([region.cidr_block, region.pod_cidr])
+    };
+    let clusters = environment
+        .permanent_regions()
+        .map(|region| json!({"cluster": environment.cluster_name(region)}));
+    let (repository, revision) = match environment.release(region).pinned() {
+        Some(release) => (
+            release.git.trim_end_matches(".git"),
+            release.commit.as_str(),
+        ),
+        None => (UPSTREAM, "main"),
+    };
+    vec![
+        ("ENVIRONMENT", json!(environment.name())),
+        ("PROFILE", json!(settings.profile)),
+        ("REGION", json!(region.name)),
+        ("FLEET_CLUSTERS", clusters.collect()),
+        ("ACCOUNT_ID", json!(settings.account)),
+        ("AWS_REGION", json!(region.aws_region())),
+        ("PROVIDER_TYPE", json!(region.cloud.as_str())),
+        ("PROVIDER_REGION", json!(region.region)),
+        (
+            "AUTOSCALING_GROUPS",
+            autoscaling_groups(environment, region),
+        ),
+        ("POD_CIDR", json!(region.pod_cidr)),
+        ("DEV_REGISTRY_ADDRESS", json!(registry_address(region))),
+        (
+            "DNS_ZONE",
+            json!(settings.domain.as_deref().unwrap_or("localhost")),
+        ),
+        ("DNS_RECORD", json!(settings.dns_record)),
+        ("ALLOWED_CLIENT_CIDRS", clients),
+        ("TLS_ISSUER", json!(issuer)),
+        ("SECRET_STORE", json!(store)),
+        (
+            "RUNBOOKS_URL",
+            json!(format!("{repository}/blob/{revision}/docs/runbooks")),
+        ),
+    ]
+}
+
+/// Google's instance groups have no limits, so the cluster autoscaler gets those of each zone.
+fn autoscaling_groups(environment: &Environment, region: &Region) -> Json {
+    if region.cloud != ProviderType::Gcp {
+        return json!([]);
+    }
+    let cluster = format!(
+        "{}-{}-{}",
+        environment.name(),
+        region.name,
+        environment.cluster_name(region)
+    );
+    let zones = u32::try_from(region.zones.len()).unwrap_or(u32::MAX).max(1);
+    let groups = region.worker_pools.iter().filter_map(|(name, pool)| {
+        let limits = pool.autoscaling.as_ref()?;
+        let min = limits.min.div_ceil(zones);
+        let max = (limits.max / zones).max(min).max(1);
+        let prefix = group_prefix(format!("{cluster}-{name}"));
+        Some(json!({"maxSize": max, "minSize": min, "name": format!("{prefix}--")}))
+    });
+    groups.collect()
+}
+
+/// Shortens a name like `group_name` in provider/clouds/gcp/src/groups/apply.rs.
+fn group_prefix(name: String) -> String {
+    if name.len() <= 55 {
+        return name;
+    }
+    format!("{name:.46}-{:.8}", hex::encode(Sha256::digest(&name)))
+}
+
+/// The stores must drop their data no later than the buckets do, or queries would fail.
+fn retention(settings: &Settings) -> Values {
+    let days = settings.observability_retention_days.as_ref();
+    let hours = |days: u32| format!("{}h", u64::from(days) * 24);
+    vec![
+        ("LOGS_RETENTION", json!(days.map(|days| hours(days.logs)))),
+        (
+            "TRACES_RETENTION",
+            json!(days.map(|days| hours(days.traces))),
+        ),
+        (
+            "METRICS_RETENTION",
+            json!(days.map(|days| format!("{}d", days.metrics))),
+        ),
+    ]
+}
+
+fn images(settings: &Settings) -> Values {
+    // An outage of Kyverno must neither admit what it would refuse, nor stop what it would only
+    // report.
+    let (action, failure_policy) = if settings.requires_signatures() {
+        ("Deny", "Fail")
+    } else {
+        ("Audit", "Ignore")
+    };
+    let access = if settings.private_registry {
+        "private"
+    } else {
+        "public"
+    };
+    let signer = settings.image_signer.as_deref().unwrap_or(NO_SIGNER);
+    let issuer = settings
+        .image_signer_issuer
+        .as_deref()
+        .unwrap_or(GITHUB_ISSUER);
+    vec![
+        ("IMAGE_REPOSITORY", json!(settings.image_repository)),
+        ("REGISTRY_ACCESS", json!(access)),
+        ("SIGNATURE_SUBJECT", json!(signer)),
+        ("SIGNATURE_ISSUER", json!(issuer)),
+        ("SIGNATURE_ACTION", json!(action)),
+        ("SIGNATURE_FAILURE_POLICY", json!(failure_policy)),
+    ]
+}
+
+fn services(settings: &Settings) -> Values {
+    let (Some(tags), Some(replicas)) = (&settings.image_tags, &settings.replicas) else {
+        return vec![("INFERADB", json!(false))];
+    };
+    vec![
+        ("ENGINE_TAG", json!(tags.engine)),
+        ("CONTROL_TAG", json!(tags.control)),
+        ("DASHBOARD_TAG", json!(tags.dashboard)),
+        ("ENGINE_REPLICAS_MIN", json!(replicas.engine.min)),
+        ("ENGINE_REPLICAS_MAX", json!(replicas.engine.max)),
+        ("CONTROL_REPLICAS_MIN", json!(replicas.control.min)),
+        ("CONTROL_REPLICAS_MAX", json!(replicas.control.max)),
+        ("DASHBOARD_REPLICAS", json!(replicas.dashboard)),
+    ]
+}
+
+fn database(environment: &Environment, region: &Region) -> Values {
+    let settings = environment.settings();
+    let nodes = region.database_nodes();
+    let volume_size = settings
+        .database
+        .as_ref()
+        .map_or("0Gi", |database| &database.volume_size);
+    let backup = settings.backup.as_ref();
+    let folder = format!("{}-{}", environment.name(), region.name);
+    // The names of the other buckets are derived from it, so it is also set without backups.
+    let prefix = settings
+        .bucket_prefix()
+        .filter(|_| settings.profile.is_full());
+    let bucket = prefix.map(|prefix| format!("{prefix}-{folder}-fdb-backup"));
+    let url = backup
+        .and(bucket.as_ref())
+        .zip(region.aws_region())
+        .map(|(bucket, region)| {
+            format!(
+                "blobstore://@s3.{region}.amazonaws.com/{folder}?bucket={bucket}&region={region}\
+             &secure_connection=1"
+            )
+        });
+    vec![
+        ("FDB_REDUNDANCY_MODE", json!(environment.redundancy(region))),
+        ("FDB_NODES", json!(nodes)),
+        ("FDB_NODES_AVAILABLE", json!(nodes.saturating_sub(1))),
+        ("FDB_VOLUME_SIZE", json!(volume_size)),
+        ("FDB_BACKUP_BUCKET", json!(bucket)),
+        ("FDB_BACKUP_URL", json!(url)),
+        (
+            "FDB_BACKUP_REPLICATED",
+            json!(backup.is_some_and(|backup| backup.replicate)),
+        ),
+        (
+            "FDB_BACKUP_SNAPSHOT_SECONDS",
+            json!(backup.map_or(0, |backup| backup.snapshot_seconds)),
+        ),
+        (
+            "FDB_BACKUP_RETENTION_DAYS",
+            json!(backup.map_or(0, |backup| backup.restorable_days)),
+        ),
+    ]
+}
+
+fn own_apps(settings: &Settings) -> Values {
+    let Some(apps) = &settings.apps else {
+        return vec![("APP_REGISTRIES", json!([]))];
+    };
+    let namespaces = || apps.namespaces.iter().map(String::as_str);
+    let prefixes = apps.registries.iter().map(|path| format!("{path}/"));
+    let inputs = namespaces().map(|name| json!({"namespace": name}));
+    let with_routes = std::iter::once("inferadb").chain(namespaces());
+    vec![
+        ("APP_REGISTRIES", prefixes.collect()),
+        ("APP_NAMESPACES", inputs.collect()),
+        ("ROUTE_NAMESPACES", with_routes.collect()),
+    ]
+}

@@ -1,0 +1,51 @@
+//! The folder of a cluster in `flux/clusters`.
+//!
+//! `cluster_settings` has the values, `sources` says what Flux reads, and `layers` what it applies.
+//! The templates come from the region's release, so the folder always fits that release.
+
+mod cluster_settings;
+mod layers;
+mod sources;
+
+use std::collections::BTreeMap;
+
+use crate::environment::Environment;
+use crate::error::{EnvironmentError, Result};
+use crate::settings::Region;
+
+pub(crate) use cluster_settings::settings_with_role;
+
+/// Returns the texts of a cluster's files by their paths.
+pub(crate) fn files(
+    environment: &Environment,
+    region: &Region,
+) -> Result<BTreeMap<String, String>> {
+    let release = environment.release(region);
+    let tree = environment.release_tree(release)?;
+    if !tree.has_file(sources::INSTANCE_TEMPLATE) {
+        return Err(EnvironmentError::Usage(format!(
+            "the release `{release}` has no GitOps tree. Outside of the product's repository, use a \
+             plugin from install.sh or `make install`, which pins its own release."
+        )));
+    }
+    let mut files = vec![
+        (
+            cluster_settings::FILE,
+            cluster_settings::text(environment, region)?,
+        ),
+        (
+            "flux-system/flux-instance.yaml",
+            sources::instance(environment, region, &tree)?,
+        ),
+    ];
+    if let Some(release) = release.pinned() {
+        files.push(("release.yaml", sources::release(release)));
+    }
+    let resources: Vec<&str> = files.iter().map(|(name, _)| *name).collect();
+    files.extend(layers::files(environment, region, &tree, &resources)?);
+    let folder = environment.cluster_folder(region);
+    Ok(files
+        .into_iter()
+        .map(|(name, text)| (format!("{folder}/{name}"), text))
+        .collect())
+}

@@ -1,0 +1,133 @@
+//! The two sources of a cluster: the user's repository, and the release.
+
+use std::net::Ipv4Addr;
+
+use clouds::ProviderType;
+use inferadb_fleet::release;
+use inferadb_fleet::repository::tree::Tree;
+use inferadb_go_compat::yaml;
+use serde_json::json;
+
+use crate::environment::Environment;
+use crate::error::Result;
+use crate::settings::{PinnedRelease, Region};
+use crate::yaml_edit;
+
+/// A FluxInstance without `sync`. It ends with its list of patches.
+pub(super) const INSTANCE_TEMPLATE: &str = "flux/components/cluster/flux-instance.yaml.tmpl";
+
+const WITHOUT_TLS: &str = "      - target:
+          kind: OCIRepository
+          name: flux-system
+        patch: |
+          - op: add
+            path: /spec/insecure
+            value: true
+";
+
+/// Returns the address of the registry that `bootstrap` starts on Docker. Nodes take addresses from
+/// the start of the network.
+pub(super) fn registry_address(region: &Region) -> Option<Ipv4Addr> {
+    let address = region.cidr_block.broadcast().to_bits().saturating_sub(5);
+    (region.cloud == ProviderType::Docker).then_some(Ipv4Addr::from_bits(address))
+}
+
+/// Returns the FluxInstance, which syncs the cluster's folder.
+pub(super) fn instance(
+    environment: &Environment,
+    region: &Region,
+    release: &Tree,
+) -> Result<String> {
+    let mut text = release.text(INSTANCE_TEMPLATE)?;
+    let path = environment.cluster_folder(region);
+    let sync = if let Some(address) = registry_address(region) {
+        text += WITHOUT_TLS;
+        json!({
+            "kind": "OCIRepository",
+            "url": format!("oci://{address}:5000/inferadb-deploy"),
+            "ref": "dev",
+            "path": path,
+        })
+    } else {
+        json!({
+            "kind": "GitRepository",
+            "url": environment.settings().git_url,
+            "ref": "refs/heads/main",
+            "path": path,
+            "pullSecret": "flux-system",
+        })
+    };
+    Ok(text + &yaml_edit::entry("sync", &sync, 2))
+}
+
+pub(super) fn kind_of(release: &PinnedRelease) -> &'static str {
+    match release.artifact() {
+        Some(_) => "OCIRepository",
+        None => "GitRepository",
+    }
+}
+
+/// Returns the source `release`.
+pub(super) fn release(release: &PinnedRelease) -> String {
+    let mut spec = match release.artifact() {
+        Some((url, digest)) => json!({"url": url, "ref": {"digest": digest}}),
+        None => json!({"url": release.git, "ref": {"commit": release.commit}}),
+    };
+    spec["interval"] = json!("1h");
+    spec["timeout"] = json!("5m");
+    if release.oci.as_deref().is_some_and(release::is_on_loopback) {
+        spec["insecure"] = json!(true);
+    }
+    if let Some(signer) = &release.signer {
+        spec["verify"] = json!({
+            "provider": "cosign",
+            "matchOIDCIdentity": [{
+                "issuer": r"^https://token\.actions\.githubusercontent\.com$",
+                "subject": format!("^{}$", regex::escape(signer)),
+            }],
+        });
+    }
+    yaml::emit(&json!({
+        "apiVersion": "source.toolkit.fluxcd.io/v1",
+        "kind": kind_of(release),
+        "metadata": {
+            "name": "release",
+            "namespace": "flux-system",
+            "annotations": {release::ANNOTATION: release.version},
+        },
+        "spec": spec,
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_published_release_needs_its_digest_tls_and_exactly_its_signer() {
+        let signer = "https://github.com/a/b/.github/workflows/release.yaml@refs/tags/v1.2.3";
+        let digest = format!("sha256:{}", "a".repeat(64));
+        let text = release(&PinnedRelease {
+            version: "1.2.3".to_owned(),
+            git: "https://github.com/a/b.git".to_owned(),
+            commit: "b".repeat(40),
+            oci: Some("oci://127.0.0.1.example.com/a/b".to_owned()),
+            digest: Some(digest.clone()),
+            signer: Some(signer.to_owned()),
+            downloads: None,
+        });
+        let spec = &yaml::parse_one(&text).unwrap().to_json()["spec"];
+        assert_eq!(spec["ref"], json!({"digest": digest}));
+        assert!(spec["insecure"].is_null());
+        let subject = spec["verify"]["matchOIDCIdentity"][0]["subject"].as_str();
+        let subject = regex::Regex::new(subject.unwrap()).unwrap();
+        assert!(subject.is_match(signer));
+        for other in [
+            format!("{signer}0"),
+            format!("x{signer}"),
+            signer.replace('.', "-"),
+        ] {
+            assert!(!subject.is_match(&other), "{other}");
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! A file that a command writes, and the header that says which environment owns it.
+
+use std::path::Path;
+
+use inferadb_fleet::error::Error;
+use inferadb_fleet::repository::tree::{Tree, path_on_disk};
+
+use crate::error::Result;
+
+const HEADER_START: &str = "# Generated from environments/";
+/// The folders that can contain files with a header.
+const FOLDERS: [&str; 5] = [
+    ".github",
+    ".gitlab",
+    "flux/clusters",
+    "terraform/accounts",
+    "terraform/environments",
+];
+
+/// A file as it should be.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GeneratedFile {
+    /// The path in the repository.
+    pub path: String,
+    /// The whole content.
+    pub content: String,
+    /// The first line that differs in the working tree, or `None` if the file is up to date.
+    pub stale_line: Option<usize>,
+}
+
+impl GeneratedFile {
+    pub(crate) fn new(tree: &Tree, path: String, content: String) -> Self {
+        let old = tree.text(&path).unwrap_or_default();
+        let same_lines = old
+            .lines()
+            .zip(content.lines())
+            .take_while(|(old, new)| old == new)
+            .count();
+        let stale_line = (!old.lines().eq(content.lines())).then_some(same_lines + 1);
+        Self {
+            path,
+            content,
+            stale_line,
+        }
+    }
+
+    /// Writes the file, but not through a link.
+    pub fn write(&self, root: &Path) -> Result<()> {
+        let path = path_on_disk(root, &self.path)?;
+        let written = std::fs::create_dir_all(path.parent().unwrap_or(root))
+            .and_then(|()| std::fs::write(&path, &self.content));
+        Ok(written.map_err(|source| Error::Write { path, source })?)
+    }
+}
+
+pub(crate) fn header(environment: &str) -> String {
+    format!(
+        "{HEADER_START}{environment}.yaml by `flux inferadb init {environment}`. Do not edit.\n\n"
+    )
+}
+
+/// Returns the environment that a file's header names.
+pub(crate) fn source_of(text: &str) -> Option<&str> {
+    Some(
+        text.lines()
+            .next()?
+            .strip_prefix(HEADER_START)?
+            .split_once(".yaml")?
+            .0,
+    )
+}
+
+/// Returns the path of each file with a header, and its environment.
+pub(crate) fn with_header(tree: &Tree) -> impl Iterator<Item = (&str, String)> {
+    FOLDERS
+        .into_iter()
+        .flat_map(|folder| tree.files_below(folder))
+        // Terraform downloads the modules' whole repository, which has generated files too.
+        .filter(|path| !path.contains("/.terraform/"))
+        .filter_map(|path| Some((path, source_of(&tree.text(path).ok()?)?.to_owned())))
+}
+
+/// Deletes a file, and the folders that it leaves empty.
+pub(crate) fn delete(root: &Path, file: &str) -> Result<()> {
+    let path = path_on_disk(root, file)?;
+    std::fs::remove_file(&path).map_err(|source| Error::Write {
+        path: path.clone(),
+        source,
+    })?;
+    for folder in path.ancestors().skip(1).take(file.matches('/').count()) {
+        if std::fs::remove_dir(folder).is_err() {
+            break;
+        }
+    }
+    Ok(())
+}

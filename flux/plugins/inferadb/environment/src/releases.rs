@@ -1,0 +1,72 @@
+//! Finds releases and their files.
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+use inferadb_fleet::release::ReleaseSource;
+use inferadb_fleet::repository::tree::Tree;
+use semver::Version;
+use serde::Deserialize as _;
+use serde_json::Map;
+
+use crate::environment::{Environment, file_of};
+use crate::error::{EnvironmentError, Result};
+use crate::settings::{Release, check_value};
+use crate::yaml_edit;
+
+impl Release {
+    /// Returns the release of the running plugin, which the installer records beside it. A plugin
+    /// that was only built has none.
+    pub fn own() -> Result<Option<Self>> {
+        let program = std::env::current_exe().and_then(|path| path.canonicalize());
+        let unusable = |why: &dyn std::fmt::Display| {
+            EnvironmentError::Usage(format!(
+                "cannot read the plugin's `release.json`: {why}. Install the plugin again."
+            ))
+        };
+        match program.and_then(|path| std::fs::read(path.with_file_name("release.json"))) {
+            Ok(content) => serde_json::from_slice(&content).map_err(|error| unusable(&error)),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(unusable(&error)),
+        }
+    }
+
+    /// Returns the release whose plugin generates an environment: the newest in its file, or a
+    /// region's if versions are equal. Other keys are not read, since this plugin may not know them.
+    pub fn of_environment(root: &Path, name: &str) -> Result<Option<Self>> {
+        Self::in_tree(&Tree::from_folder(root)?, name)
+    }
+
+    pub(crate) fn in_tree(tree: &Tree, name: &str) -> Result<Option<Self>> {
+        let file = file_of(name);
+        if !tree.has_file(&file) {
+            return Ok(None);
+        }
+        let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+        let regions = values["regions"]
+            .as_object()
+            .into_iter()
+            .flat_map(Map::values);
+        Ok(std::iter::once(&values)
+            .chain(regions)
+            .filter_map(|owner| owner.get("release"))
+            // The name of a release becomes part of a program's path.
+            .filter(|value| check_value(&["release"], value).is_ok())
+            .filter_map(|value| Self::deserialize(value).ok())
+            .max_by_key(|release| Version::parse(&release.pinned()?.version).ok()))
+    }
+}
+
+impl Environment {
+    /// Returns the folders `flux` and `terraform` of a release. It is downloaded once.
+    pub fn release_tree(&self, release: &Release) -> Result<Tree> {
+        let Some(release) = release.pinned() else {
+            return Ok(self.tree.clone());
+        };
+        let source = match release.artifact() {
+            Some((url, digest)) => ReleaseSource::oci(url, digest),
+            None => ReleaseSource::git(&release.git, &release.commit),
+        };
+        Ok(source?.files()?)
+    }
+}

@@ -1,0 +1,424 @@
+//! The rules that involve several keys, which the schema cannot express.
+
+use clouds::ProviderType;
+use ipnet::Ipv4Net;
+use serde_json::Value as Json;
+
+use super::cloud::CiTool;
+use super::environment::Settings;
+use super::profile::Profile;
+use super::region::{Failover, Region};
+use super::schema::schema_at;
+use super::scope::unmet_scope;
+use super::workload::{PLATFORM_NAMESPACES, Redundancy};
+
+/// With a longer name, that of a state bucket could exceed 63 characters.
+const MAX_NAME: usize = 19;
+/// The provider shortens longer IDs with a hash, which Flux cannot compute.
+const MAX_CLUSTER_ID_ON_GCP: usize = 32;
+const DATABASE_TAINT: &str = "dedicated=database:NoSchedule";
+
+/// What is wrong with a key, and the next step.
+pub(super) struct Problem {
+    pub(super) path: Vec<String>,
+    pub(super) message: String,
+}
+
+impl Problem {
+    pub(super) fn new(path: &[&str], message: impl Into<String>) -> Self {
+        Self {
+            path: path.iter().map(|key| (*key).to_owned()).collect(),
+            message: message.into(),
+        }
+    }
+}
+
+type Checked = Result<(), Problem>;
+
+fn require(condition: bool, path: &[&str], message: impl Into<String>) -> Checked {
+    if condition {
+        Ok(())
+    } else {
+        Err(Problem::new(path, message))
+    }
+}
+
+/// Checks the name of an environment, which becomes part of paths and of names in the cloud.
+pub(crate) fn check_name(name: &str) -> Result<(), String> {
+    let is_valid = name.len() <= MAX_NAME
+        && name.starts_with(|c: char| c.is_ascii_lowercase())
+        && !name.ends_with('-')
+        && name
+            .chars()
+            .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
+    if is_valid {
+        return Ok(());
+    }
+    Err(format!(
+        "`{name}` is not a valid name for an environment. Use up to {MAX_NAME} lowercase letters, \
+         digits and hyphens, and start with a letter."
+    ))
+}
+
+/// Checks that a cloud has a region.
+pub(crate) fn check_region_name(cloud: ProviderType, name: &str) -> Result<(), String> {
+    let regions = cloud.descriptor().regions;
+    if regions.contains(&name) {
+        return Ok(());
+    }
+    let distance = |other: &str| strsim::damerau_levenshtein(name, other);
+    let advice = match regions.iter().min_by_key(|other| distance(other)) {
+        Some(similar) if distance(similar) <= 2 => format!("Did you mean `{similar}`?"),
+        _ => format!("Use one of: {}.", regions.join(", ")),
+    };
+    Err(format!("`{name}` is not a region of `{cloud}`. {advice}"))
+}
+
+pub(crate) fn overlap(one: Ipv4Net, other: Ipv4Net) -> bool {
+    one.contains(&other) || other.contains(&one)
+}
+
+/// Returns the keys that a file needs because of its other keys, in the order that `init` asks.
+pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
+    let uses = |cloud: ProviderType| {
+        let mut regions = file["regions"].as_object().into_iter().flatten();
+        regions.any(|(_, region)| region["cloud"] == cloud.as_str())
+    };
+    let requires_signatures = file["require_signatures"]
+        .as_bool()
+        .unwrap_or(file["profile"] == "production");
+    let has_other_issuer = file["image_signer"]
+        .as_str()
+        .is_some_and(|signer| !signer.starts_with("https://github.com/"));
+    let keys = [
+        ("account", true),
+        ("git_url", true),
+        ("image_repository", true),
+        ("image_signer", requires_signatures),
+        ("image_signer_issuer", has_other_issuer),
+        ("allowed_client_cidrs", true),
+        ("email", true),
+        ("domain", true),
+        ("gcp_project", uses(ProviderType::Gcp)),
+        ("digitalocean_team", uses(ProviderType::DigitalOcean)),
+        ("admin_cidrs", uses(ProviderType::DigitalOcean)),
+        ("state_regions", true),
+        ("costs", true),
+        ("image_tags", true),
+        ("replicas", true),
+        ("database", true),
+        ("backup", true),
+        ("observability_retention_days", true),
+    ];
+    keys.into_iter()
+        .filter(|(key, is_needed)| *is_needed && file[key].is_null())
+        .map(|(key, _)| key)
+        .filter(|key| unmet_scope(schema_at(&[key]), file, &Json::Null).is_none())
+        .collect()
+}
+
+pub(super) fn check(name: &str, settings: &Settings) -> Checked {
+    check_access(settings)?;
+    check_storage(name, settings)?;
+    if let Some(replicas) = &settings.replicas {
+        for (service, range) in [("engine", &replicas.engine), ("control", &replicas.control)] {
+            require(
+                range.min <= range.max,
+                &["replicas", service],
+                "`min` exceeds `max`. Raise `max`.",
+            )?;
+        }
+    }
+    for region in &settings.regions {
+        check_placement(name, settings, region)?;
+        check_pools(settings, region)?;
+    }
+    // The policies for apps would replace the platform's, and could cut off Flux itself.
+    for namespace in settings.apps.iter().flat_map(|apps| &apps.namespaces) {
+        require(
+            !namespace.starts_with("kube-") && !PLATFORM_NAMESPACES.contains(&namespace.as_str()),
+            &["apps", "namespaces"],
+            format!("the namespace `{namespace}` belongs to the platform. Choose another name."),
+        )?;
+    }
+    check_roles(settings)?;
+    check_networks(settings)
+}
+
+fn check_access(settings: &Settings) -> Checked {
+    require(
+        settings.tailscale || !settings.admin_cidrs.is_empty(),
+        &["tailscale"],
+        "without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.",
+    )?;
+    require(
+        settings.tailscale || settings.public_endpoint,
+        &["public_endpoint"],
+        "without Tailscale, nobody can reach private APIs. Keep Tailscale, or set \
+         `public_endpoint` to `true`.",
+    )?;
+    require(
+        settings.gcp_billing_account.is_none() || settings.gcp_project.is_some(),
+        &["gcp_billing_account"],
+        "the budget on Google Cloud needs a project. Set `gcp_project`.",
+    )?;
+    let domain = settings.domain.as_deref().unwrap_or_default();
+    settings.delegations.keys().try_for_each(|subdomain| {
+        require(
+            subdomain.ends_with(&format!(".{domain}")),
+            &["delegations", subdomain],
+            format!("`{subdomain}` is not a subdomain of `{domain}`. Remove it."),
+        )
+    })
+}
+
+fn check_storage(name: &str, settings: &Settings) -> Checked {
+    for region in &settings.state_regions {
+        check_region_name(ProviderType::Aws, region)
+            .map_err(|why| Problem::new(&["state_regions"], why))?;
+    }
+    require(
+        !settings.state_encryption
+            || settings
+                .ci
+                .as_ref()
+                .is_none_or(|ci| ci.tool == CiTool::Tofu),
+        &["state_encryption"],
+        "only OpenTofu encrypts states. Set `ci.tool` to `tofu`.",
+    )?;
+    if let Some(backup) = &settings.backup {
+        require(
+            backup.noncurrent_days >= backup.restorable_days,
+            &["backup", "noncurrent_days"],
+            "a pod could destroy backups that are still needed. Raise `noncurrent_days` to at \
+             least `restorable_days`.",
+        )?;
+        require(
+            backup
+                .retention_days
+                .is_none_or(|days| days > backup.restorable_days),
+            &["backup", "retention_days"],
+            "the bucket would delete backups that are still needed. Raise `retention_days` above \
+             `restorable_days`.",
+        )?;
+    }
+    if let (Some(snapshots), Some(prefix)) = (&settings.etcd_snapshots, settings.bucket_prefix()) {
+        let start = format!("{prefix}-{name}-");
+        require(
+            settings.permissions_boundary.is_some() || snapshots.bucket.starts_with(&start),
+            &["etcd_snapshots", "bucket"],
+            format!(
+                "the permissions boundary only allows buckets that start with `{start}`. Use such \
+                 a bucket, or set your own `permissions_boundary`."
+            ),
+        )?;
+    }
+    Ok(())
+}
+
+fn check_placement(name: &str, settings: &Settings, region: &Region) -> Checked {
+    let at = |key| ["regions", region.name.as_str(), key];
+    let cloud = region.cloud;
+    let profile = settings.profile;
+    profile
+        .check_cloud(cloud)
+        .map_err(|why| Problem::new(&at("cloud"), why))?;
+    for (key, cloud, value) in [
+        ("region", cloud, Some(&region.region)),
+        ("aws_region", ProviderType::Aws, region.aws_region.as_ref()),
+        (
+            "backup_replica_region",
+            ProviderType::Aws,
+            region.backup_replica_region.as_ref(),
+        ),
+    ] {
+        if let Some(value) = value {
+            check_region_name(cloud, value).map_err(|why| Problem::new(&at(key), why))?;
+        }
+    }
+    require(
+        profile == Profile::Dev || region.aws_region().is_some(),
+        &at("aws_region"),
+        "the region's state, secrets and buckets are on AWS. Set `aws_region` to a nearby region.",
+    )?;
+    let replica = region.backup_replica_region.as_deref();
+    require(
+        settings
+            .backup
+            .as_ref()
+            .is_none_or(|backup| !backup.replicate)
+            || (replica.is_some() && replica != region.aws_region()),
+        &at("backup_replica_region"),
+        "the backups would be lost with the region. Set `backup_replica_region` to another AWS \
+         region.",
+    )?;
+    let is_in_china = |name: &str| name.starts_with("cn-");
+    let home = settings.state_regions.first().map(|name| is_in_china(name));
+    require(
+        region
+            .aws_region()
+            .into_iter()
+            .chain(replica)
+            .all(|name| Some(is_in_china(name)) == home),
+        &at("region"),
+        "an account cannot use regions in different AWS partitions. Choose another region.",
+    )?;
+    let count = profile.zones_on(cloud);
+    require(
+        region.zones.len() == count
+            && region
+                .zones
+                .iter()
+                .all(|zone| zone.starts_with(&region.region)),
+        &at("zones"),
+        format!(
+            "`zones` must list {count} of the zones in `{}`.",
+            region.region
+        ),
+    )?;
+    let limit = if cloud == ProviderType::Gcp { 27 } else { 32 };
+    require(
+        !settings.has_tailscale() || name.len() + 1 + region.name.len() <= limit,
+        &["regions", &region.name],
+        format!(
+            "`{name}-{}` exceeds the limit of {limit} characters for subnet routers. Choose a \
+             shorter region name.",
+            region.name
+        ),
+    )?;
+    let id = format!(
+        "{name}-{}-{}",
+        region.name,
+        settings.cluster_name(name, region)
+    );
+    require(
+        cloud != ProviderType::Gcp || id.len() <= MAX_CLUSTER_ID_ON_GCP,
+        &["regions", &region.name],
+        format!(
+            "`{id}` exceeds the limit of {MAX_CLUSTER_ID_ON_GCP} characters on Google Cloud. \
+             Choose a shorter region name or `cluster_prefix`."
+        ),
+    )
+}
+
+fn check_pools(settings: &Settings, region: &Region) -> Checked {
+    for (name, pool) in &region.worker_pools {
+        let path = ["regions", &region.name, "worker_pools", name];
+        require(
+            pool.count.is_some() != pool.autoscaling.is_some(),
+            &path,
+            format!("the pool `{name}` needs one size. Set either `count` or `autoscaling`."),
+        )?;
+        let is_range = pool
+            .autoscaling
+            .as_ref()
+            .is_none_or(|range| range.min <= range.max);
+        require(is_range, &path, "`min` exceeds `max`. Raise `max`.")?;
+    }
+    let path = ["regions", &region.name, "worker_pools", "database"];
+    if let Some(pool) = region.worker_pools.get("database") {
+        require(
+            settings.inferadb,
+            &path,
+            "without InferaDB, nothing runs in the pool `database`. Remove it.",
+        )?;
+        require(
+            pool.spot.is_none() && pool.autoscaling.is_none(),
+            &path,
+            "FoundationDB needs a fixed number of On-Demand Instances. Remove `spot` and \
+             `autoscaling`.",
+        )?;
+        require(
+            pool.taints
+                .iter()
+                .flatten()
+                .any(|taint| taint == DATABASE_TAINT),
+            &path,
+            format!("other pods could run beside the database. Add the taint `{DATABASE_TAINT}`."),
+        )?;
+    } else {
+        require(
+            !settings.inferadb || !settings.profile.is_full(),
+            &path,
+            "FoundationDB has no nodes. Add the pool `database`.",
+        )?;
+    }
+    // Each coordinator needs its own node.
+    let nodes = region.database_nodes();
+    let mode = settings.redundancy(region);
+    let (fits, needed) = match mode {
+        Redundancy::Single => (nodes >= 1, "at least 1"),
+        Redundancy::Double => (nodes >= 3, "at least 3"),
+        Redundancy::Triple => (nodes >= 5, "at least 5"),
+        Redundancy::ThreeDataHall => (
+            nodes >= 9 && nodes.is_multiple_of(3),
+            "a multiple of 3, at least 9",
+        ),
+    };
+    let mode = mode.as_str();
+    require(
+        fits,
+        &path,
+        format!("the pool `database` does not fit `{mode}`. Set its `count` to {needed}."),
+    )
+}
+
+fn check_roles(settings: &Settings) -> Checked {
+    let profile = settings.profile;
+    let regions = &settings.regions;
+    require(
+        profile.is_full() || regions.len() == 1,
+        &["regions"],
+        format!(
+            "the profile `{profile}` has only one region. For more, use `staging` or `production`."
+        ),
+    )?;
+    require(
+        regions.first().is_some_and(|region| !region.drill),
+        &["regions"],
+        "a drill would delete the first region, which has the secrets. Put another region first.",
+    )?;
+    let roles: Vec<_> = regions
+        .iter()
+        .filter(|region| !region.drill)
+        .map(|region| region.failover)
+        .collect();
+    let primaries = roles
+        .iter()
+        .filter(|role| **role == Some(Failover::Primary))
+        .count();
+    require(
+        roles == [None] || (primaries == 1 && !roles.contains(&None)),
+        &["regions"],
+        "DNS needs one primary record. Set `failover` to `PRIMARY` in one region, and to \
+         `SECONDARY` in all others.",
+    )
+}
+
+/// Tailscale connects the networks, pods and services of all regions.
+fn check_networks(settings: &Settings) -> Checked {
+    let mut earlier: Vec<(String, Ipv4Net)> = Vec::new();
+    for region in &settings.regions {
+        let lengths = [16..=23, 8..=22, 12..=24];
+        for ((key, block), lengths) in region.cidr_blocks().into_iter().zip(lengths) {
+            let path = ["regions", &region.name, key];
+            require(
+                lengths.contains(&block.prefix_len()),
+                &path,
+                format!(
+                    "`{block}` has the wrong size for `{key}`. Use /{} to /{}.",
+                    lengths.start(),
+                    lengths.end()
+                ),
+            )?;
+            if let Some((owner, other)) = earlier.iter().find(|(_, other)| overlap(block, *other)) {
+                let message = format!(
+                    "`{block}` overlaps with `{other}` in `{owner}`. Choose another CIDR block."
+                );
+                return Err(Problem::new(&path, message));
+            }
+            earlier.push((path.join("."), block));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,154 @@
+//! What an environment has besides its clusters: CI, a budget and buckets.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::formats;
+use super::options::Timeouts;
+
+/// The generated workflows.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Ci {
+    /// Where the workflows run.
+    pub provider: CiProvider,
+    /// Program that plans and applies.
+    pub tool: CiTool,
+    /// Whether CI gets IAM roles, and jobs that plan and apply. Protect the repository first, or
+    /// every branch can assume them. Defaults to `false`.
+    #[serde(default)]
+    pub deploy: bool,
+    /// Label or tag of a runner that reaches the clusters' APIs. Defaults to a hosted runner.
+    #[schemars(pattern("^[A-Za-z0-9][A-Za-z0-9._-]*$"), example = &"tailnet")]
+    pub runner: Option<String>,
+    /// Whether to create the OIDC provider in IAM. An account can have only one for each issuer.
+    /// Defaults to `true`.
+    #[serde(default = "enabled")]
+    pub create_oidc_provider: bool,
+}
+
+/// A CI service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum CiProvider {
+    /// GitHub Actions.
+    GitHub,
+    /// GitLab CI/CD.
+    GitLab,
+}
+
+impl CiProvider {
+    /// Returns the value in the file.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::GitHub => "github",
+            Self::GitLab => "gitlab",
+        }
+    }
+}
+
+/// A program that runs Terraform configurations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum CiTool {
+    /// Terraform.
+    Terraform,
+    /// OpenTofu.
+    Tofu,
+}
+
+impl CiTool {
+    /// Returns the value in the file.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Terraform => "terraform",
+            Self::Tofu => "tofu",
+        }
+    }
+}
+
+/// A budget.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Costs {
+    /// Monthly budget in US dollars.
+    #[schemars(range(min = 1))]
+    pub monthly_limit: u32,
+    /// Email addresses that are only notified when the budget is exceeded.
+    #[serde(default)]
+    #[schemars(inner(pattern(formats::EMAIL)), example = ["oncall@example.com"])]
+    pub urgent_emails: Vec<String>,
+}
+
+/// The backups of the database. It serializes as the variable `backup` of `regional-stack`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Backup {
+    /// Days for which every point in time can be restored.
+    #[serde(skip_serializing)]
+    #[schemars(range(min = 1), example = 14)]
+    pub restorable_days: u32,
+    /// Seconds between two full snapshots.
+    #[serde(skip_serializing)]
+    #[schemars(range(min = 1), example = 43200)]
+    pub snapshot_seconds: u32,
+    /// Days for which the bucket keeps deleted objects. At least `restorable_days`.
+    pub noncurrent_days: u32,
+    /// Mode of S3 Object Lock. See the module `fdb-backup`.
+    #[schemars(extend("enum" = ["compliance", "governance"]))]
+    pub lock_mode: Option<String>,
+    /// Days after which objects move to the archive. Defaults to never.
+    #[schemars(example = 90)]
+    pub archive_after_days: Option<u32>,
+    /// Days after which the bucket deletes objects. More than `restorable_days`. Defaults to never.
+    #[schemars(example = 365)]
+    pub retention_days: Option<u32>,
+    /// Days after which incomplete uploads are deleted. Defaults to 7.
+    pub abort_incomplete_days: Option<u32>,
+    /// Whether backups are copied to each region's `backup_replica_region`. Defaults to `true`.
+    #[serde(default = "enabled")]
+    pub replicate: bool,
+    /// Second AWS account, for the copies.
+    #[schemars(pattern(formats::ACCOUNT), example = &"345678901234")]
+    pub replica_account_id: Option<String>,
+    /// Timeouts of the operations on a backup store.
+    pub timeouts: Option<Timeouts>,
+}
+
+/// A bucket for snapshots of etcd.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct EtcdSnapshots {
+    /// Name of the bucket. It must start with `BUCKET_PREFIX-ENVIRONMENT-`.
+    #[schemars(pattern(formats::BUCKET))]
+    pub bucket: String,
+    /// Folder in the bucket.
+    pub prefix: Option<String>,
+    /// Number of snapshots to keep. Defaults to 10.
+    #[schemars(range(min = 1))]
+    pub keep: Option<u32>,
+    /// Customer managed KMS key. Defaults to that of the bucket.
+    pub kms_key_arn: Option<String>,
+    /// AWS account that must own the bucket.
+    #[schemars(pattern(formats::ACCOUNT), example = &"123456789012")]
+    pub expected_bucket_owner: Option<String>,
+}
+
+/// How long buckets keep telemetry.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct RetentionDays {
+    /// Days for logs.
+    #[schemars(range(min = 1))]
+    pub logs: u32,
+    /// Days for traces.
+    #[schemars(range(min = 1))]
+    pub traces: u32,
+    /// Days for metrics. At least 90, because Thanos keeps five-minute samples that long.
+    #[schemars(range(min = 90))]
+    pub metrics: u32,
+}
+
+pub(super) const fn enabled() -> bool {
+    true
+}

@@ -1,0 +1,262 @@
+//! The keys at the top of the file.
+
+use std::collections::BTreeMap;
+
+use ipnet::Ipv4Net;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::cloud::{Backup, Ci, Costs, EtcdSnapshots, RetentionDays, enabled};
+use super::formats;
+use super::options::SharedOptions;
+use super::profile::Profile;
+use super::region::{self, Region};
+use super::release::Release;
+use super::scope::Scope;
+use super::workload::{Apps, Database, ImageTags, Redundancy, Replicas};
+
+/// An environment of InferaDB.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Settings {
+    /// What the environment is for. Choose it before `bootstrap`.
+    pub profile: Profile,
+    /// Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes
+    /// it. `local` uses the files of this repository.
+    pub release: Release,
+    /// Start of the clusters' names. Defaults to the environment's name. A change replaces the
+    /// clusters.
+    #[schemars(pattern(formats::NAME), length(max = 19), example = &"prod")]
+    pub cluster_prefix: Option<String>,
+    /// ID of the AWS account.
+    #[schemars(pattern(formats::ACCOUNT), example = &"123456789012")]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub account: Option<String>,
+    /// Whether other environments may use the same account. Defaults to `false`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub shared_account: bool,
+    /// URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22
+    /// or 443.
+    #[schemars(pattern(formats::GIT_URL))]
+    #[schemars(example = &"https://github.com/example/deploy.git")]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub git_url: Option<String>,
+    /// Workflows that validate, plan and apply. Defaults to none.
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub ci: Option<Ci>,
+    /// AWS regions with a bucket for Terraform states, besides those of `regions`. The first has
+    /// the account's state, so keep it.
+    #[serde(default)]
+    #[schemars(length(min = 1), example = ["eu-west-1"])]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub state_regions: Vec<String>,
+    /// Whether OpenTofu encrypts states and plans. Terraform cannot read them then. Defaults to
+    /// `false`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub state_encryption: bool,
+    /// Domain that you delegate to this environment.
+    #[schemars(pattern(formats::DOMAIN), example = &"staging.example.com")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub domain: Option<String>,
+    /// Name of the API's DNS record, relative to `domain`. Defaults to `api`.
+    #[serde(default = "default_dns_record")]
+    #[schemars(pattern(formats::NAME), example = &"authz")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub dns_record: String,
+    /// Name servers of subdomains in other accounts, by domain.
+    #[serde(default)]
+    #[schemars(extend("propertyNames" = {"pattern": formats::DOMAIN}))]
+    #[schemars(extend("additionalProperties" = name_servers()))]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub delegations: BTreeMap<String, Vec<String>>,
+    /// Email address for budget alerts.
+    #[schemars(pattern(formats::EMAIL), example = &"ops@example.com")]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub email: Option<String>,
+    /// Budget of all regions together.
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub costs: Option<Costs>,
+    /// Whether the budget can see costs. Set it some hours after `bootstrap`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub activate_cost_tag: bool,
+    /// CIDR blocks allowed to reach InferaDB and your apps.
+    #[serde(default)]
+    #[schemars(with = "Vec<String>")]
+    #[schemars(inner(pattern(formats::CIDR)))]
+    #[schemars(length(min = 1))]
+    #[schemars(example = ["203.0.113.7/32"])]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub allowed_client_cidrs: Vec<Ipv4Net>,
+    /// CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet.
+    #[serde(default)]
+    #[schemars(with = "Vec<String>")]
+    #[schemars(inner(pattern(formats::CIDR)))]
+    #[schemars(length(min = 1))]
+    #[schemars(example = ["203.0.113.7/32"])]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub admin_cidrs: Vec<Ipv4Net>,
+    /// Whether `admin_cidrs` also gives the APIs of private regions public addresses. Defaults to
+    /// `true`.
+    #[serde(default = "enabled")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub public_endpoint: bool,
+    /// Whether each private region has subnet routers. Defaults to `true`.
+    #[serde(default = "enabled")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub tailscale: bool,
+    /// ARN of the policy that limits all IAM roles. Defaults to the one in terraform/accounts.
+    #[schemars(pattern("^arn:[a-z-]+:iam::[0-9]{12}:policy/[A-Za-z0-9+=,.@_/-]+$"))]
+    #[schemars(example = &"arn:aws:iam::123456789012:policy/example")]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub permissions_boundary: Option<String>,
+    /// ID of the project for regions on Google Cloud.
+    #[schemars(pattern("^[a-z][a-z0-9-]{4,28}[a-z0-9]$"))]
+    #[schemars(example = &"example-staging")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub gcp_project: Option<String>,
+    /// Billing account of that project, for its budget.
+    #[schemars(pattern("^[0-9A-F]{6}(-[0-9A-F]{6}){2}$"))]
+    #[schemars(example = &"01A2B3-C4D5E6-F70819")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub gcp_billing_account: Option<String>,
+    /// UUID of the team for regions on DigitalOcean.
+    #[schemars(pattern("^[0-9a-f-]{32,40}$"))]
+    #[schemars(example = &"5df3e300-4a17-4e24-8b7c-20ca6c9fc25b")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub digitalocean_team: Option<String>,
+    /// Registry and path of your images, such as engine, control and dashboard.
+    #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example")]
+    pub image_repository: String,
+    /// Whether the images need the credentials in the secret `registry`. Defaults to `false`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    pub private_registry: bool,
+    /// Identity that signs the images with cosign.
+    #[schemars(pattern(formats::SIGNER))]
+    #[schemars(example = &"https://github.com/example/deploy/.github/workflows/sign-image.yaml@refs/heads/main")]
+    pub image_signer: Option<String>,
+    /// OIDC issuer of the signer, unless that is a workflow on GitHub.
+    #[schemars(pattern(formats::URL), example = &"https://gitlab.com")]
+    pub image_signer_issuer: Option<String>,
+    /// Whether clusters refuse unsigned images. Defaults to `true` in the profile `production`.
+    pub require_signatures: Option<bool>,
+    /// Whether the clusters run InferaDB and its database. Choose it before `bootstrap`. Defaults
+    /// to `true`.
+    #[serde(default = "enabled")]
+    pub inferadb: bool,
+    /// Tags of InferaDB's images. The profile `staging` uses them until it finds a build.
+    #[schemars(extend("x-scope" = [Scope::InferaDb]))]
+    pub image_tags: Option<ImageTags>,
+    /// Number of pods of each service.
+    #[schemars(extend("x-scope" = [Scope::InferaDb]))]
+    pub replicas: Option<Replicas>,
+    /// FoundationDB.
+    #[schemars(extend("x-scope" = [Scope::InferaDb]))]
+    pub database: Option<Database>,
+    /// Backups of the database.
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb]))]
+    pub backup: Option<Backup>,
+    /// Your own apps, which Flux applies from `apps/ENVIRONMENT`. Defaults to none.
+    pub apps: Option<Apps>,
+    /// Prefix of bucket names. Defaults to `idb-ACCOUNT`.
+    #[schemars(pattern("^[a-z0-9]([a-z0-9-]{0,14}[a-z0-9])?$"), example = &"example")]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub bucket_prefix: Option<String>,
+    /// Existing bucket for the clusters' secrets and for snapshots of etcd. Defaults to none.
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub etcd_snapshots: Option<EtcdSnapshots>,
+    /// Days after which buckets delete logs, traces and metrics.
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub observability_retention_days: Option<RetentionDays>,
+    /// Whether Terraform refuses to destroy or replace clusters and backup stores. Defaults to
+    /// `false`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Full]))]
+    pub deletion_protection: bool,
+    /// Talos version. A change upgrades one node at a time.
+    #[schemars(pattern(formats::TALOS_VERSION), example = &"v1.14.0")]
+    pub talos_version: String,
+    /// Kubernetes version.
+    #[schemars(pattern(formats::VERSION), example = &"1.36.0")]
+    pub kubernetes_version: String,
+    /// The keys that go to the module `regional-stack` of each region unchanged.
+    #[serde(flatten)]
+    pub options: SharedOptions,
+    /// Regions by name. The first has the secrets that the others copy, so add new ones at the end.
+    #[serde(deserialize_with = "region::in_order")]
+    #[schemars(with = "BTreeMap<String, Region>")]
+    #[schemars(extend("minProperties" = 1))]
+    #[schemars(extend("propertyNames" = {"pattern": formats::NAME, "maxLength": 16}))]
+    pub regions: Vec<Region>,
+}
+
+fn default_dns_record() -> String {
+    "api".to_owned()
+}
+
+fn name_servers() -> serde_json::Value {
+    serde_json::json!({
+        "type": "array",
+        "minItems": 1,
+        "items": {"type": "string", "pattern": formats::NAME_SERVER},
+    })
+}
+
+impl Settings {
+    pub(crate) fn cluster_name(&self, environment: &str, region: &Region) -> String {
+        let prefix = self.cluster_prefix.as_deref().unwrap_or(environment);
+        format!("{prefix}-{}", region.name)
+    }
+
+    pub(crate) fn redundancy(&self, region: &Region) -> Redundancy {
+        match self.database.as_ref().map(|database| database.redundancy) {
+            // Without zones, the three copies are on three nodes.
+            Some(Redundancy::ThreeDataHall) if region.zones.len() == 1 => Redundancy::Triple,
+            Some(mode) => mode,
+            None => Redundancy::Single,
+        }
+    }
+
+    /// Returns the prefix of bucket names. They are global, so the default contains the account.
+    pub fn bucket_prefix(&self) -> Option<String> {
+        let default = || Some(format!("idb-{}", self.account.as_ref()?));
+        self.bucket_prefix.clone().or_else(default)
+    }
+
+    /// Returns whether the clusters refuse images without a signature of `image_signer`.
+    pub fn requires_signatures(&self) -> bool {
+        self.require_signatures
+            .unwrap_or(self.profile == Profile::Production)
+    }
+
+    /// Returns whether the APIs of private regions have public addresses.
+    pub fn has_public_endpoint(&self) -> bool {
+        self.public_endpoint && !self.admin_cidrs.is_empty()
+    }
+
+    /// Returns whether private regions have Tailscale's subnet routers.
+    pub fn has_tailscale(&self) -> bool {
+        self.profile.is_full() && self.tailscale
+    }
+
+    /// Returns the keys whose CIDR blocks have more public addresses than a /8, which is more than
+    /// one organization has.
+    pub fn open_to_the_internet(&self) -> impl Iterator<Item = &'static str> {
+        let is_open = |blocks: &[Ipv4Net]| {
+            let sizes = blocks
+                .iter()
+                .filter(|block| !(block.network().is_private() && block.broadcast().is_private()))
+                .map(|block| u64::from(block.hostmask().to_bits()) + 1);
+            sizes.sum::<u64>() > 1 << 24
+        };
+        [
+            ("allowed_client_cidrs", &self.allowed_client_cidrs),
+            ("admin_cidrs", &self.admin_cidrs),
+        ]
+        .into_iter()
+        .filter_map(move |(key, blocks)| is_open(blocks).then_some(key))
+    }
+}

@@ -1,0 +1,33 @@
+//! The file `environments/NAME.yaml`.
+//!
+//! Start with [`Settings`] and [`Region`]. The comments and attributes of their fields are the JSON
+//! Schema. `parse` checks a file against that schema, and then against the rules in `checks`.
+
+mod checks;
+mod cloud;
+mod environment;
+mod formats;
+mod nodes;
+mod options;
+mod parse;
+mod profile;
+mod region;
+mod release;
+mod schema;
+mod scope;
+mod workload;
+
+pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
+pub use environment::Settings;
+pub use nodes::{Autoscaling, ControlPlane, Spot, WorkerPool};
+pub use options::{
+    AwsOptions, FirewallRule, GcpOptions, RegionOptions, RestoreFrom, SharedOptions, Timeouts,
+};
+pub use profile::Profile;
+pub use region::{Failover, Region};
+pub use release::{PinnedRelease, Release};
+pub use schema::schema;
+pub use workload::{Apps, Database, ImageTags, Redundancy, ReplicaRange, Replicas};
+
+pub(crate) use checks::{check_name, check_region_name, missing_keys, overlap};
+pub(crate) use parse::{check_value, parse};

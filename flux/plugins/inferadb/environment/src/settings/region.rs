@@ -1,0 +1,179 @@
+//! An entry of `regions`.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
+use clouds::ProviderType;
+use ipnet::Ipv4Net;
+use schemars::JsonSchema;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value as Json};
+
+use super::formats;
+use super::nodes::{ControlPlane, WorkerPool};
+use super::options::RegionOptions;
+use super::release::Release;
+use super::scope::Scope;
+
+/// A network with one cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Region {
+    /// Its key in `regions`, such as `fra1`.
+    #[serde(skip)]
+    pub name: String,
+    /// Cloud of the region.
+    #[serde(deserialize_with = "cloud")]
+    #[schemars(with = "String")]
+    #[schemars(extend("enum" = cloud_names()))]
+    pub cloud: ProviderType,
+    /// The cloud's name of the region.
+    #[schemars(pattern(formats::NAME), example = &"eu-central-1")]
+    pub region: String,
+    /// Availability zones: three, or one in a trial and on a cloud without zones.
+    #[schemars(inner(pattern(formats::NAME)))]
+    #[schemars(extend("uniqueItems" = true))]
+    pub zones: Vec<String>,
+    /// Nearby AWS region for the state, secrets and buckets of a region on another cloud.
+    #[schemars(pattern(formats::NAME), example = &"eu-west-3")]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::OutsideAws]))]
+    pub aws_region: Option<String>,
+    /// Another AWS region, for the copy of the backups.
+    #[schemars(pattern(formats::NAME), example = &"eu-north-1")]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb]))]
+    pub backup_replica_region: Option<String>,
+    /// CIDR block of the network. No two blocks of an environment may overlap.
+    #[schemars(with = "String", pattern(formats::CIDR), example = &"10.91.0.0/16")]
+    pub cidr_block: Ipv4Net,
+    /// CIDR block for pods.
+    #[schemars(with = "String", pattern(formats::CIDR), example = &"10.92.0.0/16")]
+    pub pod_cidr: Ipv4Net,
+    /// CIDR block for services.
+    #[schemars(with = "String", pattern(formats::CIDR), example = &"10.93.0.0/16")]
+    pub service_cidr: Ipv4Net,
+    /// Role of the region's DNS record: `PRIMARY` in one region, and `SECONDARY` in the others. It
+    /// stays the same after a failover.
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::Permanent]))]
+    pub failover: Option<Failover>,
+    /// Whether the region exists only during `flux inferadb drill`, which deletes it with its data.
+    /// Defaults to `false`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb]))]
+    pub drill: bool,
+    /// Whether a destroy also deletes volumes, backups, logs, traces and metrics. Defaults to
+    /// `false`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::Permanent]))]
+    pub force_destroy: bool,
+    /// Whether all zones share one NAT gateway. It costs less, but fails with its zone. Defaults to
+    /// `false`.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::Aws]))]
+    pub single_nat_gateway: bool,
+    /// Release of this region. Defaults to that of the environment.
+    pub release: Option<Release>,
+    /// Talos version of this region. Defaults to that of the environment.
+    #[schemars(pattern(formats::TALOS_VERSION), example = &"v1.14.0")]
+    pub talos_version: Option<String>,
+    /// Kubernetes version of this region. Defaults to that of the environment.
+    #[schemars(pattern(formats::VERSION), example = &"1.36.0")]
+    pub kubernetes_version: Option<String>,
+    /// `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Defaults to
+    /// `since-v1.14`.
+    #[schemars(extend("enum" = ["until-v1.13", "since-v1.14"]))]
+    pub talos_patches: Option<String>,
+    /// Image of the load balancers. Defaults to the provider's choice.
+    #[schemars(extend("x-scope" = [Scope::Docker]))]
+    pub load_balancer_image: Option<String>,
+    /// Control-plane nodes.
+    pub control_plane: ControlPlane,
+    /// Worker pools by name. `database` is reserved for FoundationDB, and `stateless` is for pods
+    /// that tolerate Spot Instances.
+    #[schemars(extend("minProperties" = 1))]
+    #[schemars(extend("propertyNames" = {"pattern": formats::NAME}))]
+    pub worker_pools: BTreeMap<String, WorkerPool>,
+    /// The keys that go to the module `regional-stack` unchanged.
+    #[serde(flatten)]
+    pub options: RegionOptions,
+}
+
+/// The role of a DNS record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum Failover {
+    /// Gets all clients while it is healthy.
+    Primary,
+    /// Gets clients while the primary is unhealthy.
+    Secondary,
+}
+
+impl Failover {
+    /// Returns the value in the file.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Primary => "PRIMARY",
+            Self::Secondary => "SECONDARY",
+        }
+    }
+}
+
+impl Region {
+    /// Returns the AWS region with its state, secrets and buckets. A region on Docker has none.
+    pub fn aws_region(&self) -> Option<&str> {
+        if self.cloud == ProviderType::Aws {
+            Some(&self.region)
+        } else {
+            self.aws_region.as_deref()
+        }
+    }
+
+    /// Returns the address of its DNS Service. Talos gives it the tenth of `service_cidr`.
+    pub fn dns_address(&self) -> Ipv4Addr {
+        Ipv4Addr::from_bits(self.service_cidr.network().to_bits().saturating_add(10))
+    }
+
+    /// Returns the number of nodes that run FoundationDB.
+    pub fn database_nodes(&self) -> u32 {
+        self.worker_pools
+            .get("database")
+            .and_then(|pool| pool.count)
+            .unwrap_or(1)
+    }
+
+    /// Returns its CIDR blocks, each with its key.
+    pub fn cidr_blocks(&self) -> [(&'static str, Ipv4Net); 3] {
+        [
+            ("cidr_block", self.cidr_block),
+            ("pod_cidr", self.pod_cidr),
+            ("service_cidr", self.service_cidr),
+        ]
+    }
+}
+
+fn cloud_names() -> Vec<&'static str> {
+    ProviderType::ALL
+        .iter()
+        .map(|cloud| cloud.as_str())
+        .collect()
+}
+
+fn cloud<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ProviderType, D::Error> {
+    String::deserialize(deserializer)?
+        .parse()
+        .map_err(D::Error::custom)
+}
+
+/// Reads a mapping of regions in the order of the file.
+pub(super) fn in_order<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<Region>, D::Error> {
+    let named = |(name, value): (String, Json)| {
+        let region = Region::deserialize(value).map_err(D::Error::custom)?;
+        Ok(Region { name, ..region })
+    };
+    Map::deserialize(deserializer)?
+        .into_iter()
+        .map(named)
+        .collect()
+}

@@ -1,0 +1,53 @@
+//! Where a key has an effect. Elsewhere it is an error, so that no value is silently ignored.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+/// A condition in the keyword `x-scope` of the schema. Its name completes "only has an effect".
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub(super) enum Scope {
+    #[serde(rename = "in the profiles trial, staging and production")]
+    Cloud,
+    #[serde(rename = "in the profiles staging and production")]
+    Full,
+    #[serde(rename = "with InferaDB")]
+    InferaDb,
+    #[serde(rename = "outside of a drill")]
+    Permanent,
+    #[serde(rename = "on AWS")]
+    Aws,
+    #[serde(rename = "outside of AWS")]
+    OutsideAws,
+    #[serde(rename = "on Google Cloud")]
+    Gcp,
+    #[serde(rename = "on DigitalOcean")]
+    DigitalOcean,
+    #[serde(rename = "on Docker")]
+    Docker,
+}
+
+impl Scope {
+    fn includes(self, file: &Json, region: &Json) -> bool {
+        match self {
+            Self::Cloud => file["profile"] != "dev",
+            Self::Full => file["profile"] == "staging" || file["profile"] == "production",
+            Self::InferaDb => file["inferadb"] != false,
+            Self::Permanent => region["drill"] != true,
+            Self::Aws => region["cloud"] == "aws",
+            Self::OutsideAws => region["cloud"] != "aws",
+            Self::Gcp => region["cloud"] == "gcp",
+            Self::DigitalOcean => region["cloud"] == "digitalocean",
+            Self::Docker => region["cloud"] == "docker",
+        }
+    }
+}
+
+/// Returns the first condition in a key's schema that the file or the key's region does not meet.
+pub(super) fn unmet_scope<'s>(schema: &'s Json, file: &Json, region: &Json) -> Option<&'s str> {
+    let is_met = |scope: &Json| Scope::deserialize(scope).is_ok_and(|it| it.includes(file, region));
+    schema["x-scope"]
+        .as_array()?
+        .iter()
+        .find(|scope| !is_met(scope))?
+        .as_str()
+}

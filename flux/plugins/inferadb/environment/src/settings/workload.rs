@@ -1,0 +1,130 @@
+//! What runs in the clusters: InferaDB, its database, and the user's apps.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::formats;
+
+/// The namespaces of the GitOps tree, besides those that start with `kube-`.
+pub(super) const PLATFORM_NAMESPACES: &[&str] = &[
+    "alloy",
+    "cert-manager",
+    "cilium-secrets",
+    "cluster-autoscaler",
+    "default",
+    "ebs-csi-driver",
+    "envoy-gateway-system",
+    "etcd-snapshots",
+    "external-secrets",
+    "fdb-dr",
+    "flagger-system",
+    "flux-system",
+    "inferadb",
+    "kubelet-serving-cert-approver",
+    "kyverno",
+    "local-path-provisioner",
+    "metrics-server",
+    "monitoring",
+    "node-exporter",
+    "node-termination-handler",
+    "pod-identity-webhook",
+    "secret-store",
+    "tailscale",
+    "trivy-system",
+];
+
+/// The tag of each service.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct ImageTags {
+    /// Tag of the image `engine`.
+    #[schemars(pattern(formats::IMAGE_TAG), example = &"v2.0.0")]
+    pub engine: String,
+    /// Tag of the image `control`.
+    #[schemars(pattern(formats::IMAGE_TAG), example = &"v2.0.0")]
+    pub control: String,
+    /// Tag of the image `dashboard`.
+    #[schemars(pattern(formats::IMAGE_TAG), example = &"v2.0.0")]
+    pub dashboard: String,
+}
+
+/// The pods of each service.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Replicas {
+    /// Pods of the engine.
+    pub engine: ReplicaRange,
+    /// Pods of control.
+    pub control: ReplicaRange,
+    /// Pods of the dashboard.
+    #[schemars(range(min = 1))]
+    pub dashboard: u32,
+}
+
+/// The limits of a HorizontalPodAutoscaler.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct ReplicaRange {
+    /// Minimum number of pods.
+    #[schemars(range(min = 1))]
+    pub min: u32,
+    /// Maximum number of pods.
+    #[schemars(range(min = 1))]
+    pub max: u32,
+}
+
+/// The FoundationDB cluster of each region.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Database {
+    /// Redundancy mode. In a region without zones, `three_data_hall` means `triple`. Choose it
+    /// before `bootstrap`.
+    pub redundancy: Redundancy,
+    /// Size of the volume of each process.
+    #[schemars(pattern("^[1-9][0-9]{0,4}Gi$"), example = &"128Gi")]
+    pub volume_size: String,
+}
+
+/// A redundancy mode of FoundationDB.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Redundancy {
+    /// One copy.
+    Single,
+    /// Survives the loss of a node.
+    Double,
+    /// Survives the loss of two nodes.
+    Triple,
+    /// Survives the loss of a zone and one more node.
+    ThreeDataHall,
+}
+
+impl Redundancy {
+    /// Returns the value in the file.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Single => "single",
+            Self::Double => "double",
+            Self::Triple => "triple",
+            Self::ThreeDataHall => "three_data_hall",
+        }
+    }
+}
+
+/// What the platform allows the user's apps.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Apps {
+    /// Namespaces of your apps. Each can attach routes to the gateway, and read the secrets below
+    /// `apps/NAMESPACE/`.
+    #[schemars(length(min = 1))]
+    #[schemars(inner(pattern(formats::NAME), length(max = 48)))]
+    #[schemars(example = ["shop"])]
+    #[schemars(extend("uniqueItems" = true))]
+    pub namespaces: Vec<String>,
+    /// Registries with a path whose images may run, besides `image_repository`.
+    #[serde(default)]
+    #[schemars(inner(pattern(formats::IMAGE_REPOSITORY)))]
+    #[schemars(example = ["ghcr.io/stefanprodan"])]
+    pub registries: Vec<String>,
+}

@@ -1,0 +1,89 @@
+//! The files that `init` creates once. They belong to the user from then on, so environments with
+//! different releases never disagree about them.
+
+use crate::ci;
+use crate::environment::Environment;
+use crate::error::Result;
+use crate::generated_file::GeneratedFile;
+
+/// States, plans and these configs contain credentials.
+const IGNORED: [&str; 12] = [
+    "/.inferadb/",
+    ".terraform/",
+    "*.tfstate",
+    "*.tfstate.*",
+    "*.tfplan",
+    "*_override.tf",
+    "*.agekey",
+    "kubeconfig*",
+    "*.kubeconfig",
+    "talosconfig*",
+    "*.talosconfig",
+    "support-*.tar.gz",
+];
+
+const PLUGIN_SETTINGS: &str = concat!(
+    include_str!("../../../../../.flux-inferadb.yaml"),
+    "# Each profile uses only some of the generated settings.\n",
+    "skip-rules: [variable-unused]\n",
+);
+const OBJECTS_OUTSIDE_GIT: &str = include_str!("../../../../bootstrap.yaml");
+const APPS: &str = "\
+# Your own apps. Flux applies them to each cluster of the environment.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources: []
+";
+
+/// The files that all environments of a repository share.
+pub const SHARED_FILES: [&str; 5] = [
+    ".flux-inferadb.yaml",
+    ".github/workflows/sign-image.yaml",
+    ".gitignore",
+    ".gitlab-ci.yml",
+    "flux/bootstrap.yaml",
+];
+
+/// Returns whether a file of CI serves all environments.
+pub(crate) fn is_shared(path: &str) -> bool {
+    SHARED_FILES.contains(&path)
+}
+
+/// Returns the files that the repository does not have yet.
+pub(crate) fn missing(environment: &Environment) -> Result<Vec<GeneratedFile>> {
+    let tree = &environment.tree;
+    let mut texts = ci::files(environment);
+    texts.retain(|path, _| is_shared(path));
+    if environment.settings().apps.is_some() {
+        texts.insert(
+            format!("apps/{}/kustomization.yaml", environment.name()),
+            APPS.to_owned(),
+        );
+    }
+    let is_own_repository = environment.settings().release.pinned().is_some();
+    if is_own_repository {
+        texts.insert(".flux-inferadb.yaml".to_owned(), PLUGIN_SETTINGS.to_owned());
+        texts.insert(
+            "flux/bootstrap.yaml".to_owned(),
+            OBJECTS_OUTSIDE_GIT.to_owned(),
+        );
+    }
+    texts.retain(|path, _| !tree.has_file(path));
+    if is_own_repository {
+        let old = if tree.has_file(".gitignore") {
+            tree.text(".gitignore")?
+        } else {
+            String::new()
+        };
+        let new = IGNORED
+            .into_iter()
+            .filter(|pattern| !old.lines().any(|line| line == *pattern));
+        // The user's own lines come last, so that their exceptions still apply.
+        let added: String = new.map(|pattern| format!("{pattern}\n")).collect();
+        texts.insert(".gitignore".to_owned(), added + &old);
+    }
+    Ok(texts
+        .into_iter()
+        .map(|(path, text)| GeneratedFile::new(tree, path, text))
+        .collect())
+}

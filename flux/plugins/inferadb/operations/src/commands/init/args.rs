@@ -1,0 +1,232 @@
+//! The options of `init`, and the keys that they set.
+
+use clap::{Args, ValueEnum};
+use inferadb_environment::{Draft, NewRegion, Profile, SERVICES, Size};
+use inferadb_go_compat::yaml;
+use inferadb_terminal::error::{Error, Result};
+use serde_json::{Value as Json, json};
+
+use crate::fleet::RepositoryArgs;
+use crate::output::OutputArgs;
+use crate::terraform::Tool;
+
+/// Create an environment or add a region, and generate its files.
+///
+/// Your values go into `environments/ENVIRONMENT.yaml`. The command asks for those that no option
+/// has. From that file, it generates the Terraform roots, the clusters' folders and CI, and locks
+/// the versions of the providers. It creates nothing in the cloud. Run it again after you edit the
+/// file or a patch, and commit the result.
+///
+/// Exit codes: 0 for success, 2 if a value is missing or invalid, or if the release or the
+/// providers cannot be downloaded.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Answer questions for the smallest environment on AWS
+  flux inferadb init trial
+
+  # Create an environment in Frankfurt without questions
+  flux inferadb init qa --profile staging --cloud aws --region eu-central-1 \\
+    --domain qa.example.com --email ops@example.com --allowed-client-cidrs 203.0.113.0/24 \\
+    --image-repository ghcr.io/example --image-tag v1.0.0
+
+  # Add a standby in Ireland
+  flux inferadb init qa --region eu-west-1
+
+  # Change one value
+  flux inferadb init qa --set replicas.engine.max=4")]
+pub struct InitArgs {
+    /// Name of the environment, such as `qa`
+    #[arg(value_name = "ENVIRONMENT")]
+    pub(crate) environment: String,
+    /// What a new environment is for [default: the profile with its name]
+    #[arg(long)]
+    pub(super) profile: Option<Profile>,
+    #[command(flatten)]
+    pub(super) region: NewRegion,
+    /// ID of the AWS account [default: that of your credentials]
+    #[arg(long, value_name = "ID")]
+    account: Option<String>,
+    /// ID of the project for regions on Google Cloud
+    #[arg(long, value_name = "ID")]
+    gcp_project: Option<String>,
+    /// Billing account of that project, for its budget
+    #[arg(long, value_name = "ID")]
+    gcp_billing_account: Option<String>,
+    /// UUID of the team for regions on DigitalOcean [default: that of your token]
+    #[arg(long, value_name = "UUID")]
+    digitalocean_team: Option<String>,
+    /// HTTPS or SSH URL from which Flux reads this repository [default: the remote `origin`, over
+    /// HTTPS]
+    #[arg(long, value_name = "URL")]
+    git_url: Option<String>,
+    /// Registry and path that contain the images, such as `ghcr.io/example`
+    #[arg(long, value_name = "REPOSITORY")]
+    image_repository: Option<String>,
+    /// Tag of all images, or of one, such as `engine=v1.0.0`; can be repeated
+    #[arg(long, value_name = "[IMAGE=]TAG")]
+    pub(super) image_tag: Vec<String>,
+    /// Whether the images need credentials, which `bootstrap` asks for [default: false]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    private_registry: Option<bool>,
+    /// Identity that signs the images with cosign, such as the URL of a workflow
+    #[arg(long, value_name = "IDENTITY")]
+    image_signer: Option<String>,
+    /// OIDC issuer of the signer, unless that is a workflow on GitHub
+    #[arg(long, value_name = "URL")]
+    image_signer_issuer: Option<String>,
+    /// Whether clusters refuse unsigned images [default: true in the profile production]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    require_signatures: Option<bool>,
+    /// CIDR blocks allowed to reach InferaDB
+    #[arg(long, value_name = "CIDR", value_delimiter = ',')]
+    allowed_client_cidrs: Vec<String>,
+    /// Email address for budget alerts
+    #[arg(long, value_name = "ADDRESS")]
+    email: Option<String>,
+    /// Domain that you delegate to the environment. A trial has none
+    #[arg(long)]
+    domain: Option<String>,
+    /// Size of production's database. Choose it before `bootstrap`
+    #[arg(long)]
+    size: Option<Size>,
+    /// CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet
+    #[arg(long, value_name = "CIDR", value_delimiter = ',')]
+    admin_cidrs: Vec<String>,
+    /// Keep the APIs on AWS and Google Cloud private, so that `--admin-cidrs` only opens those on
+    /// DigitalOcean
+    #[arg(long)]
+    no_public_endpoint: bool,
+    /// Create no Tailscale subnet routers. Needs `--admin-cidrs`
+    #[arg(long)]
+    no_tailscale: bool,
+    /// Leave out InferaDB and its database, to run only your own apps
+    #[arg(long)]
+    pub(super) no_inferadb: bool,
+    /// Where the generated workflows run [default: github or gitlab, if the repository is on
+    /// github.com or gitlab.com]
+    #[arg(long, value_name = "SERVICE")]
+    ci: Option<CiService>,
+    /// Set any key of the file to a value in YAML; can be repeated. `null` removes the key
+    #[arg(long, value_name = "KEY.KEY=VALUE")]
+    set: Vec<String>,
+    /// Write no lock files, so that neither Terraform nor its providers are needed
+    #[arg(long)]
+    pub(super) no_lock: bool,
+    /// Accept CIDR blocks that admit much of the internet, and delete the files of removed
+    /// regions, without a question
+    #[arg(long, short)]
+    pub(super) yes: bool,
+    #[command(flatten)]
+    pub(super) output: OutputArgs,
+    #[command(flatten)]
+    pub(crate) repository: RepositoryArgs,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+#[value(rename_all = "lower")]
+enum CiService {
+    GitHub,
+    GitLab,
+    None,
+}
+
+impl InitArgs {
+    /// Sets the keys for which an option was passed.
+    pub(super) fn apply_to(&self, draft: &mut Draft) -> Result<()> {
+        for (key, value) in self.values().filter(|(_, value)| !value.is_null()) {
+            draft.set(key, value)?;
+        }
+        for text in &self.image_tag {
+            let tags = match text.split_once('=') {
+                Some(pair) => vec![pair],
+                None => SERVICES.map(|service| (service, text.as_str())).into(),
+            };
+            for (service, tag) in tags {
+                draft.set(&format!("image_tags.{service}"), tag)?;
+            }
+        }
+        if let Some(size) = self.size {
+            draft.set_size(size)?;
+        }
+        for text in &self.set {
+            // An empty value, as from an unset shell variable, must not remove the key.
+            let (key, value) = text
+                .split_once('=')
+                .filter(|(_, value)| !value.trim().is_empty())
+                .and_then(|(key, value)| Some((key, yaml::parse_one(value).ok()?)))
+                .ok_or_else(|| {
+                    Error::new("`--set` needs a key and a value in YAML")
+                        .next("Use a form such as `--set replicas.engine.max=4`.")
+                })?;
+            draft.set(key, value.to_json())?;
+        }
+        Ok(())
+    }
+
+    /// Sets `ci` from the option. For a new environment, the Git host gives the default.
+    pub(super) async fn choose_ci(&self, draft: &mut Draft) -> Result<()> {
+        let host = draft
+            .get("git_url")
+            .as_str()
+            .and_then(|url| url.split('/').nth(2)?.rsplit('@').next())
+            .filter(|_| draft.is_new() && draft.get("ci.provider").is_null())
+            // The workflows install a release.
+            .filter(|_| draft.get("release").is_object());
+        let provider = match (self.ci, host) {
+            (Some(CiService::GitHub), _) | (None, Some("github.com")) => "github",
+            (Some(CiService::GitLab), _) | (None, Some("gitlab.com")) => "gitlab",
+            (Some(CiService::None), _) => return Ok(draft.set("ci", Json::Null)?),
+            (None, _) => return Ok(()),
+        };
+        draft.set("ci.provider", provider)?;
+        if draft.get("ci.tool").is_null() {
+            let uses_tofu = draft.get("state_encryption") == true
+                || !matches!(Tool::identify().await, Ok((_, "Terraform", _)));
+            draft.set("ci.tool", if uses_tofu { "tofu" } else { "terraform" })?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn has_option(&self, key: &str) -> bool {
+        self.values().any(|(own, _)| own == key)
+    }
+
+    fn values(&self) -> impl Iterator<Item = (&'static str, Json)> {
+        let list = |items: &Vec<String>| {
+            if items.is_empty() {
+                Json::Null
+            } else {
+                cidr_blocks(&items.join(","))
+            }
+        };
+        let values = [
+            ("account", json!(self.account)),
+            ("gcp_project", json!(self.gcp_project)),
+            ("gcp_billing_account", json!(self.gcp_billing_account)),
+            ("digitalocean_team", json!(self.digitalocean_team)),
+            ("git_url", json!(self.git_url)),
+            ("image_repository", json!(self.image_repository)),
+            ("private_registry", json!(self.private_registry)),
+            ("image_signer", json!(self.image_signer)),
+            ("image_signer_issuer", json!(self.image_signer_issuer)),
+            ("require_signatures", json!(self.require_signatures)),
+            ("allowed_client_cidrs", list(&self.allowed_client_cidrs)),
+            ("email", json!(self.email)),
+            ("domain", json!(self.domain)),
+            ("admin_cidrs", list(&self.admin_cidrs)),
+            (
+                "public_endpoint",
+                json!(self.no_public_endpoint.then_some(false)),
+            ),
+            ("tailscale", json!(self.no_tailscale.then_some(false))),
+        ];
+        values.into_iter()
+    }
+}
+
+/// Also accepts a list in YAML, because errors show one as their example.
+pub(super) fn cidr_blocks(text: &str) -> Json {
+    text.split([',', ' ', '[', ']', '"'])
+        .filter(|block| !block.is_empty())
+        .collect()
+}

@@ -1,0 +1,162 @@
+//! `flux inferadb init`. `args` and `questions` fill in the environment's file.
+
+mod args;
+mod questions;
+mod report;
+
+use std::path::Path;
+
+use clap::ValueEnum as _;
+use inferadb_environment::{Draft, Environment, NewRegion, Profile, Release};
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::{print_note, print_warning};
+use serde_json::json;
+
+use crate::deployment::Deployment;
+use crate::process::blocking;
+use crate::prompt;
+pub(crate) use args::InitArgs;
+use report::Outcome;
+
+pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
+    let root = args.repository.root()?;
+    let previous = open(&root, args).await?;
+    let mut draft = previous.clone();
+    if args.no_inferadb {
+        draft.remove_inferadb()?;
+    }
+    let added = add_region(&mut draft, &args.region)?;
+    args.apply_to(&mut draft)?;
+    questions::complete(&root, args, &mut draft).await?;
+    args.choose_ci(&mut draft).await?;
+
+    let (draft, environment, obsolete) = blocking(move || {
+        let environment = draft.environment()?;
+        let obsolete = environment.obsolete_files()?;
+        Ok((draft, environment, obsolete))
+    })
+    .await?;
+    confirm_exposure(&environment, &previous, &draft, args.yes).await?;
+    confirm_deletions(&environment, &obsolete, args.yes).await?;
+
+    let folder = root.clone();
+    let mut changed = blocking(move || Ok(draft.save(&folder)?)).await?;
+    check_gitlab_include(&root, &changed).await;
+    if environment.profile().is_on_cloud() && !args.no_lock {
+        let deployment = Deployment::open(root, environment.name()).await?;
+        changed.extend(deployment.lock_providers().await?);
+    }
+    changed.retain(|path| !obsolete.contains(path));
+    let added = added.map(|name| environment.region(&name)).transpose()?;
+    args.output
+        .print(&Outcome::new(&environment, added, changed, obsolete))?;
+    Ok(Status::Success)
+}
+
+/// Reads the environment's file, or starts one.
+async fn open(root: &Path, args: &InitArgs) -> Result<Draft> {
+    let root = root.to_owned();
+    let name = args.environment.clone();
+    let profile = args.profile;
+    blocking(move || {
+        if let Some(draft) = Draft::open(&root, &name)? {
+            if profile.is_some_and(|profile| *draft.get("profile") != json!(profile)) {
+                return Err(
+                    Error::new(format!("{name} exists, and has another profile"))
+                        .next("Remove `--profile`, or choose another name."),
+                );
+            }
+            return Ok(draft);
+        }
+        let Some(profile) = profile.or(Profile::from_str(&name, false).ok()) else {
+            let existing = match Environment::names(&root)?.as_slice() {
+                [] => String::new(),
+                names => format!("Use one of: {}. ", names.join(", ")),
+            };
+            return Err(Error::new(format!("unknown environment `{name}`")).next(format!(
+                "{existing}To create it, pass `--profile` with dev, trial, staging or production."
+            )));
+        };
+        Ok(Draft::new(
+            &root,
+            &name,
+            profile,
+            &Release::own()?.unwrap_or(Release::Local),
+        )?)
+    })
+    .await
+}
+
+fn add_region(draft: &mut Draft, region: &NewRegion) -> Result<Option<String>> {
+    if !draft.is_new() && *region == NewRegion::default() {
+        return Ok(None);
+    }
+    let added = draft.add_region(region)?;
+    // A further region doubles the bill, so it never comes from a default.
+    if added.is_some() && !draft.is_new() && region.region.is_none() {
+        return Err(
+            Error::new("`--cloud` does not move an existing environment")
+                .next("To add a region, also pass `--region`."),
+        );
+    }
+    Ok(added)
+}
+
+async fn confirm_exposure(
+    environment: &Environment,
+    previous: &Draft,
+    draft: &Draft,
+    is_approved: bool,
+) -> Result<()> {
+    let settings = environment.settings();
+    for key in settings.open_to_the_internet() {
+        let risk = match (key, settings.inferadb) {
+            ("admin_cidrs", _) => "the Kubernetes and Talos APIs",
+            (_, true) => "images with authentication bugs (docs/images.md)",
+            (_, false) => "your apps",
+        };
+        print_warning(&format!(
+            "with `{key}`, much of the internet can reach {risk}"
+        ));
+        if previous.get(key) != draft.get(key) {
+            let question = format!("Open {} to {}?", environment.name(), draft.get(key));
+            prompt::confirm(&question, is_approved).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Without its Terraform root, nothing can destroy a region, and it is still billed.
+async fn confirm_deletions(
+    environment: &Environment,
+    obsolete: &[String],
+    is_approved: bool,
+) -> Result<()> {
+    let name = environment.name();
+    let roots = format!("terraform/environments/{name}/");
+    for region in obsolete
+        .iter()
+        .filter_map(|path| path.strip_prefix(&roots)?.strip_suffix("/main.tf"))
+    {
+        print_warning(&format!(
+            "`{region}` is no longer in `regions`, but that destroys nothing. If it still exists, \
+             put it back and run `flux inferadb destroy {name} {region}` first"
+        ));
+        prompt::confirm(&format!("Delete the files of {region}?"), is_approved).await?;
+    }
+    Ok(())
+}
+
+/// An existing `.gitlab-ci.yml` stays as it is, so the new jobs might never run.
+async fn check_gitlab_include(root: &Path, changed: &[String]) {
+    let folder = ".gitlab/ci/";
+    if let Some(jobs) = changed.iter().find(|path| path.starts_with(folder))
+        && let Ok(pipeline) = tokio::fs::read_to_string(root.join(".gitlab-ci.yml")).await
+        && !pipeline.contains(&format!("{folder}inferadb-"))
+    {
+        print_note(&format!(
+            "add `{jobs}` to `include` in your .gitlab-ci.yml."
+        ));
+    }
+}

@@ -1,0 +1,91 @@
+//! What `init` has changed, and the steps that remain.
+
+use std::fmt::Write as _;
+
+use inferadb_environment::{Environment, Profile, Region};
+use serde::Serialize;
+
+use crate::output::Report;
+
+#[derive(Serialize)]
+pub(super) struct Outcome {
+    environment: String,
+    /// The files that were written.
+    changed: Vec<String>,
+    deleted: Vec<String>,
+    #[serde(skip)]
+    next_steps: Vec<String>,
+}
+
+impl Outcome {
+    pub(super) fn new(
+        environment: &Environment,
+        added: Option<&Region>,
+        changed: Vec<String>,
+        deleted: Vec<String>,
+    ) -> Self {
+        Self {
+            environment: environment.name().to_owned(),
+            changed,
+            deleted,
+            next_steps: next_steps(environment, added),
+        }
+    }
+}
+
+fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> {
+    let name = environment.name();
+    let settings = environment.settings();
+    if settings.profile == Profile::Dev {
+        return vec![format!("Next, run `flux inferadb bootstrap {name}`.")];
+    }
+    let Some(added) = added else {
+        return vec![format!("Next, run `flux inferadb plan {name}`.")];
+    };
+    if environment.regions().len() == 1 {
+        let file = environment.file();
+        return vec![format!(
+            "Review {file}. Then run `flux inferadb bootstrap {name} --push`."
+        )];
+    }
+    let region = &added.name;
+    let mut steps = Vec::new();
+    if settings.has_tailscale() {
+        steps.push(format!(
+            "Add the CIDR blocks of {region} to the tailnet's policy: docs/tailnet-policy.md"
+        ));
+    }
+    if added.drill {
+        steps.push(format!("Commit and push the files, and run `flux inferadb apply {name}` for the drill's state bucket."));
+        return steps;
+    }
+    if settings.profile == Profile::Production {
+        steps.push(format!(
+            "Create the heartbeat check of {region}: docs/observability.md"
+        ));
+    }
+    steps.push(format!(
+        "Create the region with `flux inferadb bootstrap {name} {region} --push`."
+    ));
+    if settings.inferadb {
+        steps.push(format!(
+            "Start its replication with `flux inferadb failback {name} --region {region}`."
+        ));
+    }
+    steps
+}
+
+impl Report for Outcome {
+    fn text(&self) -> String {
+        if self.changed.is_empty() && self.deleted.is_empty() {
+            return format!("All files of {} are up to date.\n", self.environment);
+        }
+        let mut text = String::new();
+        for (verb, files) in [("wrote", &self.changed), ("deleted", &self.deleted)] {
+            for file in files {
+                let _ = writeln!(text, "  {verb} {file}");
+            }
+        }
+        format!("{text}\n{}\n", self.next_steps.join("\n"))
+    }
+}
