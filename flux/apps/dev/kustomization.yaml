@@ -3,15 +3,8 @@ kind: Kustomization
 resources:
   - ../without-canaries
   - secrets.yaml
-images:
-  - name: ghcr.io/inferadb/engine
-    newTag: v1.2.3
-  - name: ghcr.io/inferadb/control
-    newTag: v1.2.3
-  - name: ghcr.io/inferadb/dashboard
-    newTag: v1.2.3
 transformers:
-  - ../image-repository
+  - ../images
 patches:
   - target:
       kind: Deployment

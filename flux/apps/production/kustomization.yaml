@@ -2,15 +2,8 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../shared
-images:
-  - name: ghcr.io/inferadb/engine
-    newTag: v1.2.3
-  - name: ghcr.io/inferadb/control
-    newTag: v1.2.3
-  - name: ghcr.io/inferadb/dashboard
-    newTag: v1.2.3
 transformers:
-  - ../image-repository
+  - ../images
 patches:
   # A patch without `target` would fail in a standby, whose role deletes the Deployment first.
   - target:

@@ -3,12 +3,5 @@ kind: Kustomization
 resources:
   - ../without-canaries
   - ../shared/keys
-images:
-  - name: ghcr.io/inferadb/engine
-    newTag: a31e3c3
-  - name: ghcr.io/inferadb/control
-    newTag: 1f3c7a2
-  - name: ghcr.io/inferadb/dashboard
-    newTag: 42ef251
 transformers:
-  - ../image-repository
+  - ../images

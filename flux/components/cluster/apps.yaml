@@ -7,7 +7,7 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
-  path: ./flux/apps/ENVIRONMENT
+  path: ./flux/apps/PROFILE
   components:
     - ../roles/DATABASE_ROLE
     - ../../clouds/PROVIDER_TYPE/workloads

@@ -7,7 +7,7 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
-  path: ./flux/database/ENVIRONMENT
+  path: ./flux/database/PROFILE
   components:
     - ../roles/DATABASE_ROLE
     - ../modes/FDB_REDUNDANCY_MODE

@@ -7,7 +7,7 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
-  path: ./flux/infrastructure/ENVIRONMENT/controllers
+  path: ./flux/infrastructure/PROFILE/controllers
   components:
     - ../../../clouds/PROVIDER_TYPE/controllers
   dependsOn:
@@ -37,7 +37,7 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
-  path: ./flux/infrastructure/ENVIRONMENT/configs
+  path: ./flux/infrastructure/PROFILE/configs
   components:
     - ../../../clouds/PROVIDER_TYPE/workloads
     - ../../../components/registry/REGISTRY_ACCESS/configs
@@ -55,6 +55,10 @@ spec:
     # An outage of the secret store must not stop deployments. An alert reports it.
     - apiVersion: external-secrets.io/v1
       kind: ClusterSecretStore
+      current: "true"
+    # The metrics of other regions and the namespaces of own apps must not block the database.
+    - apiVersion: fluxcd.controlplane.io/v1
+      kind: ResourceSet
       current: "true"
     # Only wait for the first copy: the Secret stays when a refresh fails.
     - apiVersion: external-secrets.io/v1

@@ -13,13 +13,14 @@ replacements:
   - source:
       kind: ConfigMap
       name: cluster-settings
-      fieldPath: data.ENVIRONMENT
-    targets: # flux/infrastructure/ENVIRONMENT/…, flux/database/ENVIRONMENT, flux/apps/ENVIRONMENT
+      fieldPath: data.PROFILE
+    targets: # flux/infrastructure/PROFILE/…, flux/database/PROFILE, flux/apps/PROFILE
       - select:
           group: kustomize.toolkit.fluxcd.io
           kind: Kustomization
         reject:
           - name: sources
+          - name: own-apps
         fieldPaths:
           - spec.path
         options:

@@ -8,7 +8,7 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
-  path: ./flux/infrastructure/ENVIRONMENT/operations
+  path: ./flux/infrastructure/PROFILE/operations
   components:
     - ../../../clouds/PROVIDER_TYPE/operations
   dependsOn:

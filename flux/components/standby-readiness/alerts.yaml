@@ -19,7 +19,7 @@ spec:
             summary: The standby ${CLUSTER_NAME} does not have the Secret {{ $labels.name }}.
             description: After a failover, engine or control could not start.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/standby-not-ready.md
+            runbook_url: ${RUNBOOKS_URL}/standby-not-ready.md
         - alert: StandbyImagesMissing
           expr: absent(kube_daemonset_status_number_unavailable{namespace="inferadb", daemonset="standby-images"} == 0)
           for: 15m
@@ -29,7 +29,7 @@ spec:
             summary: A node of the standby ${CLUSTER_NAME} does not have the images of engine and control.
             description: A failover would need the registry.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/standby-not-ready.md
+            runbook_url: ${RUNBOOKS_URL}/standby-not-ready.md
         - alert: StandbyArtifactMissing
           expr: absent(kube_deployment_status_replicas_available{namespace="flux-system", deployment="artifact-copy"} > 0)
           for: 15m
@@ -39,4 +39,4 @@ spec:
             summary: The standby ${CLUSTER_NAME} has no current copy of Flux' artifact.
             description: A failover could need the Git host.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/standby-not-ready.md
+            runbook_url: ${RUNBOOKS_URL}/standby-not-ready.md

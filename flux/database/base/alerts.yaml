@@ -18,7 +18,7 @@ spec:
             summary: FoundationDB in ${CLUSTER_NAME} is unavailable.
             description: Check the pods, and `status details` in fdbcli.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         - alert: FoundationDBStatusMissing
           expr: absent(fdb_status_timestamp_seconds) or time() - max(fdb_status_timestamp_seconds) > 180
           for: 10m
@@ -29,7 +29,7 @@ spec:
             summary: The status of FoundationDB in ${CLUSTER_NAME} is unknown, so its other alerts cannot fire.
             description: Check the Deployment fdb-status.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
         # An alert cannot compare a missing value. status.jq leaves out what `status json` does not have.
         - alert: FoundationDBStatusIncomplete
           expr: |
@@ -47,7 +47,7 @@ spec:
             summary: The status of FoundationDB in ${CLUSTER_NAME} is incomplete, so some of its alerts cannot fire.
             description: Read the messages of `status details` in fdbcli.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         - alert: FoundationDBServerRestarting
           expr: sum by (pod) (increase(fdbkubernetesmonitor_restart_count[30m])) > 3
           for: 5m
@@ -57,7 +57,7 @@ spec:
             summary: The server in {{ $labels.pod }} has restarted {{ $value | humanize }} times in 30 minutes.
             description: Its pod stays ready. Read its log.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         - alert: FoundationDBDegraded
           expr: max(fdb_data_healthy) == 0
           for: 30m
@@ -67,7 +67,7 @@ spec:
             summary: Some data in ${CLUSTER_NAME} has fewer replicas than configured.
             description: Replace failed nodes of the pool `database`.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         - alert: FoundationDBDiskFilling
           expr: min(fdb_least_free_disk_ratio) < 0.2
           for: 10m
@@ -78,7 +78,7 @@ spec:
             summary: Only {{ $value | humanizePercentage }} of a volume of FoundationDB is free.
             description: FoundationDB stops accepting writes at 5%.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md#free-disk-space
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md#free-disk-space
         - alert: FoundationDBNotReconciled
           expr: max(fdb_operator_cluster_reconciled_status) == 0 or absent(fdb_operator_cluster_reconciled_status)
           for: 2h
@@ -88,4 +88,4 @@ spec:
             summary: The operator in ${CLUSTER_NAME} has not finished a change or a replacement.
             description: Read the log of the Deployment fdb-operator.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md

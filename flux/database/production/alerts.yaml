@@ -21,4 +21,4 @@ spec:
             summary: No standby copies the database of ${CLUSTER_NAME}.
             description: The standby still reports a complete copy, but its data gets older.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+            runbook_url: ${RUNBOOKS_URL}/replication.md

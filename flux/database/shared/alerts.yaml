@@ -18,7 +18,7 @@ spec:
             summary: FoundationDB in ${CLUSTER_NAME} does not survive the loss of another node.
             description: Until the missing nodes are back, its logs may keep every write.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md#survive-a-lost-zone
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md#survive-a-lost-zone
         - alert: FoundationDBCoordinatorsDegraded
           expr: min(fdb_coordinators_unreachable) > 0
           for: 30m
@@ -28,7 +28,7 @@ spec:
             summary: "{{ $value }} coordinators in ${CLUSTER_NAME} are unreachable."
             description: The database stops if half of them are.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md#replace-lost-coordinators
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md#replace-lost-coordinators
         - alert: FoundationDBBackupAgentsDown
           expr: max(fdb_backup_workers) == 0
           for: 10m
@@ -39,7 +39,7 @@ spec:
             summary: No backup agent is working in ${CLUSTER_NAME}.
             description: Mutations stay in the database until its disks are full.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#repair-a-backup-that-is-behind
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         - alert: FoundationDBMutationsPilingUp
           expr: max(fdb_system_keys_bytes) > 5 * 2^30
           for: 10m
@@ -50,7 +50,7 @@ spec:
             summary: "{{ $value | humanize1024 }}B of mutations wait for backup or DR agents."
             description: Start the agents, or abort the backup or the replication before the disks are full.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md#free-disk-space
+            runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md#free-disk-space
         - alert: FoundationDBBackupNotExpired
           expr: |
             time() - max(
@@ -63,7 +63,7 @@ spec:
             summary: Old backup data has not been deleted for {{ $value | humanizeDuration }}.
             description: Read the log of the last Job of fdb-backup-expiry.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#repair-a-backup-that-is-behind
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         # 1 or 0 for the last finished run. The Job's status also covers a pod that was killed and could not report.
         - record: fdb_restore_test_success
           expr: |
@@ -83,7 +83,7 @@ spec:
             summary: The standby region is {{ $value | humanizeDuration }} behind, and the objective is 5s.
             description: A failover would lose these commits.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+            runbook_url: ${RUNBOOKS_URL}/replication.md
         - alert: FoundationDBReplicationBehind
           expr: max(fdb_dr_lag_seconds) > 60
           for: 5m
@@ -94,7 +94,7 @@ spec:
             summary: The standby region is {{ $value | humanizeDuration }} behind.
             description: A failover would lose these commits.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+            runbook_url: ${RUNBOOKS_URL}/replication.md
         - alert: FoundationDBFenced
           expr: max(fdb_fenced) == 1
           for: 5m
@@ -105,4 +105,4 @@ spec:
             summary: The database of ${CLUSTER_NAME} has locked itself, because another region has newer data.
             description: It can neither serve nor take over. Do not unlock it.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+            runbook_url: ${RUNBOOKS_URL}/replication.md

@@ -20,7 +20,7 @@ spec:
             summary: The continuous backup of ${CLUSTER_NAME} is not running.
             description: Finish an interrupted failover or restore, or read the log of the Deployment fdb-backup-agent.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#repair-a-backup-that-is-behind
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         - alert: FoundationDBBackupBehind
           expr: max(fdb_backup_lag_seconds) > 900
           for: 10m
@@ -31,7 +31,7 @@ spec:
             summary: The last restorable point is {{ $value | humanizeDuration }} old.
             description: The agents may be unable to write to S3.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#repair-a-backup-that-is-behind
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         - alert: FoundationDBBackupNotRestorable
           expr: max(fdb_backup_running) == 1 unless (max(fdb_backup_lag_seconds) and max(fdb_backup_restorable) == 1)
           for: 2h
@@ -42,7 +42,7 @@ spec:
             summary: The backup of ${CLUSTER_NAME} runs, but has no restorable point.
             description: Its first snapshot has not finished.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#repair-a-backup-that-is-behind
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         # The check runs daily, for at most two hours. This also covers one that is suspended or cannot start.
         - alert: FoundationDBBackupCheckFailed
           expr: |
@@ -57,7 +57,7 @@ spec:
             summary: The backups in the bucket of ${CLUSTER_NAME} and its replica have not passed their daily check.
             description: Files may be missing, hidden or overwritten. Read the log of the last Job of fdb-backup-check.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#investigate-a-failed-check
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#investigate-a-failed-check
         - alert: FoundationDBRestoreTestFailed
           expr: fdb_restore_test_success == 0
           for: 5m
@@ -68,7 +68,7 @@ spec:
             summary: The backup of ${CLUSTER_NAME} could not be restored, or its data differs.
             description: Read the log of the last Job of fdb-restore-test.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#test-the-backup
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#test-the-backup
         - alert: FoundationDBRestoreTestOverdue
           expr: |
             time() - max(
@@ -81,4 +81,4 @@ spec:
             summary: No restore test has started for {{ $value | humanizeDuration }}.
             description: Check whether the CronJob fdb-restore-test is suspended.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#test-the-backup
+            runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#test-the-backup

@@ -20,4 +20,4 @@ spec:
             summary: ${CLUSTER_NAME} is active, but its gate keeps engine and control from becoming ready.
             description: Another region serves the public name, the database cannot, or no gate answers. Read the log of the Deployment region-gate.
             dashboard_url: http://localhost:3000/d/fleet?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/region-failover.md
+            runbook_url: ${RUNBOOKS_URL}/region-failover.md

@@ -22,7 +22,7 @@ spec:
           summary: "{{ $value | humanizePercentage }} of the requests to control fail."
           description: At this rate, the error budget does not last 30 days.
           dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-          runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+          runbook_url: ${RUNBOOKS_URL}/service-errors.md
         pageAlert:
           labels: { severity: critical, incident: serving }
         ticketAlert:

@@ -22,7 +22,7 @@ spec:
           summary: "{{ $value | humanizePercentage }} of the requests to the engine fail."
           description: At this rate, the error budget does not last 30 days.
           dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-          runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+          runbook_url: ${RUNBOOKS_URL}/service-errors.md
         pageAlert:
           labels: { severity: critical, incident: serving }
         ticketAlert:
@@ -43,7 +43,7 @@ spec:
           summary: "{{ $value | humanizePercentage }} of the requests to the engine take more than 200 ms."
           description: At this rate, the error budget does not last 30 days.
           dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-          runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+          runbook_url: ${RUNBOOKS_URL}/service-errors.md
         pageAlert:
           labels: { severity: critical, incident: serving }
         ticketAlert:

@@ -23,7 +23,7 @@ spec:
           summary: "{{ $value | humanizePercentage }} of the database's read probes fail."
           description: At this rate, the error budget does not last 30 days.
           dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-          runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+          runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         pageAlert:
           labels: { severity: warning }
         ticketAlert:
@@ -43,7 +43,7 @@ spec:
           summary: "{{ $value | humanizePercentage }} of the database's commit probes fail."
           description: At this rate, the error budget does not last 30 days.
           dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-          runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+          runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         pageAlert:
           labels: { severity: warning }
         ticketAlert:

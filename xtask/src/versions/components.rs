@@ -21,6 +21,7 @@ pub(super) const CLOUD_CONTROLLER_MANAGER: &str = "aws_cloud_controller_manager"
 const SOURCE_TAG: &str = "spec/ref/tag";
 const CHART_VERSION: &str = "spec/chart/spec/version";
 const IMAGE_TAG: &str = "spec/values/image/tag";
+const CI_INSTALLER: &str = "flux/plugins/inferadb/environment/src/ci/templates/install.sh.tmpl";
 const WORKFLOWS: &str = ".github/**/*.yaml";
 const FDB_OPERATOR_RELEASE: &str = "flux/infrastructure/**/foundationdb-operator/helmrelease.yaml";
 const TOOLS: &str = "tools.yaml";
@@ -48,7 +49,8 @@ macro_rules! cluster_setting {
         &[
             Text("README.md", concat!(r"^ *", $attribute, r#" += "{version}""#)),
             Text("examples/**/*.tf", concat!(r"^ *", $attribute, r#" += "{version}""#)),
-            Text("terraform/environments/*/terraform.tfvars", concat!("^", $attribute, r#" += "{version}""#)),
+            Text("environments/*.yaml", concat!("^", $attribute, ": {version}")),
+            Key("flux/plugins/inferadb/environment/profiles/*.yaml", concat!("settings/", $attribute)),
             Text(
                 "terraform/modules/*/variables.tf",
                 concat!("^variable \"", $attribute, r#"" \{\n(?: .*\n|\n)*?  default += "{version}""#),
@@ -106,10 +108,16 @@ pub(super) const COMPONENTS: &[Component] = &[
     ),
     component(
         "flux",
-        &[Key(
-            "flux/clusters/*/flux-system/flux-instance.yaml",
-            "spec/distribution/version",
-        )],
+        &[
+            Key(
+                "flux/components/cluster/flux-instance.yaml.tmpl",
+                "spec/distribution/version",
+            ),
+            Key(
+                "flux/clusters/*/flux-system/flux-instance.yaml",
+                "spec/distribution/version",
+            ),
+        ],
         &[
             "Check that flux_operator includes this version, and set kustomize and helm to the \
              versions in its controllers.",
@@ -129,6 +137,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "kustomize",
         &[
             Key(TOOLS, "kustomize/version"),
+            Text(CI_INSTALLER, "^kustomize_version={version}"),
             Text(
                 "flux/plugins/inferadb/fleet/src/**/kustomize.rs",
                 r#"const VERSION: &str = "{version}""#,
@@ -140,6 +149,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "helm",
         &[
             Key(TOOLS, "helm/version"),
+            Text(CI_INSTALLER, "^helm_version={version}"),
             Text(
                 "flux/plugins/inferadb/fleet/src/helm/template.rs",
                 r#"const VERSION: &str = "{version}""#,
@@ -479,13 +489,17 @@ pub(super) const COMPONENTS: &[Component] = &[
         "terraform",
         &[
             Key(TOOLS, "terraform/version"),
+            Text(CI_INSTALLER, "^terraform_version={version}"),
             Text(WORKFLOWS, "^ *terraform_version: {version}"),
         ],
         &[],
     ),
     component(
         "opentofu",
-        &[Key(TOOLS, "tofu/version")],
+        &[
+            Key(TOOLS, "tofu/version"),
+            Text(CI_INSTALLER, "^tofu_version={version}"),
+        ],
         &[go_get!("tools/tofu", "github.com/opentofu/opentofu")],
     ),
     component(

@@ -182,14 +182,15 @@ fn leaves_the_files_of_dependabot_alone() {
     let config = config();
     assert_eq!(
         config["enabledManagers"],
-        serde_json::json!(["flux", "kustomize", "custom.regex"])
+        serde_json::json!(["flux", "custom.regex"])
     );
     for file in list(&config["customManagers"])
-        .chain([&config["flux"], &config["kustomize"]])
+        .chain([&config["flux"]])
         .flat_map(files_of)
     {
         assert!(
             file == "versions.yaml"
+                || file.starts_with("environments/")
                 || (file.starts_with("flux/") && !file.starts_with("flux/plugins/")),
             "{file}"
         );
@@ -198,14 +199,20 @@ fn leaves_the_files_of_dependabot_alone() {
 
 #[test]
 fn proposes_releases_for_production_and_dev() {
-    let config = config();
-    let rule = list(&config["packageRules"])
-        .filter(|rule| rule["matchDepNames"][0] == "ghcr.io/inferadb/**")
-        .last()
-        .unwrap();
-    assert_eq!(rule["enabled"], true, "the last rule that matches decides");
-    assert_eq!(
-        rule["matchFileNames"],
-        serde_json::json!(files_of(&config["kustomize"]))
-    );
+    let found = dependencies(&config());
+    for service in ["engine", "control", "dashboard"] {
+        let files: BTreeSet<&str> = found
+            .iter()
+            .filter(|it| it.name == format!("ghcr.io/inferadb/{service}"))
+            .map(|it| it.file.as_str())
+            .collect();
+        let expected = [
+            "environments/dev.yaml",
+            "environments/production.yaml",
+            "flux/clusters/dev-local/cluster-settings.yaml",
+            "flux/clusters/prod-nyc1/cluster-settings.yaml",
+            "flux/clusters/prod-sfo1/cluster-settings.yaml",
+        ];
+        assert_eq!(files, expected.into(), "{service}");
+    }
 }

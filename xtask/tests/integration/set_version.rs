@@ -186,7 +186,8 @@ fn talos_changes_in_examples_environments_and_modules_but_not_in_upgrade_guides(
     for file in [
         "examples/quickstart/main.tf",
         "terraform/talos/talconfig.yaml",
-        "terraform/environments/production/terraform.tfvars",
+        "environments/production.yaml",
+        "flux/plugins/inferadb/environment/profiles/production.yaml",
         "terraform/modules/regional-stack/variables.tf",
         "terraform/modules/talos-cluster/variables.tf",
     ] {

@@ -41,7 +41,7 @@ spec:
           args: [--json-logs] # by default, only in production
           env:
             - name: ENVIRONMENT
-              value: ${ENVIRONMENT}
+              value: ${PROFILE}
             - name: CONTROL_API_AUDIENCE # the engine addresses its tokens to its MESH__URL. Otherwise, every check answers 503
               value: http://inferadb-control.inferadb:9092
             - name: INFERADB__CONTROL__LISTEN__HTTP

@@ -40,7 +40,7 @@ spec:
           image: ghcr.io/inferadb/engine # each environment sets the tag
           env:
             - name: ENVIRONMENT
-              value: ${ENVIRONMENT}
+              value: ${PROFILE}
             - name: RUST_LOG # `info` writes 1 kB for each check, with its subject and resource
               value: warn
             - name: NO_COLOR

@@ -17,7 +17,7 @@ spec:
             summary: ${CLUSTER_NAME} does not receive a complete copy of the active region.
             description: The agents are down, or the replication has not finished its first copy.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+            runbook_url: ${RUNBOOKS_URL}/replication.md
         - alert: FoundationDBReplicationStale
           expr: |
             min(fdb_heartbeat_age_seconds) > 60 and max(fdb_dr_complete_copy) == 1
@@ -30,7 +30,7 @@ spec:
             summary: The copy in ${CLUSTER_NAME} has no recent heartbeat of the active region.
             description: A failover would lose all commits since the last one.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+            runbook_url: ${RUNBOOKS_URL}/replication.md
         - alert: FoundationDBReplicationRelayed
           expr: |
             sum(rate(tailscaled_inbound_bytes_total{path="derp"}[5m])) > sum(rate(tailscaled_inbound_bytes_total[5m])) / 2
@@ -42,4 +42,4 @@ spec:
             summary: The replication to ${CLUSTER_NAME} uses Tailscale's public relays, or its path is unknown.
             description: These relays limit the bandwidth, so the standby can fall behind.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+            runbook_url: ${RUNBOOKS_URL}/replication.md

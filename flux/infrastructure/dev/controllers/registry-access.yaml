@@ -7,7 +7,7 @@
       matchLabels:
         app: source-controller
     egress:
-      - toCIDR: [10.5.255.250/32]
+      - toCIDR: ["${DEV_REGISTRY_ADDRESS}/32"]
         toPorts:
           - ports:
               - { port: "5000", protocol: TCP }

@@ -16,7 +16,7 @@ spec:
             summary: Alertmanager cannot notify {{ $labels.integration }}.
             description: Check the receiver's secret, and read Alertmanager's log.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
         - alert: AlertmanagerConfigRejected
           expr: min by (pod) (alertmanager_config_last_reload_successful) == 0
           for: 15m
@@ -26,4 +26,4 @@ spec:
             summary: "{{ $labels.pod }} has rejected its new configuration."
             description: It keeps the old one until it restarts. Read its log.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md

@@ -8,14 +8,3 @@ resources:
   - network-policies.yaml
 patches:
   - path: thanos.yaml
-  # The Services of ../configs/regions.yaml. Thanos drops the second copy of this region's series.
-  - target:
-      kind: Deployment
-      name: thanos-fleet
-    patch: |
-      - op: add
-        path: /spec/template/spec/containers/0/args/-
-        value: --endpoint=thanos-prod-nyc1.monitoring.svc.cluster.local:10901
-      - op: add
-        path: /spec/template/spec/containers/0/args/-
-        value: --endpoint=thanos-prod-sfo1.monitoring.svc.cluster.local:10901

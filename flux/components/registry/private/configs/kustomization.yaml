@@ -15,7 +15,6 @@ patches:
   # This kind of policy ignores the pull secrets of pods.
   - target:
       kind: ImageValidatingPolicy
-      name: image-signatures
     patch: |
       - op: add
         path: /spec/credentials

@@ -18,7 +18,7 @@ spec:
             summary: No proxy of the gateway is running in ${CLUSTER_NAME}.
             description: The region does not answer requests. Check the Deployment envoy-public in envoy-gateway-system.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-gateway
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway
         - alert: HighRateLimitHits
           expr: sum(rate(envoy_cluster_ratelimit_over_limit[5m])) > 100
           for: 5m
@@ -28,7 +28,7 @@ spec:
             summary: The gateway rejects {{ $value | humanize }} requests a second.
             description: Its access log shows the clients with status 429.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-gateway
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway
         - alert: RateLimitServiceDown
           expr: absent(up{job="envoy-gateway-system/envoy-ratelimit"} == 1)
           for: 2m
@@ -38,7 +38,7 @@ spec:
             summary: No replica of the rate limit service is running in ${CLUSTER_NAME}.
             description: All requests pass without limits. Check the Deployment envoy-ratelimit in envoy-gateway-system.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-gateway
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway
         - alert: RateLimitsNotEnforced
           expr: sum(rate(envoy_cluster_ratelimit_failure_mode_allowed[5m])) > 1
           for: 10m
@@ -48,4 +48,4 @@ spec:
             summary: "{{ $value | humanize }} requests a second pass without a rate limit decision."
             description: The rate limit service fails or is too slow. Check the Deployment valkey in envoy-gateway-system.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-gateway
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway

@@ -30,7 +30,7 @@ spec:
       commonConfig: { replication_factor: 1 }
       compactor: { retention_enabled: true }
       structuredConfig:
-        limits_config: { retention_period: 720h }
+        limits_config: { retention_period: "${LOGS_RETENTION}" }
     singleBinary:
       replicas: 1
       priorityClassName: infrastructure

@@ -30,7 +30,7 @@ spec:
             summary: "{{ $labels.namespace }} costs {{ $value | humanizePercentage }} of its weekly average."
             description: Look for an autoscaler that has grown, or a slower release.
             dashboard_url: http://localhost:3000/d/cost?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/costs.md
+            runbook_url: ${RUNBOOKS_URL}/costs.md
         - alert: SpotFallbackOverBudget
           expr: 730 * cluster:spot_fallback_dollars:hourly > 0.5 * 500
           for: 2h
@@ -40,4 +40,4 @@ spec:
             summary: Services outside spot nodes cost {{ $value | humanize }} dollars a month, of a budget of 500.
             description: The pool `stateless` gets too little spot capacity.
             dashboard_url: http://localhost:3000/d/cost?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/costs.md
+            runbook_url: ${RUNBOOKS_URL}/costs.md

@@ -16,7 +16,7 @@ spec:
             summary: Only {{ $value | humanizePercentage }} of the disk of {{ $labels.node }} is free.
             description: The kubelet will evict pods. Raise `disk_size` of its pool.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/node-replacement.md
+            runbook_url: ${RUNBOOKS_URL}/node-replacement.md
         - alert: NodeMemoryLow
           expr: min by (node) (node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes) < 0.05
           for: 15m
@@ -26,7 +26,7 @@ spec:
             summary: Only {{ $value | humanizePercentage }} of the memory of {{ $labels.node }} is available.
             description: Its pods use more than they request.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/node-replacement.md
+            runbook_url: ${RUNBOOKS_URL}/node-replacement.md
         - alert: EtcdNoQuorum
           expr: max(etcd_server_has_leader) == 0
           for: 3m
@@ -37,7 +37,7 @@ spec:
             summary: etcd in ${CLUSTER_NAME} has no leader.
             description: No pod can be replaced, and the cluster's state is at risk.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+            runbook_url: ${RUNBOOKS_URL}/control-plane.md
         - alert: KubernetesAPIDown
           expr: absent(up{job="apiserver"} == 1)
           for: 5m
@@ -48,7 +48,7 @@ spec:
             summary: No API server of ${CLUSTER_NAME} answers.
             description: No pod can be replaced, and alerts on pods and nodes cannot fire.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+            runbook_url: ${RUNBOOKS_URL}/control-plane.md
         - alert: ControlPlaneComponentDown
           expr: |
             max by (job) (up{job=~"kube-(etcd|scheduler|controller-manager)"}) == 0
@@ -62,7 +62,7 @@ spec:
             summary: No instance of {{ $labels.job }} answers.
             description: It is down, or the nodes lack the patch that exposes its metrics.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+            runbook_url: ${RUNBOOKS_URL}/control-plane.md
         - alert: EtcdMemberDown
           expr: count(etcd_server_has_leader == 1) < 3
           for: 20m
@@ -72,7 +72,7 @@ spec:
             summary: Only {{ $value | humanize }} members of etcd work.
             description: The next failure stops the control plane.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+            runbook_url: ${RUNBOOKS_URL}/control-plane.md
         - alert: EtcdDatabaseFilling
           expr: max(etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes) > 0.8
           for: 15m
@@ -82,7 +82,7 @@ spec:
             summary: etcd uses {{ $value | humanizePercentage }} of its quota.
             description: It refuses writes at 100%. Defragment it.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+            runbook_url: ${RUNBOOKS_URL}/control-plane.md
         - alert: EtcdDiskSlow
           expr: |
             histogram_quantile(0.99, sum by (instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.5
@@ -93,7 +93,7 @@ spec:
             summary: etcd on {{ $labels.instance }} needs {{ $value | humanizeDuration }} to sync its log.
             description: Slow disks cause elections.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+            runbook_url: ${RUNBOOKS_URL}/control-plane.md
         - alert: EtcdSnapshotOverdue
           expr: |
             time() - max(
@@ -106,7 +106,7 @@ spec:
             summary: No snapshot of etcd has succeeded for {{ $value | humanizeDuration }}.
             description: Read the log of the last Job of etcd-snapshots.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+            runbook_url: ${RUNBOOKS_URL}/control-plane.md
         # Alloy creates the counter with the first request, and deletes it 15 minutes after the last.
         - alert: BreakGlassAccessUsed
           expr: sum(audit_break_glass_requests_total) > 0
@@ -116,4 +116,4 @@ spec:
             summary: The group inferadb:break-glass has sent {{ $value | humanize }} requests.
             description: Find out who has the certificate.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/break-glass.md#clean-up
+            runbook_url: ${RUNBOOKS_URL}/break-glass.md#clean-up

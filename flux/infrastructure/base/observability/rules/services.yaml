@@ -26,7 +26,7 @@ spec:
             summary: Flagger has rolled back {{ $labels.name }}.
             description: The old version serves all requests. Revert the commit.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#roll-back-a-release
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-release
         - alert: CanaryStuck
           expr: max by (name) (flagger_canary_status) == 0
           for: 1h
@@ -36,7 +36,7 @@ spec:
             summary: The canary of {{ $labels.name }} has run for an hour.
             description: Read the events of the Canary.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#roll-back-a-release
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-release
         - alert: PublicEndpointDown
           expr: max by (instance) (probe_success) == 0
           for: 3m
@@ -47,4 +47,4 @@ spec:
             summary: "{{ $labels.instance }} fails from ${CLUSTER_NAME}."
             description: If the active region is lost, promote the standby.
             dashboard_url: http://localhost:3000/d/fleet?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/region-failover.md
+            runbook_url: ${RUNBOOKS_URL}/region-failover.md

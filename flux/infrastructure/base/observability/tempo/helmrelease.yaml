@@ -28,7 +28,7 @@ spec:
       name: tempo
       automountServiceAccountToken: false
     tempo:
-      retention: 168h
+      retention: ${TRACES_RETENTION}
       reportingEnabled: false
       memBallastSizeMbs: 0
       ingester: { max_block_duration: 5m, flush_all_on_shutdown: true }

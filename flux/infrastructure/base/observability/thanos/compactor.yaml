@@ -34,7 +34,7 @@ spec:
             - --data-dir=/data
             - --objstore.config=$(OBJSTORE_CONFIG)
           env:
-            - { name: RETENTION, value: 90d }
+            - { name: RETENTION, value: "${METRICS_RETENTION}" }
           envFrom:
             - configMapRef: { name: thanos }
           volumeMounts:

@@ -16,7 +16,7 @@ spec:
             summary: The ExternalSecret {{ $labels.namespace }}/{{ $labels.name }} cannot be read from the store.
             description: Its Secret is missing or no longer updated.
             dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/break-glass.md#the-secret-store-is-down
+            runbook_url: ${RUNBOOKS_URL}/break-glass.md#the-secret-store-is-down
         - alert: CertificateNotReady
           expr: max by (namespace, name) (certmanager_certificate_ready_status{condition="True"}) == 0
           for: 30m
@@ -26,7 +26,7 @@ spec:
             summary: The certificate {{ $labels.namespace }}/{{ $labels.name }} is not ready.
             description: Read its events.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/certificate-rotation.md
+            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md
         - alert: CertificateNotRenewed
           expr: time() - max by (namespace, name) (certmanager_certificate_renewal_timestamp_seconds > 0) > 3600
           for: 15m
@@ -36,7 +36,7 @@ spec:
             summary: The renewal of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value | humanizeDuration }} late.
             description: Read its events.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/certificate-rotation.md
+            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md
         - alert: CertificateExpiring
           expr: |
             min by (namespace, name) (
@@ -50,4 +50,4 @@ spec:
             summary: The certificate {{ $labels.namespace }}/{{ $labels.name }} expires in {{ $value | humanizeDuration }}.
             description: Clients will then be unable to connect to the gateway or the database.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/certificate-rotation.md
+            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md

@@ -15,7 +15,7 @@ spec:
             summary: Prometheus scrapes {{ $value | humanize }} targets.
             description: This alert always fires. A service outside the cluster pages when it stops.
             dashboard_url: http://localhost:3000/d/fleet?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
         # Control's /metrics always fails (docs/images.md).
         - alert: TargetDown
           expr: 1 - avg by (job) (up{job!="control"}) > 0.1
@@ -26,7 +26,7 @@ spec:
             summary: "{{ $value | humanizePercentage }} of the targets of {{ $labels.job }} do not answer."
             description: Alerts on their metrics cannot fire.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
         - alert: TargetMissing
           expr: |
             absent(up{job="kube-state-metrics"})
@@ -41,7 +41,7 @@ spec:
             summary: Prometheus has no target for {{ $labels.job }}.
             description: Alerts on its metrics cannot fire.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
         - alert: PrometheusRulesFailing
           expr: sum by (rule_group) (increase(prometheus_rule_evaluation_failures_total[5m])) > 0
           for: 15m
@@ -51,7 +51,7 @@ spec:
             summary: Rules of {{ $labels.rule_group }} fail.
             description: Their alerts cannot fire. Read the log of Prometheus.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
         - alert: PrometheusConfigRejected
           expr: min by (pod) (prometheus_config_last_reload_successful) == 0
           for: 15m
@@ -61,4 +61,4 @@ spec:
             summary: "{{ $labels.pod }} has rejected its new configuration."
             description: It keeps the old one until it restarts. Read its log.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md

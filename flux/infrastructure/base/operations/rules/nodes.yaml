@@ -24,7 +24,7 @@ spec:
             summary: The node {{ $labels.node }} is not ready.
             description: An upgrade or a reboot takes less time.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/node-replacement.md
+            runbook_url: ${RUNBOOKS_URL}/node-replacement.md
         - alert: NodeUnderPressure
           expr: max by (node, condition) (kube_node_status_condition{condition=~".+Pressure", status="true"}) == 1
           for: 10m
@@ -34,7 +34,7 @@ spec:
             summary: The node {{ $labels.node }} has {{ $labels.condition }}.
             description: Its kubelet evicts pods.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/node-replacement.md
+            runbook_url: ${RUNBOOKS_URL}/node-replacement.md
         # It remembers the zones, because the Node of a terminated instance is deleted.
         - alert: ZoneDown
           expr: |
@@ -47,4 +47,4 @@ spec:
             summary: None of the {{ $value | humanize }} nodes in {{ $labels.zone }} is ready.
             description: FoundationDB keeps all writes in its logs until the zone is back, or their disks are full.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/partial-region-degradation.md
+            runbook_url: ${RUNBOOKS_URL}/partial-region-degradation.md

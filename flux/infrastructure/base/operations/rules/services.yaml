@@ -55,7 +55,7 @@ spec:
             summary: No pod of {{ $labels.service }} is ready.
             description: The gateway answers its requests with 503. Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md
         # Not 500: the engine answers it for every denial (docs/images.md).
         - alert: ServiceUnavailable
           expr: |
@@ -68,7 +68,7 @@ spec:
             summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.service }} get 502, 503 or 504."
             description: Its probes may still pass. Run `flux inferadb smoke`.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md
         - alert: DashboardErrors
           expr: service:errors:rate2m{service="dashboard"} / service:requests:rate2m > 0.05
           for: 15m
@@ -78,7 +78,7 @@ spec:
             summary: "{{ $value | humanizePercentage }} of the requests to the dashboard fail."
             description: The APIs do not depend on it. Read its log.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md
         - alert: LatencyNotMeasured
           expr: |
             service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}
@@ -90,4 +90,4 @@ spec:
             summary: The gateway has no bucket of 200 ms for {{ $labels.service }}, so its latency SLO cannot alert.
             description: Check `bootstrap` of the EnvoyProxy public.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md

@@ -16,7 +16,7 @@ spec:
             summary: "{{ $labels.namespace }}/{{ $labels.pod }} has restarted {{ $value | humanize }} times in 30 minutes."
             description: Read the log of its previous run.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: DeploymentDegraded
           expr: |
             max by (namespace, deployment) (kube_deployment_spec_replicas - kube_deployment_status_replicas_available) > 0
@@ -27,7 +27,7 @@ spec:
             summary: "{{ $value | humanize }} pods of {{ $labels.namespace }}/{{ $labels.deployment }} are not ready."
             description: Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: StatefulSetDegraded
           expr: |
             max by (namespace, statefulset) (kube_statefulset_replicas - kube_statefulset_status_replicas_ready) > 0
@@ -38,7 +38,7 @@ spec:
             summary: "{{ $value | humanize }} pods of {{ $labels.namespace }}/{{ $labels.statefulset }} are not ready."
             description: Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: DaemonSetDegraded
           expr: max by (namespace, daemonset) (kube_daemonset_status_number_unavailable) > 0
           for: 30m
@@ -48,7 +48,7 @@ spec:
             summary: "{{ $value | humanize }} pods of {{ $labels.namespace }}/{{ $labels.daemonset }} are not ready."
             description: Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: AutoscalerAtMaximum
           expr: |
             max by (horizontalpodautoscaler) (
@@ -63,7 +63,7 @@ spec:
             summary: "{{ $labels.horizontalpodautoscaler }} runs its maximum of {{ $value | humanize }} pods."
             description: Raise the service's maximum in the cluster's settings, and the quota.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: VolumeFilling
           expr: |
             min by (namespace, persistentvolumeclaim) (kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes) < 0.1
@@ -74,7 +74,7 @@ spec:
             summary: Only {{ $value | humanizePercentage }} of {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} is free.
             description: Enlarge the claim.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         # A failing object is `Unknown` during each retry.
         - alert: FluxResourceNotReady
           expr: max by (kind, exported_namespace, name) (flux_resource_info{ready!="True", suspended="False"})
@@ -85,7 +85,7 @@ spec:
             summary: "{{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} is not ready."
             description: Flux cannot apply a commit. Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: FluxResourceSuspended
           expr: max by (kind, exported_namespace, name) (flux_resource_info{suspended="True"})
           for: 4h
@@ -95,4 +95,4 @@ spec:
             summary: "{{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} is still suspended."
             description: It gets no commits until you resume it.
             dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/break-glass.md#clean-up
+            runbook_url: ${RUNBOOKS_URL}/break-glass.md#clean-up

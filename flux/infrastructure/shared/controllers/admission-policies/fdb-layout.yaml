@@ -15,7 +15,7 @@ spec:
   validations:
     - expression: >-
         object.spec.processes.general.volumeClaimTemplate.spec == oldObject.spec.processes.general.volumeClaimTemplate.spec
-      message: A change of volumeClaimTemplate.spec replaces every process. Revert it. To enlarge volumes, raise FDB_VOLUME_SIZE.
+      message: A change of volumeClaimTemplate.spec replaces every process. Revert it. To enlarge volumes, raise database.volume_size.
     - expression: isQuantity(object.spec.processes.general.volumeClaimTemplate.metadata.annotations['inferadb.com/volume-size'])
       message: FDB_VOLUME_SIZE is not a quantity. Use a value such as 128Gi.
     # The operator would change the mode before it restarts the processes with their data halls.

@@ -40,7 +40,7 @@ spec:
           'quay.io/prometheus/',
           'quay.io/thanos/',
           'registry.k8s.io/'
-        ]
+        ] + ${APP_REGISTRIES}
     - name: images
       expression: >-
         (object.spec.containers + object.spec.?initContainers.orValue([]) + object.spec.?ephemeralContainers.orValue([])).map(c, c.image) +
@@ -58,4 +58,4 @@ spec:
       reason: Forbidden
       messageExpression: >-
         'Image ' + variables.refused[0] + ' is not from an allowed registry. Write its full name, such as docker.io/library/busybox, or add
-        its publisher to the ValidatingPolicy allowed-registries.'
+        its publisher to apps.registries in the file of the environment.'

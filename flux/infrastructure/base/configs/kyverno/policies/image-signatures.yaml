@@ -15,11 +15,12 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [pods, pods/ephemeralcontainers]
   # The API server evaluates this itself, so other pods, such as the database's, never wait for Kyverno.
+  # Nor do the images that a standby has verified in advance, with image-volume-signatures (ADR 0126).
   matchConditions:
     - name: starts-an-inferadb-image
       expression: >-
         (object.spec.containers + object.spec.?initContainers.orValue([]) + object.spec.?ephemeralContainers.orValue([])).exists(c,
-          c.image.startsWith('${IMAGE_REPOSITORY}/') && (
+          c.image.startsWith('${IMAGE_REPOSITORY}/') && !(c.image in '${HELD_IMAGES}'.split(',')) && (
             request.operation != 'UPDATE' ||
             !(oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) + oldObject.spec.?ephemeralContainers.orValue([]))
               .exists(old, old.image == c.image)

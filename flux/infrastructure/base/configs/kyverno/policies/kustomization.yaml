@@ -4,6 +4,7 @@ kind: Kustomization
 resources:
   - allowed-registries.yaml
   - image-signatures.yaml
+  - image-volume-signatures.yaml
   - required-labels.yaml
   - restricted-capabilities.yaml
 patches:

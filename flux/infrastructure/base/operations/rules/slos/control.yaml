@@ -152,7 +152,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+        runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to control fail.'
         title: (page) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error budget
           burn rate is too fast.
@@ -176,7 +176,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+        runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to control fail.'
         title: (ticket) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error
           budget burn rate is too fast.

@@ -152,7 +152,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+        runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine
           fail.'
         title: (page) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error budget
@@ -177,7 +177,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+        runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine
           fail.'
         title: (ticket) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error
@@ -347,7 +347,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+        runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine
           take more than 200 ms.'
         title: (page) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error budget
@@ -372,7 +372,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md
+        runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine
           take more than 200 ms.'
         title: (ticket) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error

@@ -152,7 +152,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s read probes
           fail.'
         title: (page) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error budget
@@ -176,7 +176,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s read probes
           fail.'
         title: (ticket) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error
@@ -339,7 +339,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s commit probes
           fail.'
         title: (page) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error budget
@@ -363,7 +363,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s commit probes
           fail.'
         title: (ticket) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error

@@ -5,6 +5,7 @@ metadata:
 imageTag:
   name: ghcr.io/inferadb/engine
   newName: ${IMAGE_REPOSITORY}/engine
+  newTag: ${ENGINE_TAG}
 fieldSpecs: # in addition to containers
   - path: spec/template/spec/volumes[]/image/reference
 ---
@@ -15,6 +16,7 @@ metadata:
 imageTag:
   name: ghcr.io/inferadb/control
   newName: ${IMAGE_REPOSITORY}/control
+  newTag: ${CONTROL_TAG}
 fieldSpecs: # in addition to containers
   - path: spec/template/spec/volumes[]/image/reference
 ---
@@ -25,5 +27,6 @@ metadata:
 imageTag:
   name: ghcr.io/inferadb/dashboard
   newName: ${IMAGE_REPOSITORY}/dashboard
+  newTag: ${DASHBOARD_TAG}
 fieldSpecs: # in addition to containers
   - path: spec/template/spec/volumes[]/image/reference
