@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use inferadb_environment::{Environment, Values};
+use inferadb_environment::Draft;
 use regex::Regex;
 use serde_json::json;
 use test_support::clouds::{self, MOVED, Moved};
+use test_support::repository;
 
 use crate::apps::{find, list, table};
-use crate::tree::{built_objects, objects_on_other_clouds, read, setting};
+use crate::tree::{BuiltObject, built_objects, objects_on_other_clouds, setting};
 
 #[test]
 fn init_derives_the_settings_that_the_tests_use() {
@@ -17,25 +18,36 @@ fn init_derives_the_settings_that_the_tests_use() {
     for Moved {
         cluster,
         environment,
+        cloud,
         ..
     } in MOVED
     {
         let path = format!("flux/clusters/{cluster}/cluster-settings.yaml");
         let expected = fs::read_to_string(copy.path().join(&path)).unwrap();
-        fs::write(copy.path().join(&path), read(&path)).unwrap();
-        let opened = Environment::open(copy.path(), environment).unwrap();
-        let mut values = Values::default();
-        let signer = setting(cluster, "SIGNATURE_SUBJECT");
-        values.set(&opened, "image_signer", signer.into()).unwrap();
-        let files = opened.generated_files(&values).unwrap();
-        assert_eq!(
-            files.iter().find(|file| file.path == path).unwrap().content,
-            expected
-        );
-        assert_eq!(
-            files.iter().any(|file| file.path.ends_with("/gcp.tf")),
-            environment == "production"
-        );
+        let (region, zones) = match cloud {
+            "gcp" => (
+                "us-west1",
+                json!(["us-west1-a", "us-west1-b", "us-west1-c"]),
+            ),
+            _ => ("nyc1", json!(["nyc1"])),
+        };
+        let mut draft = Draft::open(repository(), environment).unwrap().unwrap();
+        draft.set("gcp_project", "example").unwrap();
+        draft.set("digitalocean_team", "a".repeat(32)).unwrap();
+        draft.set("admin_cidrs", json!(["192.0.2.1/32"])).unwrap();
+        for (key, value) in [
+            ("cloud", json!(cloud)),
+            ("region", json!(region)),
+            ("zones", zones),
+            ("aws_region", json!(setting(cluster, "AWS_REGION"))),
+            ("single_nat_gateway", json!(null)),
+        ] {
+            let key = format!("regions.{}.{key}", setting(cluster, "REGION"));
+            draft.set(&key, value).unwrap();
+        }
+        let files = draft.environment().unwrap().generated_files().unwrap();
+        let file = files.iter().find(|file| file.path == path).unwrap();
+        assert_eq!(file.content.split_once("\n\n").unwrap().1, expected);
     }
 }
 
@@ -182,4 +194,20 @@ fn only_the_documented_workloads_use_the_host_network() {
                 .map(move |cloud| format!("{} on {cloud}", row[0])))
             .collect()
     );
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn no_app_can_take_a_namespace_of_the_platform_on_any_cloud() {
+    let moved = objects_on_other_clouds();
+    let objects = built_objects().iter().chain(&moved);
+    let mut names: BTreeSet<&str> = objects.map(BuiltObject::namespace).collect();
+    names.remove("");
+    names.insert("shop");
+    let mut draft = Draft::open(repository(), "dev").unwrap().unwrap();
+    names.retain(|name| {
+        draft.set("apps.namespaces", json!([name])).unwrap();
+        draft.environment().is_ok()
+    });
+    assert_eq!(names, ["shop"].into(), "extend PLATFORM_NAMESPACES");
 }

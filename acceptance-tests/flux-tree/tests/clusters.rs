@@ -36,6 +36,19 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
         patches.retain(|patch| patch["target"]["kind"] != sync["kind"]);
         instance
     };
+    // Production has one patch, which lists its regions.
+    let without_thanos = |text: &str| {
+        let mut root: Json = serde_saphyr::from_str(text).unwrap();
+        let patches = root["patches"].take();
+        assert!(
+            patches
+                .as_array()
+                .into_iter()
+                .flatten()
+                .all(|patch| patch.to_string().contains("thanos-fleet"))
+        );
+        root
+    };
     let expected = files("flux/clusters/dev-local");
     for cluster in clusters() {
         let actual = files(&format!("flux/clusters/{cluster}"));
@@ -54,7 +67,11 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
                         "{cluster}/{name}"
                     );
                 }
-                _ => assert_eq!(expected[&name], text, "{cluster}/{name}"),
+                _ => assert_eq!(
+                    without_thanos(&expected[&name]),
+                    without_thanos(&text),
+                    "{cluster}/{name}"
+                ),
             }
         }
     }

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
 
-use crate::tree::{BuiltObject, built_objects, clusters, files, is_full_size, setting, yaml};
+use crate::tree::{
+    BuiltObject, built_objects, clusters, files, is_full_size, region_of, setting, yaml,
+};
 
 fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a Json> {
     objects
@@ -155,25 +157,9 @@ fn standbys_copy_from_the_only_active_region() {
         let dns = setting(cluster, "ACTIVE_REGION_DNS");
         let pods = setting(active[0], "POD_CIDR");
         let services = format!("{}.0/16", dns.strip_suffix(".10").unwrap());
-        let mut values = std::fs::read_dir(
-            test_support::repository()
-                .join("terraform/environments")
-                .join(&environment),
-        )
-        .unwrap();
-        let is_region = |line: &str| {
-            line.contains(&format!("\"{pods}\"")) && line.contains(&format!("\"{services}\""))
-        };
-        let is_configured = values.any(|entry| {
-            let path = entry.unwrap().path();
-            path.extension().is_some_and(|end| end == "tfvars")
-                && std::fs::read_to_string(path)
-                    .unwrap()
-                    .lines()
-                    .any(is_region)
-        });
+        let region = region_of(active[0]);
         assert!(
-            is_configured,
+            region["pod_cidr"] == pods && region["service_cidr"] == services,
             "{cluster}: {dns} is not the DNS Service of {}",
             active[0]
         );

@@ -24,11 +24,12 @@ fn items(list: &Json) -> impl Iterator<Item = &Json> {
     list.as_array().into_iter().flatten()
 }
 
-/// Returns what follows `NAME =` in the `main.tf` of a cluster's environment.
+/// Returns what follows `NAME =` in the `main.tf` of a cluster's region.
 fn terraform_argument(cluster: &str, name: &str) -> Option<String> {
     let main = read(&format!(
-        "terraform/environments/{}/main.tf",
-        setting(cluster, "ENVIRONMENT")
+        "terraform/environments/{}/{}/main.tf",
+        setting(cluster, "ENVIRONMENT"),
+        setting(cluster, "REGION")
     ));
     let (_, value) = main
         .lines()

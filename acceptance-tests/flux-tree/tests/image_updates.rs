@@ -74,19 +74,15 @@ fn the_selected_tags_become_the_variables_of_staging() {
             json!({ &variable: "new" }),
             "a service without a build must keep its default"
         );
-        assert!(
-            sources
-                .as_array()
-                .unwrap()
-                .iter()
-                .any(|source| source["name"] == config_map["metadata"]["name"])
-        );
+        // The last source overrides the tag in `cluster-settings`.
+        let last = sources.as_array().unwrap().last().unwrap();
+        assert_eq!(last["name"], config_map["metadata"]["name"]);
         let users: Vec<String> = files("flux/apps")
             .into_iter()
             .filter(|(_, text)| text.contains(&format!("${{{variable}")))
             .map(|(file, _)| file)
             .collect();
-        assert_eq!(users, ["staging/kustomization.yaml"]);
+        assert_eq!(users, ["images/transformers.yaml"]);
     }
     assert_eq!(
         of_kind(objects, "prod-nyc1", "ResourceSetInputProvider").len(),

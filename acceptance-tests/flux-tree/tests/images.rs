@@ -57,7 +57,7 @@ fn control_expects_the_audience_that_the_engine_sends() {
 /// With another repository than the committed one, which the base names too.
 #[test]
 #[ignore = "needs flux-oracle"]
-fn a_fork_sets_its_images_and_allows_them_with_one_setting() {
+fn one_setting_names_the_images_and_allows_them() {
     let job = |(cluster, name): (&str, &str)| {
         let mut settings = find(built_objects(), cluster, "ConfigMap", "cluster-settings").clone();
         settings["data"]["IMAGE_REPOSITORY"] = "example.com/fork".into();

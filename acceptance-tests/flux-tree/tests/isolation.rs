@@ -38,9 +38,7 @@ fn environments_have_different_accounts() {
     let account = |cluster: &str| {
         yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]["ACCOUNT_ID"].take()
     };
-    let is_shared = files("terraform/accounts/production")
-        .values()
-        .any(|text| text.contains("\nshared_account"));
+    let is_shared = yaml("environments/production.yaml")["shared_account"] == true;
     assert!(is_shared || account("staging-nyc1") != account("prod-nyc1"));
 }
 
@@ -54,8 +52,9 @@ fn matches(pattern: &str, text: &str) -> BTreeSet<String> {
 
 /// Returns the tags that an environment's devices ask for.
 fn used_tags(environment: &str) -> BTreeSet<String> {
-    let mut text = read(&format!("terraform/environments/{environment}/aws.tf"))
-        .replace("${local.environment}", environment);
+    let mut text = read(&format!(
+        "terraform/environments/{environment}/nyc1/main.tf"
+    ));
     assert!(
         text.contains("advertised_tags"),
         "the subnet routers need tags"
@@ -76,15 +75,11 @@ fn used_tags(environment: &str) -> BTreeSet<String> {
 
 /// Returns the networks, pod CIDR blocks and DNS addresses of an environment's regions.
 fn addresses(environment: &str) -> BTreeSet<String> {
-    let values = files(&format!("terraform/environments/{environment}")).into_iter();
-    let text: String = values
-        .filter(|(file, _)| file.contains(".tfvars") && !file.contains('/'))
-        .map(|(_, text)| text)
-        .collect();
-    let dns = matches(r#"service_cidr *= "([\d.]+)\.0/\d+""#, &text)
+    let text = read(&format!("environments/{environment}.yaml"));
+    let dns = matches(r"service_cidr: ([\d.]+)\.0/\d+", &text)
         .into_iter()
         .map(|network| format!("{network}.10/32"));
-    matches(r#"(?:cidr_block|pod_cidr) *= "([^"]+)""#, &text)
+    matches(r"(?:cidr_block|pod_cidr): (\S+)", &text)
         .into_iter()
         .chain(dns)
         .collect()

@@ -129,7 +129,7 @@ fn stores_have_the_buckets_and_retention_of_terraform() {
     for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let [environment, region] = ["ENVIRONMENT", "REGION"].map(|name| setting(cluster, name));
         let variables = read(&format!(
-            "terraform/environments/{environment}/terraform.tfvars"
+            "terraform/environments/{environment}/{region}/main.tf"
         ));
         let [logs, traces, metrics] = retention
             .captures(&variables)
@@ -180,12 +180,28 @@ fn each_region_of_production_queries_all_regions() {
         let fleet = find(built_objects(), cluster, "Deployment", "thanos-fleet").to_string();
         assert!(
             fleet.contains(&format!("--endpoint={name}.")),
-            "add {name}: docs/observability.md#see-all-regions"
+            "{cluster}: {name}"
         );
+        let set = &find(built_objects(), cluster, "ResourceSet", "regions")["spec"];
+        let template = set["resources"][0]["metadata"].to_string();
+        let mut services = list(&set["inputs"]).map(|input| {
+            template.replace("<< inputs.cluster >>", input["cluster"].as_str().unwrap())
+        });
+        let service = services.find(|service| service.contains(&format!(r#""name":"{name}""#)));
         assert!(
-            find(built_objects(), cluster, "Service", &name)["metadata"]["annotations"]
-                .to_string()
-                .contains(&name)
+            service
+                .unwrap()
+                .contains(&format!(r#"tailnet-fqdn":"{name}."#))
+        );
+    }
+}
+
+#[test]
+fn alerts_link_to_the_runbooks_of_their_own_release() {
+    for (name, text) in files("flux") {
+        assert!(
+            name.starts_with("plugins/") || !text.contains("runbook_url: http"),
+            "{name}: start each `runbook_url` with ${{RUNBOOKS_URL}}"
         );
     }
 }

@@ -1,6 +1,6 @@
 //! The registry and the signer in an environment's file reach every object that needs them.
 
-use inferadb_environment::{Environment, Values};
+use inferadb_environment::Draft;
 use serde_json::{Value as Json, json};
 use test_support::repository;
 
@@ -22,12 +22,13 @@ fn build(cluster: &str, more: &[(&str, Json)]) -> Vec<Json> {
         .current_dir(repository());
     assert!(shell.status().unwrap().success());
 
-    let environment = Environment::open(repository(), &setting(cluster, "ENVIRONMENT")).unwrap();
-    let mut values = Values::default();
+    let mut draft = Draft::open(repository(), &setting(cluster, "ENVIRONMENT"))
+        .unwrap()
+        .unwrap();
     for (key, value) in [("image_repository", json!(REPOSITORY))].iter().chain(more) {
-        values.set(&environment, key, value.clone()).unwrap();
+        draft.set(key, value.clone()).unwrap();
     }
-    for file in environment.generated_files(&values).unwrap() {
+    for file in draft.environment().unwrap().generated_files().unwrap() {
         file.write(copy.path()).unwrap();
     }
     let objects = |job: Json| {
@@ -67,7 +68,7 @@ fn named<'o>(objects: &'o [Json], name: &str) -> &'o Json {
 fn the_policy_trusts_only_the_own_signer_and_a_setting_enforces_it() {
     let issuer = "https://gitlab.com";
     for (required, action, failure_policy) in
-        [(Some(true), "Deny", "Fail"), (None, "Audit", "Ignore")]
+        [(None, "Deny", "Fail"), (Some(false), "Audit", "Ignore")]
     {
         let mut values = vec![
             ("image_signer", json!(SIGNER)),
@@ -87,6 +88,24 @@ fn the_policy_trusts_only_the_own_signer_and_a_setting_enforces_it() {
             json!([{"issuer": issuer, "subject": SIGNER}])
         );
         assert!(!policy.to_string().contains("ghcr.io"), "{policy}");
+        // A standby's check in advance replaces the other, so it must be as strict.
+        let for_volumes = &named(&objects, "image-volume-signatures")["spec"];
+        let containers = "(images.containers + images.initContainers + images.ephemeralContainers)";
+        for key in [
+            "validationActions",
+            "failurePolicy",
+            "matchImageReferences",
+            "attestors",
+            "attestations",
+            "validations",
+        ] {
+            assert_eq!(
+                for_volumes[key].to_string(),
+                policy[key]
+                    .to_string()
+                    .replace(containers, "images.volumes")
+            );
+        }
     }
 }
 

@@ -1,14 +1,14 @@
 //! In each size, the pods that Flux creates fit the nodes that Terraform creates. `flux-live` asks
 //! the real scheduler, but only for the committed size and without spare room.
 
-use inferadb_environment::{Environment, Values};
+use inferadb_environment::{Draft, Environment, Size};
 use serde_json::{Value as Json, json};
 use test_support::repository;
 
 use crate::apps::{find, list};
 use crate::oracle::answers_for;
 use crate::quotas::quantity;
-use crate::tree::{built_objects, clusters, is_full_size, setting};
+use crate::tree::{built_objects, clusters, is_full_size, region_of, setting};
 
 const RESOURCES: [&str; 2] = ["cpu", "memory"];
 /// Releases with a pod on every node.
@@ -50,7 +50,7 @@ fn room(environment: &Environment, cluster: &str, pool: &str, resource: &str) ->
     let prices = environment.prices().unwrap();
     let (_, facts) = prices
         .instance_type(
-            environment.variable("worker_pools")[pool]["machine_type"]
+            region_of(cluster)["worker_pools"][pool]["machine_type"]
                 .as_str()
                 .unwrap(),
         )
@@ -125,10 +125,14 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
         ("prod-nyc1", "standard", 9, "three_data_hall", 4),
         ("prod-nyc1", "small", 3, "double", 2),
     ] {
-        let environment = environment(cluster);
-        let mut values = Values::default();
-        values.set(&environment, "size", json!(size)).unwrap();
-        let files = environment.generated_files(&values).unwrap();
+        let mut draft = Draft::open(repository(), &setting(cluster, "ENVIRONMENT"))
+            .unwrap()
+            .unwrap();
+        if size == "small" {
+            draft.set_size(Size::Small).unwrap();
+        }
+        let environment = draft.environment().unwrap();
+        let files = environment.generated_files().unwrap();
         let file = |end: &str| {
             &files
                 .iter()
@@ -136,11 +140,6 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
                 .unwrap()
                 .content
         };
-        assert!(
-            file(".auto.tfvars")
-                .lines()
-                .any(|line| line.replace(' ', "") == format!("size=\"{size}\""))
-        );
         let settings =
             serde_saphyr::from_str(file(&format!("{cluster}/cluster-settings.yaml"))).unwrap();
         let objects = build_database(cluster, &settings);
@@ -199,7 +198,7 @@ fn controllers_and_observability_fit_the_general_nodes() {
     let others = json!({"cpu": "1200m", "memory": "2Gi"});
     for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let environment = environment(cluster);
-        let count = environment.variable("worker_pools")["general"]["count"]
+        let count = region_of(cluster)["worker_pools"]["general"]["count"]
             .as_u64()
             .unwrap();
         let nodes = if environment.name() == "production" {

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 use serde_json::Value as Json;
 use test_support::{cached, clouds, oracle, program, repository};
 
-/// Clusters that must exist. `flux inferadb new-region` adds others.
+/// Clusters that must exist.
 pub(crate) const REQUIRED: [&str; 6] = [
     "dev-local",
     "prod-nyc1",
@@ -40,10 +40,23 @@ pub(crate) fn setting(cluster: &str, name: &str) -> String {
         .to_owned()
 }
 
+/// Returns the file of a cluster's environment.
+pub(crate) fn environment_file(cluster: &str) -> Json {
+    yaml(&format!(
+        "environments/{}.yaml",
+        setting(cluster, "ENVIRONMENT")
+    ))
+}
+
+/// Returns a cluster's entry in `regions` of that file.
+pub(crate) fn region_of(cluster: &str) -> Json {
+    environment_file(cluster)["regions"][setting(cluster, "REGION")].take()
+}
+
 /// Whether a cluster belongs to staging or production, which have a domain, backups and standby
 /// regions.
 pub(crate) fn is_full_size(cluster: &str) -> bool {
-    !["dev", "trial"].contains(&setting(cluster, "ENVIRONMENT").as_str())
+    !["dev", "trial"].contains(&setting(cluster, "PROFILE").as_str())
 }
 
 /// An object that a Flux Kustomization applies to a cluster.

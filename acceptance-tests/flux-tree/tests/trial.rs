@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use crate::apps::{find, list};
 use crate::quotas::quantity;
 use crate::sizes::requests;
-use crate::tree::{BuiltObject, built_objects, read};
+use crate::tree::{BuiltObject, built_objects, region_of};
 
 const CLUSTER: &str = "trial-nyc1";
 
@@ -21,10 +21,9 @@ fn objects() -> impl Iterator<Item = &'static BuiltObject> {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn all_pods_fit_on_one_worker() {
-    let values = read("terraform/environments/trial/terraform.tfvars");
-    assert!(
-        values
-            .contains("worker_pools = {\n  general = { count = 1, machine_type = \"medium\" }\n}"),
+    assert_eq!(
+        region_of(CLUSTER)["worker_pools"],
+        json!({"general": {"count": 1, "machine_type": "t3.xlarge"}}),
         "adjust this test"
     );
     // A t3.xlarge, without what Talos and the kubelet reserve.

@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use crate::tree::{clusters, read, yaml};
+use crate::tree::{clusters, environment_file, read, yaml};
 
 /// Versions that run together in one cluster.
 #[derive(Clone)]
@@ -120,18 +120,7 @@ fn incompatibilities(used: &Versions, versions: &Json) -> Vec<String> {
 }
 
 fn of_cluster(cluster: &str) -> Versions {
-    let settings = yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"));
-    let environment = settings["data"]["ENVIRONMENT"].as_str().unwrap();
-    let values = read(&format!(
-        "terraform/environments/{environment}/terraform.tfvars"
-    ));
-    let value = |name: &str| {
-        let line = values
-            .lines()
-            .find(|line| line.starts_with(name))
-            .unwrap_or_else(|| panic!("{environment}: no {name}"));
-        line.split('"').nth(1).unwrap().to_owned()
-    };
+    let file = environment_file(cluster);
     let text = |value: &Json| value.as_str().unwrap().to_owned();
     let chart = |name: &str| {
         text(&yaml(&format!("flux/infrastructure/base/sources/{name}.yaml"))["spec"]["ref"]["tag"])
@@ -140,8 +129,8 @@ fn of_cluster(cluster: &str) -> Versions {
         "flux/clusters/{cluster}/flux-system/flux-instance.yaml"
     ));
     Versions {
-        talos: value("talos_version"),
-        kubernetes: value("kubernetes_version"),
+        talos: text(&file["talos_version"]),
+        kubernetes: text(&file["kubernetes_version"]),
         flux: text(&instance["spec"]["distribution"]["version"]),
         cilium: chart("cilium"),
         cert_manager: chart("cert-manager"),

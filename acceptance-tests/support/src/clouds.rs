@@ -13,7 +13,7 @@ use crate::repository;
 pub struct Moved {
     /// Its folder in `flux/clusters`.
     pub cluster: &'static str,
-    /// Its folder in `terraform/environments`.
+    /// Its environment.
     pub environment: &'static str,
     /// Its `PROVIDER_TYPE`.
     pub cloud: &'static str,
@@ -57,11 +57,10 @@ pub fn clusters() -> [&'static str; 3] {
     MOVED.map(|moved| moved.cluster)
 }
 
-/// Returns a Git working tree with the [`MOVED`] clusters, and without a fork's own values.
+/// Returns a Git working tree with the [`MOVED`] clusters, and without the environments' files.
 pub fn copy() -> TempDir {
     let copy = tempfile::tempdir().unwrap();
-    let paths = ".flux-inferadb.yaml .sourceignore docs/index.md flux terraform \
-                 :!flux/plugins :!*/generated.auto.tfvars";
+    let paths = ".flux-inferadb.yaml .sourceignore flux :!flux/plugins";
     let files = git(
         repository(),
         &format!("ls-files -z --cached --others --exclude-standard -- {paths}"),
@@ -72,27 +71,21 @@ pub fn copy() -> TempDir {
     {
         let target = copy.path().join(file);
         fs::create_dir_all(target.parent().unwrap()).unwrap();
-        fs::copy(repository().join(file), target).unwrap();
+        let text = fs::read_to_string(repository().join(file)).unwrap();
+        // With its header, `validate` would look for the file that it was generated from.
+        let generated = text
+            .split_once("\n\n")
+            .filter(|_| file.starts_with("flux/clusters/"));
+        fs::write(target, generated.map_or(text.as_str(), |(_, body)| body)).unwrap();
     }
     git(copy.path(), "init --quiet");
     for Moved {
         cluster,
-        environment,
         cloud,
         settings,
+        ..
     } in MOVED
     {
-        let source = format!(
-            "source = \"../../regions/{}/",
-            cluster.split_once('-').unwrap().1
-        );
-        set(
-            &copy
-                .path()
-                .join(format!("terraform/environments/{environment}/regions.tf")),
-            &source,
-            &format!("{cloud}\""),
-        );
         for (key, value) in settings.iter().copied().chain([("PROVIDER_TYPE", cloud)]) {
             let file = copy
                 .path()

@@ -19,7 +19,6 @@ pub mod machinery;
 pub mod oracle;
 mod paths;
 pub mod random;
-pub mod regions;
 
 pub use cached::cached;
 pub use paths::{built, charts, program, repository, schemas, tool};

@@ -9,8 +9,9 @@ fn repo() -> Repo {
         ("clusters/prod-nyc1/a.yaml", CONFIG_MAP),
         ("clusters/prod-sfo1/a.yaml", CONFIG_MAP),
         ("clusters/dev/a.yaml", CONFIG_MAP),
-        ("terraform/environments/dev/regions.tf", ""),
-        ("terraform/environments/staging/regions.tf", ""),
+        ("environments/dev.yaml", ""),
+        ("environments/staging.yaml", ""),
+        ("environments/staging.roles.yaml", ""),
     ]);
     repo.commit();
     repo.git(&["tag", "v1"]);
@@ -37,13 +38,16 @@ fn completes_commands_options_and_values() {
         (&["build", "--releases", ""], "never\nauto\nalways\n:4\n"),
         (&["diff", "--kube-version", ""], ":4\n"),
         (&["build", "--clusters", "clusters", "de"], "dev\n:4\n"),
-        (&["new-region", ""], ":4\n"),
+        (&["init", "qa", "--region", ""], ":4\n"),
         (
-            &["new-region", "lon1", "--provider", "d"],
+            &["init", "qa", "--cloud", "d"],
             "digitalocean\ndocker\n:4\n",
         ),
-        (&["new-region", "lon1", "--env", ""], "dev\nstaging\n:4\n"),
-        (&["new-region", "lon1", "--env=s"], "--env=staging\n:4\n"),
+        (&["init", ""], "dev\nstaging\n:4\n"),
+        (
+            &["secrets", "rotate", "engine", "--env=s"],
+            "--env=staging\n:4\n",
+        ),
         (&["status", ""], "dev\nstaging\n:4\n"),
         (&["smoke", "d"], "dev\n:4\n"),
         (&["secrets", "r"], "rotate\n:4\n"),

@@ -15,6 +15,8 @@ mod crd;
 mod crd_equality;
 mod diff;
 mod doctor;
+#[cfg(unix)]
+mod environments;
 mod equality;
 mod faults;
 mod graph;
@@ -22,7 +24,6 @@ mod helm;
 #[cfg(unix)]
 mod hostile;
 mod live;
-mod new_region;
 mod repo;
 mod schemas;
 #[cfg(unix)]

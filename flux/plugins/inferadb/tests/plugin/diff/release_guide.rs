@@ -8,6 +8,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use inferadb_environment::Environment;
+use regex::{Captures, Regex};
 use serde_json::Value;
 use test_support::repository;
 
@@ -88,12 +90,13 @@ fn files(folder: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
+fn renovate() -> Value {
+    serde_json::from_slice(&fs::read(repository().join(".github/renovate.json")).unwrap()).unwrap()
+}
+
 /// Returns Renovate's rule for releases of InferaDB.
 fn release_rule() -> Value {
-    let renovate: Value =
-        serde_json::from_slice(&fs::read(repository().join(".github/renovate.json")).unwrap())
-            .unwrap();
-    renovate["packageRules"]
+    renovate()["packageRules"]
         .as_array()
         .unwrap()
         .iter()
@@ -104,14 +107,38 @@ fn release_rule() -> Value {
 
 /// Sets the engine's tag in the files that Renovate updates.
 fn set_release(origin: &Repo, tag: &str) {
-    for file in release_rule()["matchFileNames"].as_array().unwrap() {
-        let text = fs::read_to_string(origin.path().join(file.as_str().unwrap())).unwrap();
-        let entry = text.find("name: ghcr.io/inferadb/engine").unwrap();
-        let start = entry + text[entry..].find("newTag: ").unwrap();
-        let end = start + text[start..].find('\n').unwrap();
-        origin.write(
-            file.as_str().unwrap(),
-            &format!("{}newTag: {tag}{}", &text[..start], &text[end..]),
+    let config = renovate();
+    let mut managers = config["customManagers"].as_array().unwrap().iter();
+    let manager = managers
+        .find(|manager| manager["depNameTemplate"] == "ghcr.io/inferadb/engine")
+        .unwrap();
+    let regex = |pattern: &Value| Regex::new(pattern.as_str().unwrap().trim_matches('/')).unwrap();
+    let paths: Vec<Regex> = manager["managerFilePatterns"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(regex)
+        .collect();
+    for file in files(origin.path()) {
+        let path = file.strip_prefix(origin.path()).unwrap().to_str().unwrap();
+        if paths.iter().any(|pattern| pattern.is_match(path)) {
+            let text = fs::read_to_string(&file).unwrap();
+            let with_tag = |found: &Captures<'_>| found[0].replace(&found["currentValue"], tag);
+            origin.write(
+                path,
+                &regex(&manager["matchStrings"][0]).replace_all(&text, with_tag),
+            );
+        }
+    }
+    // Renovate cannot run `init`, so it must change the generated files in the same way.
+    for name in ["dev", "production"] {
+        let stale = Environment::open(origin.path(), name)
+            .unwrap()
+            .stale_paths()
+            .unwrap();
+        assert!(
+            stale.iter().all(|path| path.starts_with("terraform/")),
+            "{stale:?}"
         );
     }
 }
@@ -165,7 +192,10 @@ fn contains(built: &Value, namespace: &str, object: &str) -> bool {
 #[ignore = "needs kustomize"]
 fn the_commands_print_what_the_guide_shows() {
     let origin = Repo::new(&[]);
-    for file in files(&repository().join("flux")) {
+    for file in ["environments", "flux"]
+        .iter()
+        .flat_map(|folder| files(&repository().join(folder)))
+    {
         origin.write(
             file.strip_prefix(repository()).unwrap().to_str().unwrap(),
             &fs::read_to_string(&file).unwrap(),

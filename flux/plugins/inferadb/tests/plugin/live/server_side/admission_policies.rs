@@ -23,7 +23,7 @@ fn service(name: &str, mut spec: Value) -> Value {
 }
 
 /// Waits until a policy refuses an object. The server loads policies in the background.
-fn wait_until_refused(api: &Api, object: &Value, reason: &str) {
+pub(super) fn wait_until_refused(api: &Api, object: &Value, reason: &str) {
     wait_until("the policy refuses the object", || {
         match api.create(object) {
             Err(message) if message.contains(reason) => Ok(()),

@@ -9,6 +9,7 @@ mod cluster;
 mod definitions;
 mod dry_run;
 mod faults;
+mod image_policies;
 mod immutable_fields;
 mod objects;
 mod pod_security;

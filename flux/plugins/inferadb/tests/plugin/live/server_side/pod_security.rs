@@ -3,31 +3,13 @@
 use serde_json::{Value, json};
 use test_support::repository;
 
-/// Returns the defaults of Talos with the patches of an environment in `terraform/environments`.
+/// Returns the defaults of Talos with the patches of one of our environments.
 pub(crate) fn admission_configuration(environment: &str) -> Value {
     let mut configuration = talos_defaults();
-    let main = repository()
-        .join("terraform/environments")
-        .join(environment)
-        .join("main.tf");
-    let main = std::fs::read_to_string(&main)
-        .unwrap_or_else(|error| panic!("{}: {error}", main.display()));
-    let main = main.replace("local.region_values[", "var.regions[");
-    let main = main
-        .replace("${local.environment}", environment)
-        .replace("${var.regions[each.key].talos_patches}", "since-v1.14");
-    let patches: Vec<&str> = main
-        .lines()
-        .filter_map(|line| line.trim().strip_prefix("file(\"${local.patches}/"))
-        .collect();
-    assert!(
-        !patches.is_empty(),
-        "{environment}: no patches in its main.tf"
-    );
-    for patch in patches {
-        let file = repository()
-            .join("terraform/talos/patches")
-            .join(patch.trim_end_matches("\"),"));
+    // The module talos-patches gives it to all other profiles, as its own tests check.
+    if environment != "dev" {
+        let file =
+            repository().join("terraform/talos/patches/since-v1.14/production/pod-security.yaml");
         let text = std::fs::read_to_string(&file)
             .unwrap_or_else(|error| panic!("{}: {error}", file.display()));
         for document in serde_saphyr::from_multiple::<Value>(&text).unwrap() {

@@ -1,0 +1,100 @@
+//! No file has two owners, and `validate` finds each generated file that is not as it should be.
+
+use super::user::User;
+
+const FILE: &str = "environments/qa.yaml";
+
+#[test]
+#[ignore = "needs kustomize"]
+fn init_keeps_what_the_user_wrote() {
+    let user = User::new();
+    user.repo.write(".gitignore", "!kubeconfig.md\n");
+    user.repo.write(".flux-inferadb.yaml", "strict: false\n");
+    let command = format!("qa {} --region eu-central-1", user.answers("staging"));
+    user.init(&command);
+    assert!(user.files().len() <= 25, "{:#?}", user.files().keys());
+    assert!(user.read(".gitignore").contains("*.tfstate\n"));
+    assert!(user.read(".gitignore").ends_with("\n!kubeconfig.md\n"));
+    assert_eq!(user.read(".flux-inferadb.yaml"), "strict: false\n");
+
+    user.edit(FILE, "dashboard: 1", "dashboard: 1 # ask Kim");
+    let before = user.read(FILE);
+    assert_eq!(user.init(&command), "All files of qa are up to date.\n");
+    user.init("qa --set replicas.dashboard=3");
+    assert_eq!(user.read(FILE), before.replace("1 # ask", "3 # ask"));
+
+    user.repo
+        .write("terraform/environments/qa/dub1/main.tf", "# mine\n");
+    user.refuses("qa --region eu-west-1", "was not generated");
+    user.refuses(
+        &format!(
+            "other {} --region eu-central-1 --set cluster_prefix=qa",
+            user.answers("trial")
+        ),
+        "belongs to the environment qa",
+    );
+    user.refuses("qa --set domain=", "needs a key and a value");
+    user.refuses("qa --profile production", "has another profile");
+    user.refuses("q", "Use one of: qa.");
+    user.refuses("../qa --profile dev", "not a valid name");
+    user.edit(FILE, "\nemail:", "\nemial:");
+    user.refuses("qa", "unknown key `emial`");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn init_follows_no_link() {
+    let user = User::new();
+    let outside = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink(outside.path(), user.repo.path().join("terraform")).unwrap();
+    user.refuses(&format!("qa {}", user.answers("dev")), "link");
+    assert_eq!(outside.path().read_dir().unwrap().count(), 0);
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn validate_reports_stale_missing_and_obsolete_files() {
+    let user = User::with("trial");
+    user.repo
+        .write(".flux-inferadb.yaml", "vars: [flux/bootstrap.yaml]\n");
+    let reports = |expected: &[(&str, &str)]| {
+        let ran = user.run("validate --releases never");
+        assert_eq!(ran.code, 1, "{ran:?}");
+        for (file, message) in expected {
+            let is_finding = |line: &str| line.starts_with(file) && line.contains(message);
+            assert!(ran.out.lines().any(is_finding), "{file}: {}", ran.out);
+        }
+    };
+    user.edit(FILE, "volume_size: 8Gi", "volume_size: 9Gi");
+    user.edit(FILE, "provider: github", "provider: gitlab");
+    user.edit(
+        "terraform/environments/qa/fra1/main.tf",
+        "t3.xlarge",
+        "t3.large",
+    );
+    user.repo.remove("terraform/accounts/qa/backend.tf");
+    reports(&[
+        (
+            "flux/clusters/qa-fra1/cluster-settings.yaml",
+            "does not match",
+        ),
+        ("terraform/environments/qa/fra1/main.tf", "does not match"),
+        (FILE, "`terraform/accounts/qa/backend.tf` is missing"),
+        (".github/workflows/inferadb-qa.yaml", "no longer needs"),
+    ]);
+    user.init("qa");
+    user.succeeds("validate --releases never");
+
+    user.edit(FILE, "\n", "\nsize: small\n");
+    reports(&[("environments/qa.yaml:2:", "unknown key `size`")]);
+    user.repo.remove(FILE);
+    reports(&[("terraform/accounts/qa/main.tf", "which does not exist")]);
+}
+
+#[test]
+#[ignore = "needs kustomize, charts, schemas"]
+fn a_new_repository_of_each_profile_is_valid() {
+    for profile in ["dev", "trial", "staging", "production"] {
+        User::with(profile).validates();
+    }
+}

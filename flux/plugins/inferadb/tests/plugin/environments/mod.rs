@@ -1,0 +1,11 @@
+//! A user's own repository: what `init` writes, and what Flux builds from it with a release.
+
+mod committed;
+mod file;
+mod generated;
+mod keys;
+mod own_apps;
+mod regions;
+mod releases;
+mod signatures;
+mod user;

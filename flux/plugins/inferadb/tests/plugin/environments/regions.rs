@@ -1,0 +1,140 @@
+//! Adding and removing regions, and their roles.
+
+use serde_json::json;
+
+use super::user::User;
+
+#[test]
+#[ignore = "needs kustomize, charts, schemas"]
+fn further_regions_on_any_cloud_are_standbys_of_the_same_size() {
+    let user = User::with("production");
+    user.init("qa --set regions.fra1.worker_pools.general.count=7");
+    let root = "terraform/environments/qa/fra1/main.tf";
+    let before = user.read(root);
+    let output = user.init("qa --region eu-west-1");
+    assert!(output.contains("bootstrap qa dub1"), "{output}");
+    assert_eq!(user.read(root), before);
+    user.init("qa --cloud gcp --region europe-west9 --gcp-project acme-qa");
+    user.init(
+        "qa --cloud digitalocean --region ams3 --admin-cidrs 203.0.113.7/32 --no-public-endpoint \
+         --digitalocean-team 5df3e300-4a17-4e24-8b7c-20ca6c9fc25b",
+    );
+    let file = user.yaml("environments/qa.yaml");
+    assert_eq!(file["costs"]["monthly_limit"], 4 * 2450);
+    let objects = user.objects("qa-fra1");
+    for (name, machine_type) in [
+        ("dub1", "t3a.xlarge"),
+        ("par1", "e2-standard-4"),
+        ("ams1", "s-4vcpu-16gb-amd"),
+    ] {
+        let region = &file["regions"][name];
+        assert_eq!(
+            region["worker_pools"]["general"],
+            json!({"count": 7, "machine_type": machine_type})
+        );
+        assert_eq!(region["failover"], "SECONDARY");
+        let settings = user.settings(&format!("qa-{name}"));
+        assert_eq!(settings["DATABASE_ROLE"], "standby");
+        assert_eq!(settings["ACTIVE_REGION_DNS"], "10.210.0.10");
+        let service = format!("thanos-qa-{name}");
+        objects.get("Service", &service);
+        assert!(
+            objects
+                .get("Deployment", "thanos-fleet")
+                .to_string()
+                .contains(&service)
+        );
+    }
+    assert!(
+        !file.to_string().contains("\"us-"),
+        "data leaves Europe: {file}"
+    );
+    user.validates();
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn refuses_a_region_that_cannot_work() {
+    let user = User::with("staging");
+    user.init(&format!("try {}", user.answers("trial")));
+    for (arguments, message) in [
+        ("qa --region eu-centrl-1", "Did you mean `eu-central-1`?"),
+        ("qa --cloud gcp --region eu-west-2", "not a region of `gcp`"),
+        ("qa --cloud gcp", "also pass `--region`"),
+        ("qa --cloud azure", "aws, digitalocean, docker, gcp"),
+        ("qa --cloud docker --region local", "Use `dev`"),
+        ("qa --cloud digitalocean --region blr1", "`--aws-region`"),
+        ("qa --region ap-south-1", "`--backup-replica-region`"),
+        ("qa --region us-west-1", "only two zones"),
+        (
+            "qa --region eu-central-1 --drill",
+            "already has a different region",
+        ),
+        (
+            "qa --region cn-north-1 --backup-replica-region cn-northwest-1",
+            "partition",
+        ),
+        (
+            "qa --cloud gcp --region us-west1 --gcp-project acme-qa --region-name a-very-long-name",
+            "32 characters",
+        ),
+        ("try --region eu-west-2", "has only one region"),
+        ("try --cloud gcp --region us-west1", "does not run on `gcp`"),
+    ] {
+        user.refuses(arguments, message);
+    }
+    for (option, message) in [
+        ("--region-name fra1", "already has a different region"),
+        ("--region-name Lon1", "invalid key"),
+        ("--region-name ../lon1", "invalid key"),
+        ("--cidr 10.30.0.0/16", "the `cidr_block` of fra1 in qa"),
+        (
+            "--pod-cidr 10.106.128.0/20",
+            "the `pod_cidr` of nyc1 in try",
+        ),
+        ("--cidr 10.50.3.0/16", "`10.50.0.0/16` for its network"),
+        ("--zones eu-west-2a,eu-west-2b", "must list 3"),
+        ("--zones eu-west-2a,eu-west-2b,eu-west-1c", "must list 3"),
+        ("--backup-replica-region eu-west-2", "another AWS region"),
+        ("--aws-region eu-west-1", "outside of AWS"),
+    ] {
+        user.refuses(&format!("qa --region eu-west-2 {option}"), message);
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn only_a_failover_changes_roles() {
+    let user = User::with("production");
+    user.init("qa --region eu-west-1");
+    // This process can reach neither the release nor the user's cache.
+    for file in user.environment().with_active_region("dub1").unwrap() {
+        file.write(user.repo.path()).unwrap();
+    }
+    assert_eq!(user.settings("qa-dub1")["DATABASE_ROLE"], "active");
+    assert_eq!(user.settings("qa-fra1")["DATABASE_ROLE"], "standby");
+    assert_eq!(user.settings("qa-fra1")["ACTIVE_REGION_DNS"], "10.220.0.10");
+    assert_eq!(user.init("qa"), "All files of qa are up to date.\n");
+
+    user.refuses("qa --set regions.dub1=null --yes", "is the active region");
+    user.repo.remove("environments/qa.roles.yaml");
+    user.refuses("qa", "Restore it");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn removing_a_region_needs_approval_and_keeps_its_state_bucket() {
+    let user = User::with("staging");
+    user.init("qa --region eu-west-1");
+    user.refuses(
+        "qa --set regions.dub1=null",
+        "flux inferadb destroy qa dub1",
+    );
+    user.init("qa --set regions.dub1=null --yes");
+    assert!(!format!("{:?}", user.files()).contains("dub1"));
+    assert!(!user.repo.path().join("flux/clusters/qa-dub1").exists());
+    assert!(
+        user.read("terraform/accounts/qa/main.tf")
+            .contains("eu-west-1")
+    );
+}

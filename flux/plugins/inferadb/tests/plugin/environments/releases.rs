@@ -1,0 +1,88 @@
+//! The release as a second source.
+
+use std::fs;
+
+use super::user::User;
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_merge_alone_changes_no_release_and_diff_compares_two() {
+    let user = User::with("dev");
+    user.init(&format!("other {}", user.answers("dev")));
+    user.repo.commit();
+    let before = user.files();
+    let quota = "flux/infrastructure/dev/controllers/quota.yaml";
+    let text = fs::read_to_string(user.product.path().join(quota)).unwrap();
+    user.product.write(
+        quota,
+        &text.replace("hard:\n", "hard:\n    count/widgets: 7\n"),
+    );
+    user.product.commit();
+    let release = user.release();
+
+    user.init(&format!("qa --set release={release}"));
+    let mut changed = user.files();
+    changed.retain(|path, text| before.get(path) != Some(text));
+    assert_eq!(
+        changed.keys().collect::<Vec<_>>(),
+        [
+            "environments/qa.yaml",
+            "terraform/environments/qa/local/main.tf"
+        ]
+    );
+
+    // What `apply` records.
+    user.repo.write(
+        "environments/qa.applied.yaml",
+        &format!("local: {release}\n"),
+    );
+    user.init("qa");
+    let diff = user.succeeds("diff HEAD --cluster qa-local");
+    assert!(diff.contains("count/widgets"), "{diff}");
+    let runbooks = format!(
+        "https://git.example.com/product/blob/{}/docs/runbooks/",
+        release["commit"].as_str().unwrap()
+    );
+    assert!(diff.contains(&runbooks), "{diff}");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_release_is_downloaded_once_and_never_skipped() {
+    let user = User::with("dev");
+    fs::remove_dir_all(user.product.path().join(".git")).unwrap();
+    user.objects("qa-local")
+        .get("Deployment", "inferadb-engine");
+
+    for entry in fs::read_dir(user.repo.cache().join("releases")).unwrap() {
+        let path = entry.unwrap().path();
+        let content = fs::read(&path).unwrap();
+        fs::write(path, &content[..content.len() / 2]).unwrap();
+    }
+    let ran = user.run("build");
+    assert!(
+        ran.code != 0 && ran.err.contains("cannot download the release"),
+        "{ran:?}"
+    );
+    user.refuses(
+        "qa --set replicas.dashboard=2",
+        "cannot download the release",
+    );
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_pull_request_cannot_bring_its_own_copy_of_a_release() {
+    let user = User::with("dev");
+    let cache = user.repo.path().join("cache");
+    fs::rename(user.repo.cache(), &cache).unwrap();
+    let succeeds = || {
+        let mut init = user.repo.command(&["init", "qa"]);
+        init.env("FLUX_INFERADB_CACHE", &cache)
+            .env("https_proxy", "http://127.0.0.1:1");
+        init.output().unwrap().status.success()
+    };
+    assert!(succeeds());
+    user.repo.commit();
+    assert!(!succeeds());
+}

@@ -1,0 +1,191 @@
+//! An empty repository, and a Git host with this checkout as a release.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::process::Command;
+
+use inferadb_environment::Environment;
+use inferadb_fleet::repository::tree::Tree;
+use serde_json::{Value, json};
+use test_support::{charts, repository};
+
+use crate::repo::{Ran, Repo};
+
+const RELEASE_URL: &str = "https://git.example.com/product.git";
+const ON_CLOUD: &str = "--account 123456789012 --git-url https://github.com/acme/deploy.git \
+                        --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com";
+
+pub(super) struct User {
+    pub(super) repo: Repo,
+    pub(super) product: Repo,
+}
+
+impl User {
+    pub(super) fn new() -> Self {
+        let product = Repo::new(&[]);
+        let script = r#"tar -c --exclude flux/plugins --exclude flux/clusters \
+            .sourceignore flux terraform/prices.yaml | tar -x -C "$0""#;
+        let mut copy = Command::new("sh");
+        copy.args(["-c", script]).arg(product.path());
+        assert!(copy.current_dir(repository()).status().unwrap().success());
+        product.commit();
+        let repo = Repo::new(&[]);
+        repo.commit();
+        Self { repo, product }
+    }
+
+    /// Returns a user with the environment `qa`, whose region on a cloud is `fra1`.
+    pub(super) fn with(profile: &str) -> Self {
+        let user = Self::new();
+        let region = if profile == "dev" {
+            ""
+        } else {
+            "--region eu-central-1"
+        };
+        user.init(&format!("qa {} {region}", user.answers(profile)));
+        user.repo.commit();
+        user
+    }
+
+    /// Returns the newest commit of the product, as the value of `release`.
+    pub(super) fn release(&self) -> Value {
+        let mut git = Command::new("git");
+        git.args(["rev-parse", "HEAD"])
+            .current_dir(self.product.path());
+        let commit = Ran::new(&git.output().unwrap()).out;
+        json!({"version": "0.1.0", "git": RELEASE_URL, "commit": commit.trim()})
+    }
+
+    /// Returns the options that a new environment needs.
+    pub(super) fn answers(&self, profile: &str) -> String {
+        let more = match profile {
+            "dev" => String::new(),
+            "trial" => ON_CLOUD.to_owned(),
+            _ => format!(
+                "{ON_CLOUD} --domain example.com --image-signer https://github.com/acme/sign"
+            ),
+        };
+        format!(
+            "--profile {profile} --set release={} --image-repository ghcr.io/acme {more}",
+            self.release()
+        )
+    }
+
+    /// Returns a command for the plugin. Git reaches the product through a shell in place of SSH.
+    fn command(&self, line: &str) -> Command {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let mut command = self.repo.command(&words);
+        command
+            .env("GIT_CONFIG_COUNT", "1")
+            .env(
+                "GIT_CONFIG_KEY_0",
+                format!("url.ssh://host{}.insteadOf", self.product.path().display()),
+            )
+            .env("GIT_CONFIG_VALUE_0", RELEASE_URL)
+            .env("GIT_SSH_VARIANT", "simple")
+            .env("GIT_SSH_COMMAND", r#"sh -c "$2" --"#)
+            .env("TF_BIN", "none");
+        command
+    }
+
+    pub(super) fn run(&self, line: &str) -> Ran {
+        Ran::new(&self.command(line).output().unwrap())
+    }
+
+    #[track_caller]
+    pub(super) fn succeeds(&self, line: &str) -> String {
+        let ran = self.run(line);
+        assert_eq!(ran.code, 0, "{line}\n{}{}", ran.out, ran.err);
+        ran.out
+    }
+
+    #[track_caller]
+    pub(super) fn init(&self, arguments: &str) -> String {
+        self.succeeds(&format!("init --no-lock {arguments}"))
+    }
+
+    /// Asserts that `init` fails with a message, and writes nothing.
+    #[track_caller]
+    pub(super) fn refuses(&self, arguments: &str, message: &str) {
+        let before = self.files();
+        let ran = self.run(&format!("init --no-lock {arguments}"));
+        assert!(
+            ran.code == 2 && ran.err.contains(message),
+            "{arguments}: expected {message}: {ran:?}"
+        );
+        assert!(self.files() == before, "{arguments} changed files");
+    }
+
+    /// Asserts that all rules hold, with the schemas of this machine in place of downloads.
+    #[track_caller]
+    pub(super) fn validates(&self) {
+        let mut folders = fs::read_dir(charts())
+            .unwrap()
+            .map(|entry| entry.unwrap().path());
+        let gateway = folders
+            .find(|path| path.to_string_lossy().contains("/gateway-helm-"))
+            .unwrap();
+        let mut validate = self.command("validate --releases never --crd-location");
+        validate
+            .arg(gateway.join("charts/crds/crds/generated"))
+            .env("INFERADB_SCHEMA_DIR", test_support::schemas());
+        let ran = Ran::new(&validate.output().unwrap());
+        assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
+    }
+
+    /// Returns the objects of a cluster.
+    pub(super) fn objects(&self, cluster: &str) -> Objects {
+        let text = self.succeeds(&format!("build {cluster} --releases never"));
+        Objects(serde_saphyr::from_multiple(&text).unwrap())
+    }
+
+    pub(super) fn environment(&self) -> Environment {
+        Environment::open(self.repo.path(), "qa").unwrap()
+    }
+
+    pub(super) fn files(&self) -> BTreeMap<String, String> {
+        let tree = Tree::from_folder(self.repo.path()).unwrap();
+        let files = tree.files_below("").into_iter();
+        files
+            .map(|path| (path.to_owned(), self.read(path)))
+            .collect()
+    }
+
+    pub(super) fn read(&self, path: &str) -> String {
+        fs::read_to_string(self.repo.path().join(path)).unwrap()
+    }
+
+    pub(super) fn yaml(&self, path: &str) -> Value {
+        serde_saphyr::from_str(&self.read(path)).unwrap()
+    }
+
+    pub(super) fn settings(&self, cluster: &str) -> Value {
+        self.yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"].take()
+    }
+
+    #[track_caller]
+    pub(super) fn edit(&self, path: &str, old: &str, new: &str) {
+        let text = self.read(path);
+        assert!(text.contains(old), "{path} has no `{old}`");
+        self.repo.write(path, &text.replacen(old, new, 1));
+    }
+}
+
+pub(super) struct Objects(pub(super) Vec<Value>);
+
+impl Objects {
+    pub(super) fn of_kind(&self, kind: &str) -> Vec<&Value> {
+        self.0
+            .iter()
+            .filter(|object| object["kind"] == kind)
+            .collect()
+    }
+
+    #[track_caller]
+    pub(super) fn get(&self, kind: &str, name: &str) -> &Value {
+        let mut objects = self.of_kind(kind).into_iter();
+        objects
+            .find(|object| object["metadata"]["name"] == name)
+            .unwrap_or_else(|| panic!("no {kind} {name}"))
+    }
+}
