@@ -8,5 +8,6 @@ plugin=${FLUXCD_PLUGINS:-$HOME/.fluxcd/plugins}/flux-inferadb
 [ -x "$plugin" ] || CLOUDS=${CLOUDS:-docker} scripts/install.sh
 case ${1:-} in -h | --help) exec "$plugin" bootstrap --help ;; esac
 
+"$plugin" init dev >/dev/null
 "$plugin" bootstrap dev --yes --until infrastructure "$@"
 "$plugin" kubeconfig dev-local

@@ -1,18 +1,24 @@
 #!/usr/bin/env bash
-# Installs the plugin and the provider: from the release of this checkout's version if there is one, or else from source.
+# Installs the plugin and the provider. Each release has a copy of this script, which needs no checkout.
 set -euo pipefail
+
+# `cargo xtask release package` fills these in. A checkout has no default before the first release (docs/releasing.md): whoever
+# has the name would decide what runs with your credentials.
+published_version=''
+published_releases=''
 
 usage() {
   cat <<'TEXT'
-Installs flux-inferadb and terraform-provider-inferadb into one directory, and the provider also into ~/.terraform.d, where
-Terraform and OpenTofu find it. Downloads the release of this checkout's version and verifies its checksums. If there is no release
-for this machine, builds the programs with Rust.
+Installs flux-inferadb and terraform-provider-inferadb next to the releases that you already have. Links them into one directory,
+and the provider also into ~/.terraform.d, where Terraform and OpenTofu find it. Downloads the release and verifies its checksums.
+In a checkout whose version has no release for this machine, builds the programs with Rust.
 
-usage: scripts/install.sh [DIRECTORY]    default: $FLUXCD_PLUGINS or ~/.fluxcd/plugins
+usage: install.sh [DIRECTORY]    default: $FLUXCD_PLUGINS or ~/.fluxcd/plugins
 
 environment variables:
   FROM               `source` builds even if there is a release, and `release` never builds
-  CLOUDS             clouds that a built provider supports, such as `docker` or `aws,docker`. Default: those that terraform/ uses
+  CLOUDS             clouds that a built provider supports: aws, digitalocean, docker, gcp. Default: `aws,docker`
+  INFERADB_HOME      where the releases are kept. Default: ~/.local/share/inferadb
   INFERADB_RELEASES  where releases are published, such as https://github.com/OWNER/REPOSITORY/releases/download
 TEXT
 }
@@ -24,8 +30,7 @@ fail() {
 
 plugin=flux-inferadb
 provider=terraform-provider-inferadb
-# No default before the first release (docs/releasing.md): whoever has the name would decide what runs with your credentials.
-releases=${INFERADB_RELEASES:-}
+releases=${INFERADB_RELEASES:-$published_releases}
 
 case ${1:-} in -h | --help) usage && exit ;; esac
 from=${FROM:-}
@@ -36,14 +41,25 @@ if [ -z "$releases" ]; then
   [ "$from" != release ] || fail 'No release is published yet. Set INFERADB_RELEASES to your own, or build with FROM=source.'
   from=source
 fi
-mkdir -p "$directory"
+store=${INFERADB_HOME:-$HOME/.local/share/inferadb}/releases
+mkdir -p "$directory" "$store"
 directory=$(cd "$directory" && pwd)
-cd "$(dirname "$0")/.."
+store=$(cd "$store" && pwd)
 
-version=$(sed -n '/^version = "/ { s/^[^"]*"\(.*\)"$/\1/p; q; }' Cargo.toml)
-platform=$(scripts/platform.sh)
+if [ -n "$published_version" ]; then
+  [ "$from" != source ] || fail 'FROM=source needs a checkout. Clone the repository, and run "make install" there.'
+  from=release
+  version=$published_version
+else
+  cd "$(dirname "$0")/.."
+  version=$(sed -n '/^version = "/ { s/^[^"]*"\(.*\)"$/\1/p; q; }' Cargo.toml)
+fi
+# What an environment pins: the version of a download, or the commit of a build.
+release=$version
+case $(uname -s) in Darwin) os=darwin ;; *) os=linux ;; esac
+case $(uname -m) in arm64 | aarch64) platform=${os}_arm64 ;; *) platform=${os}_amd64 ;; esac
 # In the same filesystem, so that each program is replaced at once. The old one may be running.
-work=$(mktemp -d "$directory/.install.XXXXXX")
+work=$(mktemp -d "$store/.install.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/ready"
 
@@ -85,15 +101,27 @@ download() { # PROGRAM
     fail "$archive does not have the checksum of the release, so nothing was installed. Try again, and report it if it persists."
   if [ "$1" = $provider ]; then
     require unzip
-    unzip -p "$work/archive" "$1_v$version"
+    unzip -p "$work/archive" "$1_v$version" >"$work/ready/$1"
   else
-    tar -xzOf "$work/archive" "$1"
-  fi >"$work/ready/$1" || fail "Cannot unpack $archive. Check the free space in $directory."
+    tar -xzf "$work/archive" -C "$work/ready" "$1" address launcher.sh release.json
+  fi || fail "Cannot unpack $archive. Check the free space in $store."
 }
 
-clouds_in_use() {
-  sed -nE 's|.*provider_type *= "([a-z]+)".*|\1|p; s|.*source *= ".*/regions/[^/]+/([a-z]+)".*|\1|p' \
-    terraform/environments/*/regions.tf | sort -u | paste -s -d , -
+# Terraform and Flux read the modules and the GitOps tree of a build from its commit on the remote `origin`.
+describe_checkout() {
+  local url
+  rm -f "$work/ready/release.json"
+  if ! url=$(git config --get remote.origin.url) || ! release=$(git rev-parse --verify --quiet HEAD); then
+    echo 'warning: This checkout has no remote "origin", so other repositories cannot use it as their release.' >&2
+    release=local
+    return
+  fi
+  # Over HTTPS, and without credentials, because the URL is committed.
+  url=$(sed -E 's|^(https?://)[^/]*@|\1|; s|^ssh://([^/]*@)?([^/:]+)(:[0-9]+)?/|https://\2/|; s|^[^/:]+@([^/:]+):|https://\1/|' <<<"$url")
+  printf '{"version": "%s", "git": "%s", "commit": "%s"}\n' "$version" "$url" "$release" >"$work/ready/release.json"
+  if ! git diff --quiet HEAD || [ -z "$(git branch --remotes --contains HEAD)" ]; then
+    echo "warning: Other repositories only get what you have pushed to $url. Push your changes, and install again." >&2
+  fi
 }
 
 build() {
@@ -102,9 +130,9 @@ build() {
   for program in "${programs[@]}"; do
     options+=(--package "$program")
     [ "$program" = $provider ] || continue
-    clouds=${CLOUDS:-$(clouds_in_use)}
+    clouds=${CLOUDS:-aws,docker}
     for cloud in ${clouds//,/ }; do
-      [ -f "provider/clouds/$cloud/Cargo.toml" ] || fail "\`$cloud\` is not a cloud. Use $(clouds_in_use), or a part of that."
+      [ -f "provider/clouds/$cloud/Cargo.toml" ] || fail "\`$cloud\` is not a cloud. Use aws, digitalocean, docker or gcp."
       options+=(--features "$provider/$cloud")
     done
     echo "The provider will support: $clouds. To change that, set CLOUDS." >&2
@@ -114,16 +142,17 @@ build() {
   for program in "${programs[@]}"; do
     cp "${CARGO_TARGET_DIR:-target}/laptop/$program" "$work/ready/"
   done
+  cp provider/package/address provider/package/launcher.sh "$work/ready/"
+  describe_checkout
 }
 
 # Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/0120).
 install_for_terraform() {
   local home=$HOME/.terraform.d name=${provider}_v$version package
-  package=$home/plugins/$(cat provider/package/address)/$version/$platform
+  package=$home/plugins/$(cat "$store/$release/address")/$version/$platform
   mkdir -p "$package" "$home/inferadb"
-  install -m 755 "$work/ready/$provider" "$home/inferadb/draft"
-  mv -f "$home/inferadb/draft" "$home/inferadb/$name"
-  install -m 755 provider/package/launcher.sh "$home/inferadb/draft"
+  ln -sf "$store/$release/$provider" "$home/inferadb/$name"
+  install -m 755 "$store/$release/launcher.sh" "$home/inferadb/draft"
   mv -f "$home/inferadb/draft" "$package/$name"
   echo "Installed the provider for Terraform and OpenTofu in $home" >&2
 }
@@ -140,9 +169,11 @@ if [ "$from" != source ]; then
 fi
 [ "$from" != source ] || build
 
+chmod 755 "$work/ready/$plugin" "$work/ready/$provider"
+mkdir -p "$store/$release"
+mv -f "$work"/ready/* "$store/$release/"
 install_for_terraform
 for program in "${programs[@]}"; do
-  chmod 755 "$work/ready/$program"
-  mv -f "$work/ready/$program" "$directory/$program"
-  echo "Installed $directory/$program $version (${from:-release})" >&2
+  ln -sf "$store/$release/$program" "$directory/$program"
 done
+echo "Installed release $release in $directory" >&2

@@ -13,10 +13,11 @@ use super::archive::{self, Entry};
 use super::names::{self, RELEASE_FOLDER, REPOSITORY, TAG};
 
 /// The files keep their paths, so that a Git revision of this repository can take its place.
-const CONTENT: [&str; 10] = [
+const CONTENT: [&str; 11] = [
     "LICENSE",
     "flux",
     "terraform/modules",
+    "terraform/prices.yaml",
     "terraform/talos",
     ":!flux/clusters",
     ":!flux/observability",
@@ -25,6 +26,7 @@ const CONTENT: [&str; 10] = [
     ":!terraform/modules/*/tests/*",
     ":!*.md",
 ];
+const CONFIG: &[u8] = b"{}";
 const MANIFEST_TYPE: &str = "application/vnd.oci.image.manifest.v1+json";
 const CONFIG_TYPE: &str = "application/vnd.cncf.flux.config.v1+json";
 const CONTENT_TYPE: &str = "application/vnd.cncf.flux.content.v1.tar+gzip";
@@ -45,24 +47,16 @@ pub(super) struct Args {
 pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     names::check_tag(&args.tag)?;
     let content = content(shell)?;
+    let manifest = manifest(&content);
     let layout = args.release.join("artifact");
     shell.remove_path(&layout)?;
-    let manifest = json!({
-        "schemaVersion": 2,
-        "mediaType": MANIFEST_TYPE,
-        "config": write_blob(shell, &layout, CONFIG_TYPE, b"{}")?,
-        "layers": [write_blob(shell, &layout, CONTENT_TYPE, &content)?],
-        "annotations": {
-            "org.opencontainers.image.source": format!("https://github.com/{REPOSITORY}"),
-            "org.opencontainers.image.version": TAG,
-        },
-    });
-    let mut descriptor = write_blob(
-        shell,
-        &layout,
-        MANIFEST_TYPE,
-        &serde_json::to_vec(&manifest)?,
-    )?;
+    for blob in [CONFIG, &content, &manifest] {
+        shell.write_file(
+            layout.join("blobs").join(digest_of(blob).replace(':', "/")),
+            blob,
+        )?;
+    }
+    let mut descriptor = descriptor(MANIFEST_TYPE, &manifest);
     descriptor["annotations"] = json!({ "org.opencontainers.image.ref.name": TAG });
     let index = json!({ "schemaVersion": 2, "manifests": [descriptor] });
     shell.write_file(layout.join("index.json"), index.to_string())?;
@@ -114,11 +108,29 @@ fn content(shell: &Shell) -> Result<Vec<u8>> {
     archive::tar_gz(&entries, 6)
 }
 
-/// Returns the blob's descriptor.
-fn write_blob(shell: &Shell, layout: &Path, media_type: &str, content: &[u8]) -> Result<Json> {
-    let digest = hex::encode(Sha256::digest(content));
-    shell.write_file(layout.join("blobs/sha256").join(&digest), content)?;
-    Ok(
-        json!({ "mediaType": media_type, "digest": format!("sha256:{digest}"), "size": content.len() }),
-    )
+/// Returns the digest that the artifact of this checkout has.
+pub(super) fn digest(shell: &Shell) -> Result<String> {
+    Ok(digest_of(&manifest(&content(shell)?)))
+}
+
+fn manifest(content: &[u8]) -> Vec<u8> {
+    let manifest = json!({
+        "schemaVersion": 2,
+        "mediaType": MANIFEST_TYPE,
+        "config": descriptor(CONFIG_TYPE, CONFIG),
+        "layers": [descriptor(CONTENT_TYPE, content)],
+        "annotations": {
+            "org.opencontainers.image.source": format!("https://github.com/{REPOSITORY}"),
+            "org.opencontainers.image.version": TAG,
+        },
+    });
+    manifest.to_string().into()
+}
+
+fn descriptor(media_type: &str, blob: &[u8]) -> Json {
+    json!({ "mediaType": media_type, "digest": digest_of(blob), "size": blob.len() })
+}
+
+fn digest_of(blob: &[u8]) -> String {
+    format!("sha256:{}", hex::encode(Sha256::digest(blob)))
 }

@@ -4,6 +4,7 @@ mod archive;
 mod artifact;
 mod build;
 mod catalog;
+mod installer;
 mod names;
 mod package;
 mod platform;

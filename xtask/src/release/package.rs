@@ -15,7 +15,7 @@ use super::names::{
     self, PLUGIN, PROGRAMS_FOLDER, PROVIDER, RELEASE_FOLDER, REPOSITORY, TAG, VERSION,
 };
 use super::platform::Platform;
-use super::signature;
+use super::{installer, signature};
 
 const REGISTRY_MANIFEST: &str =
     "{\"version\": 1, \"metadata\": {\"protocol_versions\": [\"5.0\"]}}\n";
@@ -42,6 +42,9 @@ pub(super) struct Args {
     /// The repository that the plugin is downloaded from
     #[arg(long, value_name = "URL", default_value_t = format!("https://github.com/{REPOSITORY}"))]
     repository: String,
+    /// The OCI repository that `artifact --push` gets
+    #[arg(long, value_name = "REPOSITORY", default_value_t = format!("ghcr.io/{}", REPOSITORY.to_lowercase()))]
+    registry: String,
     /// From 0 (none) to 9 (smallest)
     #[arg(long, value_name = "LEVEL", default_value_t = 9, value_parser = clap::value_parser!(u32).range(..=9))]
     compression: u32,
@@ -52,8 +55,11 @@ type Files = BTreeMap<String, Vec<u8>>;
 
 pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     names::check_tag(&args.tag)?;
+    let is_secure = ["https://", "http://127.0.0.1:"]
+        .iter()
+        .any(|start| args.repository.starts_with(start));
     ensure!(
-        args.repository.starts_with("https://") && !args.repository.ends_with('/'),
+        is_secure && !args.repository.ends_with('/'),
         "`--repository` is `{}`. Use an https:// URL without a slash at the end.",
         args.repository
     );
@@ -189,6 +195,7 @@ fn plugin(
     earlier: Vec<Release>,
 ) -> Result<Files> {
     let mut files = Files::new();
+    let companions = installer::companions(shell, &args.repository, &args.registry)?;
     let mut downloads = Vec::new();
     for &platform in platforms {
         let name = if platform.is_windows() {
@@ -197,7 +204,7 @@ fn plugin(
             PLUGIN.to_owned()
         };
         let program = read_program(shell, &args.programs, platform, &name)?;
-        let entries = [
+        let mut entries = vec![
             license,
             Entry {
                 name: &name,
@@ -208,6 +215,11 @@ fn plugin(
         let (extension, content) = if platform.is_windows() {
             ("zip", archive::zip(&entries, args.compression)?)
         } else {
+            entries.extend(companions.iter().map(|(name, text)| Entry {
+                name,
+                mode: 0o644,
+                content: text.as_bytes(),
+            }));
             ("tar.gz", archive::tar_gz(&entries, args.compression)?)
         };
         let file = format!("{PLUGIN}_{VERSION}_{platform}.{extension}");
@@ -222,6 +234,10 @@ fn plugin(
     files.insert(
         format!("{PLUGIN}_{VERSION}_checksums.txt"),
         checksums(&files),
+    );
+    files.insert(
+        "install.sh".to_owned(),
+        installer::script(shell, &args.repository)?.into(),
     );
     files.insert(
         "inferadb.yaml".to_owned(),

@@ -68,7 +68,7 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
         [
             &[file("checksums.txt")],
             &archives[..],
-            &["inferadb.yaml".to_owned()]
+            &["inferadb.yaml".to_owned(), "install.sh".to_owned()]
         ]
         .concat()
     );

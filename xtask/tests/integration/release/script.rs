@@ -7,10 +7,14 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 use std::{env, fs, thread};
 
+use serde_json::{Value as Json, json};
 use test_support::repository;
 
 use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION, names};
-use crate::task::{fails, succeeds};
+use crate::checkout::git;
+use crate::task::{fails, succeeds, xtask};
+
+const RELEASES: &str = "home/.local/share/inferadb/releases";
 
 /// Records its arguments, and writes the programs of a build.
 const CARGO: &str = r#"#!/bin/sh
@@ -109,6 +113,15 @@ impl Release {
             .collect()
     }
 
+    fn description(&self, name: &str) -> Json {
+        serde_json::from_str(
+            &self
+                .fixture
+                .text(&format!("{RELEASES}/{name}/release.json")),
+        )
+        .unwrap()
+    }
+
     fn cargo_calls(&self) -> Vec<String> {
         fs::read_to_string(self.fixture.path("target.log"))
             .unwrap_or_default()
@@ -196,13 +209,14 @@ fn a_damaged_release_or_an_outage_changes_nothing() {
     );
     fails(&mut release.install(), "has no checksums");
     assert_eq!(release.installed(), both(b"earlier"));
-    assert!(!release.fixture.path("home").exists());
+    assert_eq!(names(&release.fixture.path("home")), [".local"]);
+    assert!(names(&release.fixture.path(RELEASES)).is_empty());
     assert!(release.cargo_calls().is_empty());
 }
 
 #[test]
 #[ignore = "needs unzip"]
-fn builds_the_clouds_in_use_if_there_is_no_release() {
+fn builds_the_default_clouds_if_there_is_no_release() {
     let release = Release::serve();
     let build = format!(
         "build --locked --profile laptop --no-default-features --package {PLUGIN} --package \
@@ -249,4 +263,67 @@ fn downloads_nothing_unless_it_is_told_where_releases_are() {
     succeeds(&mut install);
     assert_eq!(release.installed(), both(b"built\n"));
     fails(install.env("FROM", "release"), "No release is published");
+}
+
+#[test]
+#[ignore = "needs unzip"]
+fn the_published_script_needs_no_checkout_and_pins_the_signed_artifact() {
+    let release = Release::serve();
+    let fixture = &release.fixture;
+    let in_checkout = release.install();
+    let variables = in_checkout
+        .get_envs()
+        .filter_map(|(name, value)| Some((name, value?)));
+    let script = fs::File::open(fixture.path("release/plugin/install.sh")).unwrap();
+    succeeds(
+        Command::new("bash")
+            .stdin(script)
+            .current_dir(fixture.path(""))
+            .env_clear()
+            .envs(variables),
+    );
+    assert_eq!(
+        fs::read(fixture.path("home/.fluxcd/plugins").join(PLUGIN)).unwrap(),
+        ELF_AMD64
+    );
+    let digest =
+        succeeds(xtask(repository(), &["release", "artifact", "--release"]).arg(fixture.path("")));
+    let description = release.description(VERSION);
+    assert_eq!(description["digest"], digest.trim());
+    assert!(
+        description["signer"]
+            .as_str()
+            .unwrap()
+            .ends_with(&format!("/release.yaml@refs/tags/v{VERSION}"))
+    );
+}
+
+#[test]
+fn each_build_keeps_its_commit_and_never_the_credentials_of_its_remote() {
+    let release = Release::serve();
+    let clone = release.fixture.path("clone");
+    fs::create_dir(&clone).unwrap();
+    git(&clone, &["init", "--quiet"]);
+    let remotes = [
+        "git@example.com:a/b.git",
+        "ssh://git@example.com:22/a/b.git",
+        "https://me:p@ss@example.com/a/b.git",
+    ];
+    let commits = remotes.map(|remote| {
+        git(&clone, &["config", "remote.origin.url", remote]);
+        git(&clone, &["commit", "--allow-empty", "--message", "Change"]);
+        succeeds(
+            release
+                .install()
+                .env("FROM", "source")
+                .env("GIT_DIR", clone.join(".git")),
+        );
+        git(&clone, &["rev-parse", "HEAD"]).trim().to_owned()
+    });
+    for commit in commits {
+        assert_eq!(
+            release.description(&commit),
+            json!({ "version": VERSION, "git": "https://example.com/a/b.git", "commit": commit })
+        );
+    }
 }
