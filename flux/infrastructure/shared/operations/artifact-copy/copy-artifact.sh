@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Succeeds once the ConfigMap `artifact-copy` has the current artifact of the GitRepository `flux-system`.
+# Succeeds once ConfigMaps have the current artifacts of the repository and of the release.
 # It writes files into the current directory. Usage: copy-artifact.sh API_URL SERVICE_ACCOUNT_DIRECTORY
 set -euo pipefail
 
 server=$1
 account=$2
-source=apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/flux-system
-copy=api/v1/namespaces/flux-system/configmaps/artifact-copy
+sources=apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system
+layer=apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/sources
 request=(curl --silent --show-error --fail --max-time 20)
 
 api() { # PATH [OPTION...]
@@ -18,27 +18,40 @@ fail() {
   exit 1
 }
 
-api "$source" >source.json
-url=$(jq --exit-status --raw-output .status.artifact.url source.json) || fail 'Flux has no artifact.'
-digest=$(jq --exit-status --raw-output .status.artifact.digest source.json)
-# Commits with the same content have the same digest, but source-controller looks for the name.
-file=${url##*/}
+save() { # SOURCE CONFIG_MAP
+  local copy=api/v1/namespaces/flux-system/configmaps/$2 url digest file saved
+  api "$sources/$1" >source.json
+  url=$(jq --exit-status --raw-output .status.artifact.url source.json) || fail "Flux has no artifact of $1."
+  digest=$(jq --exit-status --raw-output .status.artifact.digest source.json)
+  # Commits with the same content have the same digest, but source-controller looks for the path.
+  # A key has no slash or colon. The init container in the FluxInstance reverses this.
+  file=$(jq --raw-output .status.artifact.path source.json | sed 's|/|_|g; s|:|--|')
 
-saved=$(api "$copy" --header 'Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1' |
-  jq --raw-output '.metadata.annotations["inferadb.com/artifact"]') || saved=unknown
-[ "$saved" != "$file@$digest" ] || exit 0
+  saved=$(api "$copy" --header 'Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1' |
+    jq --raw-output '.metadata.annotations["inferadb.com/artifact"]') || saved=unknown
+  [ "$saved" != "$file@$digest" ] || return 0
 
-"${request[@]}" --output artifact "$url"
-[ "sha256:$(sha256sum artifact | cut -d ' ' -f 1)" = "$digest" ] || fail 'The download does not have the digest of the artifact.'
-[ "$(wc -c <artifact)" -le 1048576 ] || fail 'The artifact exceeds the 1 MiB of a ConfigMap. Exclude files in .sourceignore.'
+  "${request[@]}" --output artifact "$url"
+  [ "sha256:$(sha256sum artifact | cut -d ' ' -f 1)" = "$digest" ] || fail 'The download does not have the digest of the artifact.'
+  [ "$(wc -c <artifact)" -le 1048576 ] || fail 'The artifact exceeds the 1 MiB of a ConfigMap. Exclude files in .sourceignore.'
 
-base64 <artifact | tr -d '\n' | jq --raw-input --slurp --arg file "$file" --arg digest "$digest" '{
-  apiVersion: "v1",
-  kind: "ConfigMap",
-  metadata: {name: "artifact-copy", annotations: {"inferadb.com/artifact": "\($file)@\($digest)"}},
-  binaryData: {($file): .}
-}' >copy.json
-# Server-side apply removes the previous file.
-api "$copy?fieldManager=artifact-copy&force=true" --request PATCH --header 'Content-Type: application/apply-patch+yaml' \
-  --data-binary @copy.json --output /dev/null
-echo "Saved $file."
+  base64 <artifact | tr -d '\n' | jq --raw-input --slurp --arg name "$2" --arg file "$file" --arg digest "$digest" '{
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: {name: $name, annotations: {"inferadb.com/artifact": "\($file)@\($digest)"}},
+    binaryData: {($file): .}
+  }' >copy.json
+  # Server-side apply removes the previous file.
+  api "$copy?fieldManager=artifact-copy&force=true" --request PATCH --header 'Content-Type: application/apply-patch+yaml' \
+    --data-binary @copy.json --output /dev/null
+  echo "Saved $file."
+}
+
+save gitrepositories/flux-system artifact-copy
+release=$(api "$layer" | jq --raw-output '.spec.sourceRef | "\(.kind)/\(.name)"')
+case $release in
+  GitRepository/flux-system) ;; # The repository has the GitOps tree itself.
+  GitRepository/release) save gitrepositories/release release-copy ;;
+  OCIRepository/release) save ocirepositories/release release-copy ;;
+  *) fail "The layers read the unknown source $release." ;;
+esac

@@ -11,13 +11,17 @@ metadata:
   namespace: flux-system
 rules:
   - apiGroups: [source.toolkit.fluxcd.io]
-    resources: [gitrepositories]
-    resourceNames: [flux-system]
+    resources: [gitrepositories, ocirepositories]
+    resourceNames: [flux-system, release]
+    verbs: [get]
+  - apiGroups: [kustomize.toolkit.fluxcd.io]
+    resources: [kustomizations]
+    resourceNames: [sources]
     verbs: [get]
   # This gives no say in what Flux applies: source-controller deletes a file that does not have the digest in its status.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [artifact-copy]
+    resourceNames: [artifact-copy, release-copy]
     verbs: [get, create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
