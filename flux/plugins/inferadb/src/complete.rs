@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use clap::{Arg, Command};
-use inferadb_environment::new_region;
+use inferadb_environment::Environment;
 use inferadb_fleet::clusters;
 use inferadb_fleet::repository::git::{enclosing_repository, git};
 use inferadb_fleet::repository::tree::Tree;
@@ -95,9 +95,9 @@ fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
     };
     match name.as_str() {
         "diff" => (with_prefix(revisions(before), last), NO_FILES),
-        // The name is new.
-        "new-region" => (Vec::new(), NO_FILES),
-        _ if takes("ENV") => (with_prefix(environments(before), last), NO_FILES),
+        _ if takes("ENV") || takes("ENVIRONMENT") => {
+            (with_prefix(environments(before), last), NO_FILES)
+        }
         _ if takes("CLUSTER") => {
             let clusters = clusters(before)
                 .into_iter()
@@ -145,16 +145,9 @@ fn complete_value(option: &Arg, prefix: &str, before: &[String]) -> (Candidates,
         "cluster" => (with_prefix(clusters(before), prefix), NO_FILES),
         "repo" | "clusters" => (Vec::new(), FOLDERS),
         "env" => (with_prefix(environments(before), prefix), NO_FILES),
-        "set"
-        | "strip"
-        | "kube-version"
-        | "api-versions"
-        | "provider-region"
-        | "zones"
-        | "backup-replica-region"
-        | "cidr"
-        | "pod-cidr"
-        | "service-cidr" => (Vec::new(), NO_FILES),
+        "set" | "strip" | "kube-version" | "api-versions" | "region" | "region-name" | "to" => {
+            (Vec::new(), NO_FILES)
+        }
         _ => (Vec::new(), FILES),
     }
 }
@@ -198,10 +191,10 @@ fn clusters(words: &[String]) -> Candidates {
 }
 
 fn environments(words: &[String]) -> Candidates {
-    let names = new_region::environment_names(&repository(words));
+    let names = Environment::names(&repository(words)).unwrap_or_default();
     names
         .into_iter()
-        .map(|name| (name.clone(), format!("{}/{name}", new_region::ENVIRONMENTS)))
+        .map(|name| (name.clone(), format!("environments/{name}.yaml")))
         .collect()
 }
 

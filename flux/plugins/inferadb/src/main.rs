@@ -7,7 +7,6 @@ mod complete;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use inferadb_environment::new_region::{self, NewRegionArgs};
 use inferadb_operations::Log;
 use inferadb_terminal::{Status, output};
 
@@ -37,7 +36,6 @@ enum Command {
     Operations(inferadb_operations::Command),
     #[command(flatten)]
     Fleet(inferadb_fleet::Command),
-    NewRegion(NewRegionArgs),
 }
 
 fn main() -> ExitCode {
@@ -67,10 +65,15 @@ fn main() -> ExitCode {
             };
         }
     };
+    if let Command::Operations(command) = &cli.command
+        && let Err(error) = command.hand_over()
+    {
+        output::print_error(&error.to_string());
+        return error.status().into();
+    }
     let transcript_name = match &cli.command {
         Command::Operations(command) => command.transcript_name(),
         Command::Fleet(_) => None,
-        Command::NewRegion(_) => Some("new-region"),
     };
     let log = Log::start(cli.verbose, transcript_name, &arguments);
     let status = match &cli.command {
@@ -81,7 +84,6 @@ fn main() -> ExitCode {
             inferadb_environment::GUARDED_SETTINGS,
             inferadb_operations::check_programs,
         ),
-        Command::NewRegion(args) => new_region::run(args),
     };
     if output::is_incomplete() {
         Status::Failure.into()

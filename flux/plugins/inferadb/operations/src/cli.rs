@@ -5,17 +5,21 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::{Status, output};
 
 use crate::commands::{
-    backup, bootstrap, chaos, destroy, drill, failback, failover, init, kubeconfig, restore,
-    secrets, smoke, status, support_bundle,
+    apply, backup, bootstrap, chaos, destroy, drill, failback, failover, init, kubeconfig, plan,
+    restore, secrets, smoke, status, support_bundle, upgrade,
 };
 use crate::log::Log;
+use crate::releases;
 
 /// The commands for running clusters.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    Init(init::InitArgs),
+    Init(Box<init::InitArgs>),
     Bootstrap(bootstrap::BootstrapArgs),
+    Plan(plan::PlanArgs),
+    Apply(apply::ApplyArgs),
+    Upgrade(upgrade::UpgradeArgs),
     Status(status::StatusArgs),
     Smoke(smoke::SmokeArgs),
     Kubeconfig(kubeconfig::KubeconfigArgs),
@@ -32,13 +36,53 @@ pub enum Command {
 }
 
 impl Command {
-    /// Returns the name of its transcript, if it changes something.
+    /// Replaces this process with the plugin of the release that the environment pins, unless
+    /// this is that plugin.
+    pub fn hand_over(&self) -> Result<()> {
+        let (repository, environment) = match self {
+            Self::Upgrade(args) => (&args.repository, &args.environment),
+            Self::Init(args) => (&args.repository, &args.environment),
+            Self::Bootstrap(args) => (&args.repository, &args.environment),
+            Self::Plan(args) => (&args.repository, &args.environment),
+            Self::Apply(args) => (&args.repository, &args.environment),
+            Self::Drill(args) => (&args.common.repository, &args.environment),
+            Self::Destroy(args) => (&args.repository, &args.environment),
+            Self::Failover(failover::FailoverArgs {
+                environment,
+                common,
+                ..
+            })
+            | Self::Failback(failback::FailbackArgs {
+                environment,
+                common,
+                ..
+            }) => {
+                // A missing release must not stop a failover.
+                if let Err(error) = releases::hand_over(&common.repository.root()?, environment) {
+                    output::print_warning(&format!(
+                        "{}, so this plugin continues.",
+                        error.problem()
+                    ));
+                }
+                return Ok(());
+            }
+            _ => return Ok(()),
+        };
+        releases::hand_over(&repository.root()?, environment)
+    }
+
+    /// Returns the name of its transcript, unless it only reads, or only writes files of which
+    /// Git keeps the history.
     pub fn transcript_name(&self) -> Option<&'static str> {
         match self {
-            Self::Status(_) | Self::SupportBundle(_) => None,
+            Self::Init(_)
+            | Self::Plan(_)
+            | Self::Upgrade(_)
+            | Self::Status(_)
+            | Self::SupportBundle(_) => None,
             Self::Secrets(args) => (!args.is_list()).then_some("secrets"),
             Self::Backup(args) => (!args.is_list()).then_some("backup"),
-            Self::Init(_) => Some("init"),
+            Self::Apply(_) => Some("apply"),
             Self::Bootstrap(_) => Some("bootstrap"),
             Self::Smoke(_) => Some("smoke"),
             Self::Kubeconfig(_) => Some("kubeconfig"),
@@ -68,10 +112,7 @@ pub fn run(command: &Command, log: &Log) -> Status {
         Err(error) => Err(Error::new(format!("cannot start: {error}"))),
     };
     let status = result.unwrap_or_else(|error| {
-        // The errors of `init` are about its input, and its transcript adds nothing to them.
-        if let Some(path) = log.transcript()
-            && !matches!(command, Command::Init(_))
-        {
+        if let Some(path) = log.transcript() {
             output::print_note(&format!("the transcript is in `{}`", path.display()));
         }
         output::print_error(&error.to_string());
@@ -85,6 +126,9 @@ async fn dispatch(command: &Command) -> Result<Status> {
     match command {
         Command::Init(args) => Box::pin(init::run(args)).await,
         Command::Bootstrap(args) => Box::pin(bootstrap::run(args)).await,
+        Command::Plan(args) => Box::pin(plan::run(args)).await,
+        Command::Apply(args) => Box::pin(apply::run(args)).await,
+        Command::Upgrade(args) => Box::pin(upgrade::run(args)).await,
         Command::Status(args) => Box::pin(status::run(args)).await,
         Command::Smoke(args) => Box::pin(smoke::run(args)).await,
         Command::Kubeconfig(args) => Box::pin(kubeconfig::kubeconfig(args)).await,

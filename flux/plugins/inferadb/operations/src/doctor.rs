@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use inferadb_environment::new_region::environment_names;
+use inferadb_environment::Environment;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::provider::Provider;
@@ -10,7 +10,7 @@ use crate::terraform::Tool;
 
 /// Describes Terraform and the provider, or says why they cannot be used.
 pub fn check_programs(repository: &Path) -> Vec<Result<String>> {
-    if environment_names(repository).is_empty() {
+    if Environment::names(repository).is_ok_and(|names| names.is_empty()) {
         return Vec::new();
     }
     match tokio::runtime::Builder::new_current_thread()

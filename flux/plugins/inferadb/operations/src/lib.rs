@@ -4,7 +4,8 @@
 //! finds its clusters in the repository (`fleet`), gets credentials from the provider's binary
 //! (`provider`), and then uses their API (`kubernetes`). kubectl's current context is never used.
 //! Results go to standard output (`output`), and progress to standard error (`progress`). `init`,
-//! `bootstrap` and `destroy` work on a whole environment (`deployment`), with `terraform`.
+//! `bootstrap`, `plan`, `apply`, `upgrade` and `destroy` work on a whole environment (`deployment`),
+//! with `terraform`, `git` and the installed `releases`. `preview` is the report of a plan.
 //! `recovery` has the procedures for the `database`. `log` writes the transcript.
 
 mod certificates;
@@ -15,15 +16,19 @@ mod deployment;
 mod doctor;
 pub mod duration;
 pub mod fleet;
+mod git;
 pub mod kubernetes;
 mod log;
 pub mod output;
+mod preview;
 pub mod process;
 pub mod progress;
 pub mod prompt;
 pub mod provider;
+mod readiness;
 mod recovery;
 mod redaction;
+mod releases;
 mod remote;
 mod rotation;
 pub mod secret;

@@ -38,14 +38,17 @@ impl OutputArgs {
     pub fn print(self, report: &impl Report) -> Result<()> {
         output::print(&match self.output {
             Format::Text => escape_lines(&report.text()),
-            Format::Json => {
-                serde_json::to_string_pretty(report)
-                    .map_err(|error| Error::new(format!("cannot write JSON: {error}")))?
-                    + "\n"
-            }
+            Format::Json => to_json(report)?,
         });
         Ok(())
     }
+}
+
+/// Returns indented JSON, with a line break at its end.
+pub(crate) fn to_json(value: &impl Serialize) -> Result<String> {
+    serde_json::to_string_pretty(value)
+        .map(|text| text + "\n")
+        .map_err(|error| Error::new(format!("cannot write JSON: {error}")))
 }
 
 /// Text in aligned columns.

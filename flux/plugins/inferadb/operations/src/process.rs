@@ -224,6 +224,15 @@ impl Program {
     }
 }
 
+/// Runs a function that reads files or the network, without stopping the progress display.
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    tokio::task::spawn_blocking(work)
+        .await
+        .map_err(|error| Error::new(format!("a task has failed: {error}")))?
+}
+
 async fn write_input(pipe: Option<ChildStdin>, input: Option<Secret>) {
     if let (Some(mut pipe), Some(input)) = (pipe, input) {
         // If the program does not read it, its exit code says why.

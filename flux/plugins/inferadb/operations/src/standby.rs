@@ -41,7 +41,7 @@ pub enum Need {
     Secrets,
     /// Their images, on the nodes.
     Images,
-    /// Flux' copy of the repository, and the controllers that apply it.
+    /// Flux' copies of the repository and the release, and the controllers that apply them.
     Artifact,
 }
 
@@ -171,6 +171,12 @@ async fn missing_artifact(api: &Kubernetes) -> Result<Vec<String>> {
     let source = api.get(kinds::GIT_REPOSITORY, FLUX, "flux-system").await?;
     if source.is_none_or(|source| source.text("/status/artifact/digest").is_none()) {
         causes.push("Flux has no artifact of the repository".to_owned());
+    }
+    for kind in [kinds::GIT_REPOSITORY, kinds::OCI_REPOSITORY] {
+        let release = api.get(kind, FLUX, "release").await?;
+        if release.is_some_and(|source| source.text("/status/artifact/digest").is_none()) {
+            causes.push("Flux has no artifact of the release".to_owned());
+        }
     }
     for name in ["source-controller", "kustomize-controller"] {
         let controller = api.get(kinds::DEPLOYMENT, FLUX, name).await?;

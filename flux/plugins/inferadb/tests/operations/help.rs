@@ -8,6 +8,7 @@ fn every_command_has_examples_exit_codes_and_json() {
     let reference = [
         include_str!("../../../../../docs/operating-clusters.md"),
         include_str!("../../../../../docs/database-commands.md"),
+        include_str!("../../../../../docs/changing-an-environment.md"),
     ]
     .concat();
     let for_clusters = [
@@ -28,12 +29,15 @@ fn every_command_has_examples_exit_codes_and_json() {
         "backup now",
         "restore",
         "drill",
+        "plan",
+        "apply",
+        "upgrade",
     ]) {
         let help = workspace
             .run(&format!("{command} --help"))
             .exits(0)
             .says("Exit codes: 0")
-            .says("[possible values: text, json]");
+            .says("[possible values: text, json");
         let help = help
             .says("Examples:")
             .says(&format!("  flux inferadb {command}"))

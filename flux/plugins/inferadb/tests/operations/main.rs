@@ -7,6 +7,7 @@
     reason = "tests"
 )]
 
+mod apply;
 mod bootstrap;
 mod connection;
 mod credentials;

@@ -15,6 +15,8 @@ fn only_changing_commands_write_a_private_transcript() {
         "backup list a",
         "support-bundle a",
         "build",
+        "init a",
+        "plan a",
     ] {
         workspace
             .run(&format!("{command} --verbose"))
@@ -22,16 +24,15 @@ fn only_changing_commands_write_a_private_transcript() {
     }
     assert!(!workspace.path(FOLDER).exists());
     for command in [
-        "init a",
+        "apply a",
         "bootstrap a",
         "destroy a",
         "failover a --to b",
         "failback a",
         "restore a --to latest",
-        "drill",
+        "drill a",
         "backup now a",
         "secrets rotate engine",
-        "new-region lon1 --provider aws --env a",
     ] {
         let run = workspace.run(command).exits(2).hides(&["DEBUG"]);
         let transcripts = workspace.transcripts();

@@ -37,6 +37,43 @@ impl Workspace {
         workspace
     }
 
+    /// Returns an empty clone, with credentials for an account. `https://git.example/NAME` is the
+    /// folder `home/NAME`. Its Terraform does nothing.
+    pub(crate) fn with_remote() -> Self {
+        let workspace = Self::new();
+        let zone = json!({ "id": "Z1", "name_servers": [] });
+        let account = json!({ "id": "111111111111", "has_bucket": true, "zone": zone, "quotas": [], "resources": [] });
+        workspace.write("provider/account", &account.to_string());
+        workspace.write("provider/version", env!("CARGO_PKG_VERSION"));
+        let home = workspace.path("home").display().to_string();
+        workspace.write(
+            "home/.gitconfig",
+            &format!(
+                "[user]\nname = a\nemail = a@example.com\n[init]\ndefaultBranch = main\n\
+                 [url \"{home}/\"]\ninsteadOf = https://git.example/\n"
+            ),
+        );
+        workspace.install("terraform", "#!/bin/sh\necho Terraform v1.11.0\n");
+        workspace.shell("git init -q && git init -q --bare home/fork.git && git remote add origin https://git.example/fork.git");
+        workspace.write(".git/info/exclude", "/home\n/provider\n");
+        workspace
+    }
+
+    /// Adds the files that the plugin reads from the release `local`.
+    pub(crate) fn add_local_release(&self) {
+        let source = test_support::repository().display();
+        self.shell(&format!(
+            "tar -C '{source}' -c flux/components/cluster flux/infrastructure/base/observability \
+             flux/infrastructure/trial terraform/prices.yaml | tar -x"
+        ));
+    }
+
+    /// Puts a script on the plugin's `PATH`.
+    pub(crate) fn install(&self, name: &str, script: &str) {
+        self.write("home/bin/draft", script);
+        self.shell(&format!("install home/bin/draft home/bin/{name}"));
+    }
+
     pub(crate) fn path(&self, path: &str) -> PathBuf {
         self.folder.path().join(path)
     }
@@ -56,6 +93,7 @@ impl Workspace {
     pub(crate) fn shell(&self, script: &str) -> String {
         let output = Command::new("sh")
             .args(["-ec", script])
+            .env("HOME", self.path("home"))
             .current_dir(self.folder.path())
             .output()
             .unwrap();
@@ -118,14 +156,23 @@ impl Workspace {
 
     /// Prepares the plugin, with nothing of the user's environment but `PATH`.
     pub(crate) fn command(&self, arguments: &str) -> Command {
-        let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_flux-inferadb")));
+        self.command_of(Path::new(env!("CARGO_BIN_EXE_flux-inferadb")), arguments)
+    }
+
+    pub(crate) fn command_of(&self, plugin: &Path, arguments: &str) -> Command {
+        let path = format!(
+            "{}:{}",
+            self.path("home/bin").display(),
+            std::env::var("PATH").unwrap()
+        );
+        let mut command = Command::new(plugin);
         command
             .args(arguments.split_whitespace())
             .current_dir(self.folder.path())
             .stdin(Stdio::null());
         command
             .env_clear()
-            .env("PATH", std::env::var_os("PATH").unwrap())
+            .env("PATH", path)
             .env("HOME", self.path("home"));
         command.env("INFERADB_PROVIDER", self.path("provider/run"));
         command

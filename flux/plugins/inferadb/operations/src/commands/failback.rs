@@ -10,8 +10,9 @@ use serde::Serialize;
 use super::abort;
 use crate::database::Bucket;
 use crate::fleet::Fleet;
+use crate::git::Branch;
 use crate::output::Report;
-use crate::recovery::{Branch, LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
+use crate::recovery::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
 
 /// Make a region a standby of the one with the newest data.
 ///
@@ -32,7 +33,7 @@ use crate::recovery::{Branch, LeaseArgs, RecoveryArgs, Region, Regions, Session,
 pub struct FailbackArgs {
     /// Environment, such as `production`
     #[arg(value_name = "ENVIRONMENT")]
-    environment: String,
+    pub(crate) environment: String,
     /// Region that becomes a standby [default: the only one that is not active]
     #[arg(long, value_name = "REGION")]
     region: Option<String>,
@@ -45,7 +46,7 @@ pub struct FailbackArgs {
     #[command(flatten)]
     lease: LeaseArgs,
     #[command(flatten)]
-    common: RecoveryArgs,
+    pub(crate) common: RecoveryArgs,
 }
 
 #[derive(Serialize)]
@@ -134,7 +135,7 @@ impl FailbackArgs {
 /// Returns the branch, if Git answers and agrees with the data. Fails for a checkout that is behind
 /// it, and so may not know all regions.
 async fn current_branch(fleet: &Fleet, active: &Region) -> Result<Option<Branch>> {
-    let Ok(branch) = Branch::fetch(fleet, active).await else {
+    let Ok(branch) = Branch::synced_by(fleet, active).await else {
         return Ok(None);
     };
     if !branch.is_active(&active.cluster).await? {

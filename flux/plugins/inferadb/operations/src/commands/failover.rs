@@ -13,9 +13,10 @@ use super::abort;
 use crate::database;
 use crate::duration::{self, short};
 use crate::fleet::{Fleet, Role};
+use crate::git::Branch;
 use crate::output::{Report, Table};
 use crate::recovery::{
-    Branch, LeaseArgs, LossReport, Proposal, RecoveryArgs, Region, Regions, Session, resumable,
+    LeaseArgs, LossReport, Proposal, RecoveryArgs, Region, Regions, Session, resumable,
 };
 use crate::smoke::{self, Target, TargetArgs};
 use crate::standby;
@@ -48,7 +49,7 @@ const READING_TIME: Duration = Duration::from_mins(2);
 pub struct FailoverArgs {
     /// Environment, such as `production`
     #[arg(value_name = "ENVIRONMENT")]
-    environment: String,
+    pub(crate) environment: String,
     /// Region that becomes active
     #[arg(long, value_name = "REGION")]
     to: String,
@@ -76,7 +77,7 @@ pub struct FailoverArgs {
     #[command(flatten)]
     lease: LeaseArgs,
     #[command(flatten)]
-    common: RecoveryArgs,
+    pub(crate) common: RecoveryArgs,
     #[command(flatten)]
     target: TargetArgs,
 }
@@ -235,7 +236,7 @@ async fn finish(
     let state = target.state().await?;
     // The region serves without the commit, so a failure of Git does not stop the report.
     let branch = async {
-        let mut branch = Branch::fetch(fleet, target).await?;
+        let mut branch = Branch::synced_by(fleet, target).await?;
         branch.activate(&target.cluster).await.map(|()| branch)
     };
     let branch = branch

@@ -1,6 +1,7 @@
 //! The commands, one module each, with their arguments and help.
 
 mod abort;
+pub(crate) mod apply;
 pub(crate) mod backup;
 pub(crate) mod bootstrap;
 pub(crate) mod chaos;
@@ -10,8 +11,10 @@ pub(crate) mod failback;
 pub(crate) mod failover;
 pub(crate) mod init;
 pub(crate) mod kubeconfig;
+pub(crate) mod plan;
 pub(crate) mod restore;
 pub(crate) mod secrets;
 pub(crate) mod smoke;
 pub(crate) mod status;
 pub(crate) mod support_bundle;
+pub(crate) mod upgrade;

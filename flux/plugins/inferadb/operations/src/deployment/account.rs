@@ -2,6 +2,7 @@
 //! it.
 
 use clouds::{ProviderType, Quota};
+use inferadb_environment::terraform::{Backend, account_backend, region_backend};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 
@@ -40,15 +41,23 @@ pub(crate) struct Resource {
     /// Whether it is a backup store that `destroy` has kept.
     #[serde(default)]
     pub(crate) is_kept: bool,
+    /// The InferaDB region. Several can share a cloud region.
+    region: Option<String>,
+}
+
+impl Resource {
+    pub(crate) fn belongs_to(&self, cluster: &Cluster) -> bool {
+        self.region.as_ref() == Some(&cluster.region)
+    }
 }
 
 impl Account {
     /// Returns the ID of the account that the user's credentials belong to.
-    pub(crate) async fn id_of_credentials(
-        provider: &Provider,
-        cluster: &Cluster,
-    ) -> Result<String> {
-        Ok(Self::read(at_home(provider, cluster)).await?.id)
+    pub(crate) async fn id_in(aws_region: &str) -> Result<String> {
+        let command = Provider::locate()?.command("account");
+        Ok(Self::read(command.arg(format!("aws/{aws_region}")))
+            .await?
+            .id)
     }
 
     /// Returns the DigitalOcean team that the user's token belongs to. It is the same in all
@@ -70,7 +79,7 @@ impl Account {
         cluster: &Cluster,
         expected: Option<&str>,
     ) -> Result<()> {
-        let actual = Self::id_of_credentials(provider, cluster).await?;
+        let actual = Self::read(at_home(provider, cluster)).await?.id;
         let name = &cluster.environment;
         let Some(expected) = expected.filter(|expected| *expected != actual) else {
             return Ok(());
@@ -136,17 +145,17 @@ fn at_home(provider: &Provider, cluster: &Cluster) -> Program {
 }
 
 impl Deployment {
-    /// Fails unless the credentials work and belong to the environment's accounts. Terraform needs
-    /// those of all its regions.
-    pub(crate) async fn check_credentials(&self, cluster: &Cluster) -> Result<()> {
-        Account::check_credentials(&self.provider, cluster, self.values.text("account")).await?;
+    /// Fails unless the credentials work and belong to the accounts of these clusters.
+    pub(crate) async fn check_credentials(&self, clusters: &[&Cluster]) -> Result<()> {
+        if let Some(cluster) = clusters.first() {
+            Account::check_credentials(&self.provider, cluster, self.account_id()).await?;
+        }
         // Google's project is the one that we select.
-        let on_digitalocean = self
-            .clusters()?
-            .into_iter()
-            .chain([cluster])
+        let on_digitalocean = clusters
+            .iter()
             .find(|it| it.provider_type == ProviderType::DigitalOcean);
-        let Some((cluster, expected)) = on_digitalocean.zip(self.values.text("digitalocean_team"))
+        let Some((cluster, expected)) =
+            on_digitalocean.zip(self.settings().digitalocean_team.as_deref())
         else {
             return Ok(());
         };
@@ -166,19 +175,23 @@ impl Deployment {
 
     /// Describes where clusters are, such as `in the AWS account 123456789012`.
     pub(crate) fn place(&self, clusters: &[&Cluster]) -> String {
-        let Some(account) = self.values.text("account") else {
+        let Some(account) = self.account_id() else {
             return "on Docker".to_owned();
         };
         let mut accounts = vec![format!("in the AWS account {account}")];
-        for (cloud, noun, key) in [
-            (ProviderType::Gcp, "Google Cloud project", "gcp_project"),
+        for (cloud, noun, id) in [
+            (
+                ProviderType::Gcp,
+                "Google Cloud project",
+                &self.settings().gcp_project,
+            ),
             (
                 ProviderType::DigitalOcean,
                 "DigitalOcean team",
-                "digitalocean_team",
+                &self.settings().digitalocean_team,
             ),
         ] {
-            let id = self.values.text(key).filter(|_| {
+            let id = id.as_ref().filter(|_| {
                 clusters
                     .iter()
                     .any(|cluster| cluster.provider_type == cloud)
@@ -189,11 +202,15 @@ impl Deployment {
     }
 
     /// Returns the options that describe what a cluster and its region consume.
-    fn demand(&self, cluster: &Cluster) -> Result<Vec<String>> {
+    async fn demand(&self, cluster: &Cluster) -> Result<Vec<String>> {
         let environment = &self.environment;
-        let volumes = environment.volumes(&self.values)?;
-        let nat_zones = environment.nat_gateways();
-        let is_internal = nat_zones > 0.0 && !environment.has_public_endpoint(&self.values);
+        let region = self.region(cluster)?;
+        let owned = region.clone();
+        let volumes = self
+            .read(move |environment| environment.volumes(&owned))
+            .await?;
+        let nat_zones = environment.nat_gateways(region);
+        let is_internal = nat_zones > 0.0 && !self.settings().has_public_endpoint();
         let mut options = vec![
             format!("--region={}", cluster.region),
             format!("--nat-zones={nat_zones}"),
@@ -208,7 +225,7 @@ impl Deployment {
             format!("--volumes={}", volumes.count),
             format!("--volume-gib={}", volumes.gib.ceil()),
         ];
-        for pool in environment.pools(&self.values, cluster.provider_type) {
+        for pool in environment.pools(region) {
             for (option, [count, _]) in [("--nodes", pool.on_demand), ("--spot-nodes", pool.spot)] {
                 if count > 0.0 {
                     options.push(format!(
@@ -221,18 +238,36 @@ impl Deployment {
         Ok(options)
     }
 
+    /// Reads the DNS zone, and whether the bucket of the account's own state exists.
+    pub(crate) async fn shared_account(&self) -> Result<Account> {
+        let backend = account_backend(&self.environment)
+            .ok_or_else(|| Error::new(format!("{} has no account", self.name())))?;
+        let zone = self.domain().map(|domain| format!("--zone={domain}"));
+        Account::read(self.with_bucket(&backend).args(zone)).await
+    }
+
+    /// Whether a region's state has a place yet. It calls no other region and no global service.
+    pub(crate) async fn has_backend(&self, cluster: &Cluster) -> Result<bool> {
+        match region_backend(&self.environment, self.region(cluster)?) {
+            Some(backend) => Ok(Account::read(self.with_bucket(&backend)).await?.has_bucket),
+            None => Ok(true),
+        }
+    }
+
+    fn with_bucket(&self, backend: &Backend) -> Program {
+        self.provider.command("account").args([
+            &format!("aws/{}", backend.region),
+            "--bucket",
+            &backend.bucket,
+        ])
+    }
+
     /// Reads the account in the AWS region of a cluster, with the quotas and the resources of the
     /// cluster's own cloud.
     pub(crate) async fn account(&self, cluster: &Cluster) -> Result<Account> {
         let environment = ["--environment", self.name()];
-        let mut home = at_home(&self.provider, cluster).args(environment);
-        if let Some(bucket) = self.environment.state_bucket(&self.values) {
-            home = home.args(["--bucket", &bucket]);
-        }
-        if let Some(domain) = self.values.text("domain") {
-            home = home.args(["--zone", domain]);
-        }
-        let nodes = self.demand(cluster)?;
+        let home = at_home(&self.provider, cluster).args(environment);
+        let nodes = self.demand(cluster).await?;
         if cluster.provider_type == ProviderType::Aws || cluster.is_on_docker() {
             return Account::read(home.args(nodes)).await;
         }

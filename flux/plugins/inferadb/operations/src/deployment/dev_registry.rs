@@ -45,13 +45,8 @@ pub(crate) async fn push(
                 "`{url}` does not have the format oci://ADDRESS:5000/PATH"
             ))
         })?;
-    let block = deployment.environment.variable("regions")[&cluster.region]["cidr_block"]
-        .as_str()
-        .unwrap_or_default();
-    if !block
-        .parse::<ipnet::Ipv4Net>()
-        .is_ok_and(|block| block.contains(&address))
-    {
+    let block = deployment.region(cluster)?.cidr_block;
+    if !block.contains(&address) {
         return Err(invalid(format!(
             "the registry's address {address} is outside the cluster's network {block}"
         )));
@@ -99,7 +94,7 @@ pub(crate) async fn push(
             })?;
     }
 
-    // Only `flux/` may be in the artifact: the rest of the checkout has states and credentials.
+    // Only manifests may be in the artifact: the rest of the checkout has states and credentials.
     let root = &deployment.fleet.root;
     let artifact = tempfile::tempdir_in(deployment.workspace.path())
         .map_err(|error| Error::file("write", root, error))?;
@@ -109,6 +104,7 @@ pub(crate) async fn push(
         "--cached",
         "--others",
         "--exclude-standard",
+        "apps",
         "flux",
         ":!flux/observability",
         ":!flux/plugins",

@@ -6,6 +6,7 @@ use std::time::Duration;
 use inferadb_terminal::error::{Error, Result};
 
 use super::Deployment;
+use crate::fleet::Cluster;
 use crate::progress::Step;
 use crate::terraform::{Change, Plan};
 
@@ -27,28 +28,34 @@ pub(crate) fn check_plan(plan: &Plan, environment: &str) -> Result<()> {
         change.address
     ))
     .next(format!(
-        "Nothing was deleted. If a drill has created it, run `flux inferadb drill --clean-up`. \
-             Otherwise run `flux inferadb bootstrap {environment} --only infrastructure`. Then \
-             destroy again."
+        "The region was not deleted. If a drill has created it, run `flux inferadb drill \
+         {environment} --clean-up`. Otherwise run `flux inferadb apply {environment}`. Then \
+         destroy again."
     )))
 }
 
 /// Returns the AWS region of each bucket by its name.
-pub(crate) async fn list(deployment: &Deployment) -> Result<BTreeMap<String, String>> {
+pub(crate) async fn list(
+    deployment: &Deployment,
+    clusters: &[&Cluster],
+) -> Result<BTreeMap<String, String>> {
+    let is_everything = clusters.len() == deployment.fleet.environment(deployment.name())?.len();
     let mut buckets = BTreeMap::new();
-    if !deployment.environment.declares("backup") {
+    if !deployment.environment.has_backups() {
         return Ok(buckets);
     }
-    for cluster in deployment.fleet.environment(deployment.name())? {
+    for cluster in clusters {
         let resources = deployment.account(cluster).await?.resources;
-        let kept = resources.into_iter().filter(|resource| resource.is_kept);
+        let kept = resources
+            .into_iter()
+            .filter(|resource| resource.is_kept && (is_everything || resource.belongs_to(cluster)));
         buckets.extend(kept.filter_map(|kept| Some((kept.name, cluster.aws_region.clone()?))));
     }
     Ok(buckets)
 }
 
-pub(crate) async fn delete(deployment: &Deployment) -> Result<()> {
-    for (bucket, region) in list(deployment).await? {
+pub(crate) async fn delete(deployment: &Deployment, clusters: &[&Cluster]) -> Result<()> {
+    for (bucket, region) in list(deployment, clusters).await? {
         let step = Step::start(format!("Deleting the backups in {bucket}"));
         deployment
             .provider

@@ -1,40 +1,42 @@
-//! An environment with everything that `init`, `bootstrap` and `destroy` need to work on it.
+//! An environment with everything that the commands which run Terraform need to work on it.
 
 mod account;
 pub(crate) mod dev_registry;
+mod files;
 pub(crate) mod kept_backups;
 mod origin;
+mod plans;
+mod roots;
 mod workspace;
 
 use std::path::PathBuf;
 
-use inferadb_environment::{Environment, Values};
+use inferadb_environment::{
+    Environment, EnvironmentError, Region, Release, SHARED_FILES, Settings,
+};
 use inferadb_terminal::error::{Error, Result};
 
 use crate::fleet::{Cluster, Fleet};
+use crate::git::{Branch, Checkout};
+use crate::process::blocking;
 use crate::provider::Provider;
-use crate::terraform::{Terraform, Tool};
+use crate::terraform::Tool;
 pub(crate) use account::{Account, Zone};
+pub(crate) use files::{advance_release, write_changed};
 pub(crate) use origin::origin_url;
+pub(crate) use plans::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
 use workspace::Workspace;
+
+/// The branch that generated clusters sync.
+const BRANCH: &str = "main";
 
 /// An environment that no other command of this checkout works on.
 pub(crate) struct Deployment {
     pub(crate) fleet: Fleet,
     pub(crate) environment: Environment,
-    pub(crate) values: Values,
     pub(crate) provider: Provider,
     pub(crate) tool: Tool,
     pub(crate) workspace: Workspace,
-}
-
-/// Runs a function that reads files or the network, without stopping the progress display.
-pub(crate) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Result<T> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| Error::new(format!("a task has failed: {error}")))?
 }
 
 /// Reads only an environment's files, for commands that must work without Terraform.
@@ -49,17 +51,11 @@ impl Deployment {
     /// date.
     pub(crate) async fn open(root: PathBuf, name: &str) -> Result<Self> {
         let name = name.to_owned();
-        let (fleet, environment, values, workspace) = blocking(move || {
+        let (fleet, environment, workspace) = blocking(move || {
             let environment = Environment::open(&root, &name)?;
-            let values = environment.values()?;
-            if let Some(stale) = environment
-                .generated_files(&values)?
-                .iter()
-                .find(|file| file.stale_line.is_some())
-            {
+            if let Some(stale) = environment.stale_paths()?.first() {
                 return Err(Error::new(format!(
-                    "`{}` does not match `{}`",
-                    stale.path,
+                    "`{stale}` does not match `{}`",
                     environment.file()
                 ))
                 .next(format!(
@@ -67,40 +63,89 @@ impl Deployment {
                 )));
             }
             let workspace = Workspace::lock(&root, &name)?;
-            Ok((Fleet::read(root)?, environment, values, workspace))
+            Ok((Fleet::read(root)?, environment, workspace))
         })
         .await?;
         let provider = Provider::locate()?;
         provider.check_version().await?;
-        let tool = Tool::find(&workspace.plugin_cache(), provider.path()).await?;
+        let tool = Tool::find(&workspace.plugin_cache()).await?;
         Ok(Self {
             fleet,
             environment,
-            values,
             provider,
             tool,
             workspace,
         })
     }
 
+    /// Runs a method of the environment that can download its release.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Environment) -> std::result::Result<T, EnvironmentError> + Send + 'static,
+    ) -> Result<T> {
+        let environment = self.environment.clone();
+        blocking(move || Ok(read(&environment)?)).await
+    }
+
     pub(crate) fn name(&self) -> &str {
         self.environment.name()
     }
 
-    pub(crate) fn is_on_docker(&self) -> bool {
-        self.environment.account_folder().is_none()
+    pub(crate) fn settings(&self) -> &Settings {
+        self.environment.settings()
     }
 
-    /// Returns the clusters of the variable `regions`, the active one first.
+    pub(crate) fn account_id(&self) -> Option<&str> {
+        self.settings().account.as_deref()
+    }
+
+    pub(crate) fn domain(&self) -> Option<&str> {
+        self.settings().domain.as_deref()
+    }
+
+    pub(crate) fn git_url(&self) -> Option<&str> {
+        self.settings().git_url.as_deref()
+    }
+
+    pub(crate) fn monthly_limit(&self) -> Option<f64> {
+        Some(self.settings().costs.as_ref()?.monthly_limit.into())
+    }
+
+    pub(crate) fn is_on_docker(&self) -> bool {
+        !self.environment.profile().is_on_cloud()
+    }
+
+    /// Returns the clusters that also exist outside of a drill, the active one first.
     pub(crate) fn clusters(&self) -> Result<Vec<&Cluster>> {
-        let mut clusters = self
-            .environment
-            .regions()
-            .keys()
-            .map(|region| self.cluster(region))
+        let regions = self.environment.permanent_regions();
+        let mut clusters = regions
+            .map(|region| self.cluster(&region.name))
             .collect::<Result<Vec<_>>>()?;
         clusters.sort_by_key(|cluster| cluster.is_standby());
         Ok(clusters)
+    }
+
+    /// Returns the cluster of one region, or all in the order in which they may be changed.
+    pub(crate) fn standbys_first(&self, region: Option<&str>) -> Result<Vec<&Cluster>> {
+        if let Some(region) = region {
+            let cluster = self.cluster(region)?;
+            self.check_permanent(cluster)?;
+            return Ok(vec![cluster]);
+        }
+        let mut clusters = self.clusters()?;
+        clusters.sort_by_key(|cluster| !cluster.is_standby());
+        Ok(clusters)
+    }
+
+    /// The next drill would delete what another command has created in its region.
+    pub(crate) fn check_permanent(&self, cluster: &Cluster) -> Result<()> {
+        if !self.region(cluster)?.drill {
+            return Ok(());
+        }
+        Err(
+            Error::new(format!("{} only exists during a drill", cluster.region))
+                .next(format!("Run `flux inferadb drill {}`.", self.name())),
+        )
     }
 
     /// Returns the cluster of a region, which can be that of a drill.
@@ -108,16 +153,47 @@ impl Deployment {
         self.fleet.region(self.name(), region)
     }
 
-    /// Returns the root module with the networks and clusters.
-    pub(crate) fn infrastructure(&self) -> Terraform {
-        self.terraform(
-            self.fleet.root.join(self.environment.terraform_folder()),
-            "infrastructure",
-        )
+    pub(crate) fn region(&self, cluster: &Cluster) -> Result<&Region> {
+        Ok(self.environment.region(&cluster.region)?)
     }
 
-    /// Returns a root module. `name` is that of its journal.
-    pub(crate) fn terraform(&self, folder: PathBuf, name: &'static str) -> Terraform {
-        Terraform::new(&self.tool, folder, self.workspace.path(), name)
+    /// Returns the release that a cluster runs and the one that it should run, if they differ.
+    pub(crate) fn pending_release(
+        &self,
+        cluster: &Cluster,
+    ) -> Result<Option<(&Release, &Release)>> {
+        let region = self.region(cluster)?;
+        let applied = self.environment.applied_release(region);
+        let wanted = self.environment.release(region);
+        Ok((applied != wanted).then_some((applied, wanted)))
+    }
+
+    pub(crate) fn checkout(&self) -> Checkout<'_> {
+        Checkout {
+            root: &self.fleet.root,
+            branch: BRANCH,
+        }
+    }
+
+    pub(crate) async fn fetch_branch(&self) -> Result<Branch> {
+        self.check_origin().await?;
+        Branch::fetch(&self.fleet.root, BRANCH).await
+    }
+
+    /// Returns Git's pathspecs for the files of this environment, and those that all share.
+    pub(crate) async fn paths(&self) -> Result<Vec<String>> {
+        let name = self.name();
+        let generated = self.read(Environment::generated_files).await?;
+        let folders = [
+            "apps",
+            "patches",
+            "terraform/accounts",
+            "terraform/environments",
+        ];
+        let mut paths = vec![format!("environments/{name}.*")];
+        paths.extend(SHARED_FILES.map(str::to_owned));
+        paths.extend(folders.map(|folder| format!("{folder}/{name}")));
+        paths.extend(generated.into_iter().map(|file| file.path));
+        Ok(paths)
     }
 }

@@ -2,6 +2,9 @@
 
 use std::path::Path;
 
+use inferadb_terminal::error::{Error, Result};
+
+use super::Deployment;
 use crate::process::Program;
 
 /// Returns its URL as Flux would use it.
@@ -12,6 +15,26 @@ pub(crate) async fn origin_url(root: &Path) -> Option<String> {
         .await
         .ok()?;
     https_url(url.expose().trim())
+}
+
+impl Deployment {
+    /// Fails unless `origin` is the repository that the clusters sync. In a fork of that, a push
+    /// would reach no cluster, and a change could seem to be merged.
+    pub(crate) async fn check_origin(&self) -> Result<()> {
+        let name = |url: String| {
+            url.trim_end_matches('/')
+                .trim_end_matches(".git")
+                .to_lowercase()
+        };
+        let synced = self.git_url().unwrap_or_default();
+        if origin_url(&self.fleet.root).await.map(name) == https_url(synced).map(name) {
+            return Ok(());
+        }
+        Err(Error::new(format!(
+            "the remote `origin` is not {synced}, which the clusters sync"
+        ))
+        .next("Run the command in a clone of that repository."))
+    }
 }
 
 /// Converts the URL of a remote to one for Flux, without credentials.

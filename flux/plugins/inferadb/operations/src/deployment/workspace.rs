@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use inferadb_terminal::error::{Error, Result};
 
-use super::blocking;
+use crate::process::blocking;
 
 /// Only its owner can read it, and only one command uses it at a time.
 pub(crate) struct Workspace {
@@ -25,6 +25,8 @@ impl Workspace {
             .mode(0o700)
             .create(&path)
             .map_err(failed)?;
+        // Plans contain secrets, and the repository may have its own `.gitignore`.
+        fs::write(path.with_file_name(".gitignore"), "*\n").map_err(failed)?;
         let lock = File::create(path.join("lock")).map_err(failed)?;
         match lock.try_lock() {
             Ok(()) => {
@@ -52,22 +54,32 @@ impl Workspace {
     }
 
     /// Returns where [`Workspace::copy_without_backends`] puts a folder of the repository.
-    pub(crate) fn in_copy(&self, folder: &str) -> PathBuf {
-        self.path.join("local").join(folder)
+    pub(crate) fn in_copy(&self, folder: &Path) -> PathBuf {
+        self.path
+            .join("local")
+            .join(folder.strip_prefix(&self.root).unwrap_or(folder))
     }
 
-    /// Copies the Terraform configuration without its backends, whose bucket does not exist yet.
-    /// States in the copy stay.
-    pub(crate) async fn copy_without_backends(&self) -> Result<()> {
-        let from = self.root.join("terraform");
-        let to = self.in_copy("terraform");
-        blocking(move || mirror(&from, &to).map_err(|error| Error::file("copy", &from, error)))
-            .await
+    /// Copies a root module and what it reads, without the backend, whose bucket does not exist
+    /// yet. States in the copy stay.
+    pub(crate) async fn copy_without_backends(&self, module: &Path) -> Result<()> {
+        let shared =
+            ["patches", "terraform/modules", "terraform/talos"].map(|it| self.root.join(it));
+        for from in shared.into_iter().chain([module.to_owned()]) {
+            let to = self.in_copy(&from);
+            if tokio::fs::try_exists(&from).await.unwrap_or(true) {
+                blocking(move || {
+                    mirror(&from, &to).map_err(|error| Error::file("copy", &from, error))
+                })
+                .await?;
+            }
+        }
+        Ok(())
     }
 
     /// Deletes the copy, once its state is in the bucket.
     pub(crate) async fn delete_copy(&self) -> Result<()> {
-        let copy = self.in_copy("");
+        let copy = self.in_copy(&self.root);
         tokio::fs::remove_dir_all(&copy)
             .await
             .map_err(|error| Error::file("delete", &copy, error))

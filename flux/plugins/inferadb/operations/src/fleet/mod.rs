@@ -84,9 +84,8 @@ impl Fleet {
     pub fn read(root: PathBuf) -> Result<Self> {
         let folder = root.join(CLUSTERS);
         let unreadable = |error| {
-            Error::file("read", &folder, error).next(
-                "Run the command in your fork of the deployment repository, or pass `--repo`.",
-            )
+            Error::file("read", &folder, error)
+                .next("Run the command in the repository of your deployment, or pass `--repo`.")
         };
         let mut clusters = Vec::new();
         for entry in std::fs::read_dir(&folder).map_err(unreadable)? {
@@ -159,7 +158,7 @@ impl Fleet {
                     .map(|cluster| cluster.region.as_str())
                     .collect();
                 Error::new(format!("{environment} has no cluster in `{region}`")).next(format!(
-                    "Use {}, or run `flux inferadb new-region`.",
+                    "Use {}, or add it with `flux inferadb init {environment} --region`.",
                     regions.join(" or ")
                 ))
             })
@@ -210,10 +209,9 @@ fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a String>) 
 fn gcp_project(root: &Path, environment: &str) -> Option<String> {
     Environment::open(root, environment)
         .ok()?
-        .partial_values()
-        .ok()??
-        .text("gcp_project")
-        .map(str::to_owned)
+        .settings()
+        .gcp_project
+        .clone()
 }
 
 impl Cluster {
@@ -286,6 +284,16 @@ impl Cluster {
     /// Whether Git gives the cluster a locked copy of the database, which serves no requests.
     pub fn is_standby(&self) -> bool {
         self.role == Role::Standby
+    }
+
+    /// Whether faults need a special approval. An unknown profile must not lift that.
+    pub fn is_production(&self) -> bool {
+        !matches!(self.setting("PROFILE"), Some("dev" | "trial" | "staging"))
+    }
+
+    /// Whether it runs InferaDB and its database, and not only the user's own apps.
+    pub fn has_inferadb(&self) -> bool {
+        self.setting("INFERADB") != Some("false")
     }
 
     /// Returns a setting, unless it is missing or empty.

@@ -196,6 +196,19 @@ impl Kubernetes {
             .map(|_| now)
     }
 
+    /// Returns the Git or OCI repository that a Kustomization reads, if it has one.
+    pub(crate) async fn source_of(&self, kustomization: &Object) -> Result<Option<Object>> {
+        let field = |name: &str| kustomization.text(&format!("/spec/sourceRef/{name}"));
+        let kind = [kinds::GIT_REPOSITORY, kinds::OCI_REPOSITORY]
+            .into_iter()
+            .find(|kind| field("kind") == Some(kind.name));
+        let Some((kind, name)) = kind.zip(field("name")) else {
+            return Ok(None);
+        };
+        self.get(kind, field("namespace").or(kustomization.namespace()), name)
+            .await
+    }
+
     /// Deletes an object, if it exists.
     pub async fn delete(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Result<()> {
         let path = format!("{}/{name}", kind.path(namespace));

@@ -19,6 +19,7 @@ pub(super) fn locate() -> Result<PathBuf> {
             });
     }
     let beside = std::env::current_exe()
+        .and_then(std::fs::canonicalize)
         .ok()
         .map(|program| program.with_file_name(NAME));
     let found = beside
@@ -26,7 +27,7 @@ pub(super) fn locate() -> Result<PathBuf> {
         .or_else(|| inferadb_terminal::process::find_on_path(NAME));
     found.ok_or_else(|| {
         Error::new(format!("cannot find `{NAME}`")).next(format!(
-            "Run `make install`, or set `{VARIABLE}` to the binary."
+            "Install it as docs/install.md describes, or set `{VARIABLE}` to the binary."
         ))
     })
 }

@@ -36,7 +36,7 @@ impl Provider {
             "`{}` has another version than this plugin",
             self.path.display()
         ))
-        .next("Run `make install`."))
+        .next("Install both as docs/install.md describes."))
     }
 
     /// Returns the path of the binary.

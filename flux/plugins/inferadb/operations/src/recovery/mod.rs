@@ -16,10 +16,9 @@ mod snapshot;
 mod steps;
 mod wait;
 
-pub(crate) use git::Branch;
 pub(crate) use options::{LeaseArgs, Plan, RecoveryArgs, resumable};
 pub(crate) use proposal::{LossReport, Proposal};
 pub(crate) use region::Region;
 pub(crate) use regions::Regions;
-pub(crate) use role::is_pinned;
+pub(crate) use role::{check_role, is_pinned};
 pub(crate) use session::{Session, way_home};

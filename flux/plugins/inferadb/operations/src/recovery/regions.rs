@@ -50,17 +50,16 @@ impl Regions {
     pub(crate) async fn open(fleet: &Fleet, environment: &str) -> Result<Self> {
         let clusters = fleet.environment(environment)?;
         let values = open_environment(fleet, environment).await?;
-        let temporary = values.drill_regions()?;
         let mut sites = BTreeMap::new();
         for cluster in clusters {
+            let region = values.region(&cluster.region)?;
             let site = Site {
                 cluster: cluster.clone(),
-                dns: values.dns_address(&cluster.region)?,
+                dns: region.dns_address().to_string(),
                 region: OnceCell::new(),
                 is_silent: Cell::new(false),
             };
-            let is_absent = temporary.contains_key(&cluster.region)
-                && !values.regions().contains_key(&cluster.region)
+            let is_absent = region.drill
                 && site
                     .connect()
                     .await

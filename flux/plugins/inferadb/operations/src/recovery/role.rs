@@ -9,8 +9,8 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::region::Region;
-use crate::fleet::Role;
-use crate::kubernetes::{Kind, Object, kinds};
+use crate::fleet::{Cluster, Role};
+use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 
 const FLUX: &str = "flux-system";
 const SETTINGS: &str = "cluster-settings";
@@ -33,6 +33,25 @@ struct Spec {
 
 pub(crate) fn is_pinned(settings: &Object) -> bool {
     settings.0["metadata"]["annotations"][RECONCILE] == "disabled"
+}
+
+/// Fails while the roles in a cluster and in Git differ. One that does not answer passes,
+/// because it may need a repair.
+pub(crate) async fn check_role(cluster: &Cluster) -> Result<()> {
+    let settings = async {
+        let api = Kubernetes::connect(cluster).await?;
+        api.get(kinds::CONFIG_MAP, Some(FLUX), SETTINGS).await
+    };
+    let Ok(Some(settings)) = settings.await else {
+        return Ok(());
+    };
+    if !is_pinned(&settings)
+        && settings.required("/data/DATABASE_ROLE")?.parse() == Ok(cluster.role)
+    {
+        return Ok(());
+    }
+    Err(Error::new(format!("{} does not have its role from Git", cluster.name))
+        .next("Finish the failover or the drill first. To repair nodes meanwhile, use `apply --repair`."))
 }
 
 impl Region {

@@ -4,15 +4,21 @@
 pub mod catalog;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use time::OffsetDateTime;
+use tokio::time::Instant;
 
+use crate::duration::before;
 use crate::fleet::{Cluster, Fleet};
 use crate::process::Program;
 use crate::provider::Provider;
 use crate::secret::Secret;
+
+/// The provider would keep trying a region that is down for minutes.
+const REGION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The value of a key: a JSON object of strings.
 pub type Properties = BTreeMap<String, Secret>;
@@ -56,7 +62,7 @@ impl SecretStore {
         // The order of `regions` is the order of their creation. Unlike the active region, it
         // survives a failover.
         let first = inferadb_environment::Environment::open(&fleet.root, environment).ok();
-        let first = first.and_then(|environment| environment.regions().keys().next().cloned());
+        let first = first.and_then(|environment| Some(environment.regions().first()?.name.clone()));
         let home = clusters
             .iter()
             .find(|cluster| Some(&cluster.region) == first.as_ref())
@@ -95,28 +101,52 @@ impl SecretStore {
     }
 
     fn command(&self, action: &str, key: &str) -> Program {
-        self.provider.command("secrets").args([
-            &format!("aws/{}", self.region),
-            action,
-            &self.name(key),
-        ])
+        self.command_in(&self.region, action, key)
+    }
+
+    fn command_in(&self, region: &str, action: &str, key: &str) -> Program {
+        self.provider
+            .command("secrets")
+            .args([&format!("aws/{region}"), action, &self.name(key)])
     }
 
     /// Returns all keys, sorted. A key that is only minutes old can be missing.
     pub async fn list(&self) -> Result<Vec<StoredKey>> {
+        self.list_in(&self.region).await
+    }
+
+    /// Returns the keys of the first region that answers, and why it is not the first one.
+    pub async fn list_any(&self) -> Result<(Vec<StoredKey>, Option<Error>)> {
+        let list = |region| before(Instant::now() + REGION_TIMEOUT, self.list_in(region));
+        let failure = match list(&self.region).await {
+            Ok(keys) => return Ok((keys, None)),
+            Err(error) => error,
+        };
+        for region in &self.replica_regions {
+            if let Ok(keys) = list(region).await {
+                let context = format!(
+                    "these are the copies in {region}, because {} fails",
+                    self.region
+                );
+                return Ok((keys, Some(failure.context(context))));
+            }
+        }
+        Err(failure)
+    }
+
+    async fn list_in(&self, region: &str) -> Result<Vec<StoredKey>> {
         #[derive(Deserialize)]
         struct Entry {
             name: String,
             changed: Option<i64>,
         }
-        let entries: Vec<Entry> = serde_json::from_str(
-            self.command("list", "").output().await?.expose(),
-        )
-        .map_err(|error| {
-            Error::new(format!(
-                "the provider printed an invalid list of secrets: {error}"
-            ))
-        })?;
+        let entries: Vec<Entry> =
+            serde_json::from_str(self.command_in(region, "list", "").output().await?.expose())
+                .map_err(|error| {
+                    Error::new(format!(
+                        "the provider printed an invalid list of secrets: {error}"
+                    ))
+                })?;
         let keys = entries.into_iter().filter_map(|Entry { name, changed }| {
             let changed =
                 changed.and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok());

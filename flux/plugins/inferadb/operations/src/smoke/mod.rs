@@ -19,6 +19,9 @@ use requests::Session;
 pub use target::{Target, TargetArgs};
 pub(crate) use test_data::TestData;
 
+/// How long DNS and the load balancer may need once Flux is ready.
+pub(crate) const SETTLE_TIMEOUT: Duration = Duration::from_mins(10);
+
 /// The result of a smoke test.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -26,6 +29,9 @@ pub struct Outcome {
     cluster: String,
     url: String,
     passed: bool,
+    /// Without InferaDB, only the gateway is checked.
+    #[serde(skip)]
+    has_inferadb: bool,
     /// The checks up to the first that failed.
     checks: Vec<Check>,
     /// Why the temporary user still exists.
@@ -49,12 +55,15 @@ pub async fn run(target: &Target, step: &Step) -> Result<Outcome> {
         done: Vec::new(),
         step,
     };
-    let passed = checks.run("tls", session.tls()).await
-        && checks.run("region", session.region()).await
-        && checks.run("token", session.token()).await
-        && checks.run("write", session.write()).await
-        && checks.run("allow", session.allow()).await
-        && checks.run("deny", session.deny()).await;
+    let mut passed = checks.run("tls", session.tls()).await;
+    let has_inferadb = target.cluster.has_inferadb();
+    if passed && has_inferadb {
+        passed = checks.run("region", session.region()).await
+            && checks.run("token", session.token()).await
+            && checks.run("write", session.write()).await
+            && checks.run("allow", session.allow()).await
+            && checks.run("deny", session.deny()).await;
+    }
     let cleanup_error = session
         .clean_up()
         .await
@@ -64,6 +73,7 @@ pub async fn run(target: &Target, step: &Step) -> Result<Outcome> {
         cluster: target.cluster.name.clone(),
         url: target.url.to_string(),
         passed,
+        has_inferadb,
         checks: checks.done,
         cleanup_error,
     })
@@ -165,10 +175,10 @@ impl Report for Outcome {
                 &format!("the user `smoke-test` still exists: {error}"),
             ]);
         }
-        let verdict = if self.passed {
-            "serves InferaDB"
-        } else {
-            "failed the smoke test"
+        let verdict = match (self.passed, self.has_inferadb) {
+            (true, true) => "serves InferaDB",
+            (true, false) => "accepts connections",
+            (false, _) => "failed the smoke test",
         };
         format!(
             "{}\n{} {verdict} at {}\n",

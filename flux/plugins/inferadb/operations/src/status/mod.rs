@@ -23,7 +23,7 @@ use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
 use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
 pub(crate) use copies::compare_copies;
-pub(crate) use model::{ClusterStatus, FleetStatus, State};
+pub(crate) use model::{ClusterStatus, FleetStatus, Problem, Severity, State};
 use snapshot::Snapshot;
 
 /// Checks one cluster, as often as needed. It keeps its credentials between checks.

@@ -14,6 +14,8 @@ use crate::process::Program;
 
 /// The name of the source that the FluxInstance creates.
 const SOURCE: &str = "flux-system";
+/// The name of the source with the GitOps tree.
+const RELEASE: &str = "release";
 
 pub(super) async fn diagnose(
     root: &Path,
@@ -21,6 +23,7 @@ pub(super) async fn diagnose(
     deadline: Instant,
     status: &mut ClusterStatus,
 ) {
+    diagnose_release(snapshot, status);
     let source = |kind| {
         snapshot
             .objects(kind)
@@ -82,6 +85,33 @@ pub(super) async fn diagnose(
         }
     }
     status.revision = Some(revision);
+}
+
+/// The repository's commit can be current while layers still run the previous release.
+fn diagnose_release(snapshot: &Snapshot, status: &mut ClusterStatus) {
+    let fetched = [kinds::GIT_REPOSITORY, kinds::OCI_REPOSITORY]
+        .into_iter()
+        .flat_map(|kind| snapshot.objects(kind))
+        .find(|source| source.name() == RELEASE)
+        .and_then(|source| source.text("/status/artifact/revision"));
+    let Some(fetched) = fetched else { return };
+    let behind: Vec<&str> = snapshot
+        .objects(kinds::KUSTOMIZATION)
+        .iter()
+        .filter(|layer| layer.text("/spec/sourceRef/name") == Some(RELEASE))
+        .filter(|layer| {
+            layer
+                .text("/status/lastAppliedRevision")
+                .is_some_and(|it| it != fetched)
+        })
+        .map(Object::name)
+        .collect();
+    if !behind.is_empty() {
+        status.warning(
+            "Release",
+            format!("not applied yet by {}", behind.join(", ")),
+        );
+    }
 }
 
 /// Returns the hash in a revision such as `refs/heads/main@sha1:HASH`.

@@ -1,4 +1,4 @@
-//! `terraform init`, with the provider that belongs to this plugin.
+//! `terraform init`, with the provider that the root module pins.
 
 use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt as _;
@@ -8,27 +8,34 @@ use inferadb_terminal::error::{Error, Result};
 use tokio::fs;
 
 use super::Terraform;
-use super::lock_file::{self, ADDRESS, VERSION};
+use super::lock_file::{self, ADDRESS};
 
 /// Terraform and OpenTofu look for providers in this folder of a root module, without any CLI
 /// configuration.
 const MIRROR: &str = "terraform.d/plugins";
-/// What `make install` gives Terraform too, so that both have the same checksum (ADR 0120).
+/// What the installer gives Terraform too, so that both have the same checksum (ADR 0120).
 const LAUNCHER: &str = include_str!("../../../../../../provider/package/launcher.sh");
+
+/// The only provider that a root module can gain or lose.
+const GOOGLE: &str = "hashicorp/google";
 
 impl Terraform {
     /// Installs modules and providers, and writes the lock file. Without `has_backend`, it needs no
     /// credentials.
     pub(crate) async fn init(&self, has_backend: bool) -> Result<()> {
-        self.unlock_earlier_version().await?;
+        self.unlock_other_version().await?;
+        // A killed repair can have left it.
+        self.delete_repair_override().await?;
         let mirror = self.folder.join(MIRROR);
-        write_package(&mirror)
+        write_package(&mirror, &self.provider.version)
             .await
             .map_err(|error| Error::file("write", &mirror, error))?;
         self.command("init")
             .args([
                 "-input=false",
                 "-no-color",
+                // The generated backend decides, not the one that this checkout has last used.
+                "-reconfigure",
                 &format!("-backend={has_backend}"),
             ])
             .output()
@@ -36,13 +43,28 @@ impl Terraform {
             .map(drop)
     }
 
-    async fn unlock_earlier_version(&self) -> Result<()> {
+    /// Whether the lock file exists, and `init` would leave it as it is.
+    pub(crate) async fn is_locked(&self) -> Result<bool> {
+        let Ok(lock) = fs::read_to_string(self.folder.join(lock_file::NAME)).await else {
+            return Ok(false);
+        };
+        let main = self.folder.join("main.tf");
+        let root = fs::read_to_string(&main)
+            .await
+            .map_err(|error| Error::file("read", &main, error))?;
+        Ok(
+            lock_file::without_other_version(&lock, &self.provider.version)?.is_none()
+                && root.contains(GOOGLE) == lock.contains(GOOGLE),
+        )
+    }
+
+    async fn unlock_other_version(&self) -> Result<()> {
         let path = self.folder.join(lock_file::NAME);
         let text = match fs::read_to_string(&path).await {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             result => result.map_err(|error| Error::file("read", &path, error))?,
         };
-        if let Some(text) = lock_file::without_earlier_version(&text)? {
+        if let Some(text) = lock_file::without_other_version(&text, &self.provider.version)? {
             fs::write(&path, text)
                 .await
                 .map_err(|error| Error::file("write", &path, error))?;
@@ -51,20 +73,21 @@ impl Terraform {
     }
 }
 
-async fn write_package(mirror: &Path) -> std::io::Result<()> {
+async fn write_package(mirror: &Path, version: &str) -> std::io::Result<()> {
     let system = std::env::consts::OS.replace("macos", "darwin");
     let processor = std::env::consts::ARCH
         .replace("x86_64", "amd64")
         .replace("aarch64", "arm64");
-    let package = mirror.join(format!("{ADDRESS}/{VERSION}/{system}_{processor}"));
+    let package = mirror.join(format!("{ADDRESS}/{version}/{system}_{processor}"));
     fs::create_dir_all(&package).await?;
+    fs::write(mirror.with_file_name(".gitignore"), "*\n").await?;
     // Replaced at once: Terraform may be running it for another environment, through the cache.
     let draft = mirror.with_file_name("launcher");
     fs::write(&draft, LAUNCHER).await?;
     fs::set_permissions(&draft, std::fs::Permissions::from_mode(0o755)).await?;
     fs::rename(
         draft,
-        package.join(format!("terraform-provider-inferadb_v{VERSION}")),
+        package.join(format!("terraform-provider-inferadb_v{version}")),
     )
     .await
 }

@@ -4,16 +4,18 @@
 //! state write their output to a `journal`, from which `recovery` repairs what a killed run left
 //! behind. Plans take no lock, so they can be killed at any time.
 
+mod attributes;
 mod events;
 mod init;
 mod journal;
-pub(crate) mod lock_file;
+mod lock_file;
 mod plan;
 mod recovery;
 mod rollout;
 mod state;
 mod tool;
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -23,13 +25,14 @@ use serde_json::Value as Json;
 
 use crate::process::Program;
 use crate::progress::Step;
+pub(crate) use attributes::AttributeChange;
 use events::{Event, Progress};
 use journal::Journal;
 pub(crate) use plan::{Change, Plan};
 pub(crate) use recovery::Adoption;
 pub(crate) use rollout::{Disruption, Rollout};
 use state::State;
-pub(crate) use tool::Tool;
+pub(crate) use tool::{PinnedProvider, Tool};
 
 /// Timeout of a command that changes nothing. The first one downloads providers.
 const READ_TIMEOUT: Duration = Duration::from_mins(20);
@@ -41,34 +44,49 @@ const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 /// A root module.
 pub(crate) struct Terraform {
     tool: Tool,
+    provider: PinnedProvider,
     folder: PathBuf,
     journal: Journal,
     /// The private folder for plans and logs.
     work: PathBuf,
-    name: &'static str,
-    /// Options with variables, for plans and imports.
-    variables: Vec<String>,
+    name: String,
+    /// The environment variables of each command.
+    variables: Vec<(OsString, OsString)>,
 }
 
 impl Terraform {
     /// `name` is that of its files in `work`.
-    pub(crate) fn new(tool: &Tool, folder: PathBuf, work: &Path, name: &'static str) -> Self {
-        let journal = Journal::new(work.join(format!("{name}.journal")));
+    pub(crate) fn new(
+        tool: &Tool,
+        provider: PinnedProvider,
+        folder: PathBuf,
+        work: &Path,
+        name: &str,
+    ) -> Self {
         Self {
             tool: tool.clone(),
+            variables: tool.variables(&provider),
+            provider,
             folder,
-            journal,
+            journal: Journal::new(work.join(format!("{name}.journal"))),
             work: work.to_owned(),
-            name,
-            variables: Vec::new(),
+            name: name.to_owned(),
         }
     }
 
-    pub(crate) fn with_var_file(self, file: &str) -> Self {
-        Self {
-            variables: vec![format!("-var-file={file}")],
-            ..self
-        }
+    /// Returns a copy of the root module, which has its own state and journal.
+    pub(crate) fn in_copy(self, folder: PathBuf) -> Self {
+        let name = format!("new-{}", self.name);
+        Self::new(&self.tool, self.provider, folder, &self.work, &name)
+    }
+
+    pub(crate) fn with_variable(mut self, name: &str, value: &str) -> Self {
+        self.variables.push((name.into(), value.into()));
+        self
+    }
+
+    pub(crate) fn folder(&self) -> &Path {
+        &self.folder
     }
 
     fn command(&self, name: &str) -> Program {
@@ -76,9 +94,8 @@ impl Terraform {
             .arg(name)
             .current_dir(&self.folder)
             .timeout(READ_TIMEOUT);
-        self.tool
-            .variables()
-            .into_iter()
+        self.variables
+            .iter()
             .fold(program, |program, (name, value)| program.env(name, value))
     }
 
@@ -88,7 +105,7 @@ impl Terraform {
         command
             .args(arguments)
             .current_dir(&self.folder)
-            .envs(self.tool.variables());
+            .envs(self.variables.clone());
         command
     }
 
@@ -113,7 +130,7 @@ impl Terraform {
         })
     }
 
-    async fn state(&self) -> Result<State> {
+    pub(crate) async fn state(&self) -> Result<State> {
         let state = self.command("state").arg("pull").output().await?;
         State::parse(state.expose())
     }
@@ -128,9 +145,8 @@ impl Terraform {
             .unwrap_or_default())
     }
 
-    /// Whether the state has `KIND.NAME["KEY"]` in the root module.
-    pub(crate) async fn has_instance(&self, kind: &str, name: &str, key: &str) -> Result<bool> {
-        Ok(self.state().await?.has_instance(kind, name, key))
+    pub(crate) async fn has_resources(&self) -> Result<bool> {
+        Ok(!self.state().await?.is_empty())
     }
 
     /// Whether `deletion_protection` keeps a resource of the state from being deleted.

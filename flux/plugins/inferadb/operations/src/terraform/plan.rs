@@ -2,14 +2,17 @@
 
 use std::path::PathBuf;
 
+use inferadb_environment::terraform::{CLUSTER_ADDRESS, REPAIR_OVERRIDE};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Terraform;
+use super::attributes::{AttributeChange, Values};
 use super::events::Event;
 use super::rollout::{Disruption, Rollout};
 use crate::process::Line;
+use crate::progress::Step;
 
 /// A plan in a private file, which contains the clusters' secrets. Dropping it deletes the file.
 pub(crate) struct Plan {
@@ -40,6 +43,12 @@ struct Details {
     before: Json,
     #[serde(default)]
     after: Json,
+    #[serde(default)]
+    before_sensitive: Json,
+    #[serde(default)]
+    after_sensitive: Json,
+    #[serde(default)]
+    after_unknown: Json,
 }
 
 impl Change {
@@ -77,6 +86,23 @@ impl Change {
         )
     }
 
+    /// Returns what an update or a replacement changes, apart from what the rollout describes.
+    pub(crate) fn attributes(&self) -> Vec<AttributeChange> {
+        if !matches!(self.action(), "update" | "replace") {
+            return Vec::new();
+        }
+        let values = Values {
+            before: &self.change.before,
+            after: &self.change.after,
+            sensitive: [&self.change.before_sensitive, &self.change.after_sensitive],
+            unknown: &self.change.after_unknown,
+        };
+        let mut changes = values.changes("");
+        changes
+            .retain(|change| !matches!(change.path.split('.').next(), Some("rollout" | "nodes")));
+        changes
+    }
+
     /// Returns the planned value of an attribute, if it is a known string.
     pub(crate) fn planned(&self, attribute: &str) -> Option<&str> {
         self.change.after[attribute].as_str()
@@ -84,6 +110,13 @@ impl Change {
 }
 
 impl Plan {
+    /// Whether the cluster exists, and is at most updated.
+    pub(crate) fn keeps_cluster(&self) -> bool {
+        self.changes
+            .iter()
+            .all(|change| change.kind != "inferadb_cluster" || change.action() == "update")
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.changes.is_empty() && !self.has_output_changes
     }
@@ -96,6 +129,29 @@ impl Drop for Plan {
 }
 
 impl Terraform {
+    /// Plans only the cluster. The saved plan includes the override, so the file can go at once.
+    pub(crate) async fn plan_repair(&self, step: &Step) -> Result<Plan> {
+        self.unlock(step).await?;
+        let (name, text) = REPAIR_OVERRIDE;
+        let file = self.folder.join(name);
+        tokio::fs::write(&file, text)
+            .await
+            .map_err(|error| Error::file("write", &file, error))?;
+        let plan = self.plan(&[format!("-target={CLUSTER_ADDRESS}")]).await;
+        self.delete_repair_override().await?;
+        plan
+    }
+
+    pub(super) async fn delete_repair_override(&self) -> Result<()> {
+        let file = self.folder.join(REPAIR_OVERRIDE.0);
+        match tokio::fs::remove_file(&file).await {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(Error::file("delete", &file, error))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Plans with these options. An earlier plan of this root module must have been dropped.
     pub(crate) async fn plan(&self, options: &[String]) -> Result<Plan> {
         #[derive(Deserialize)]
@@ -121,7 +177,6 @@ impl Terraform {
             .arg(&plan.file)
             .args(options);
         let result = command
-            .args(&self.variables)
             .stream(|(Line::Output(line) | Line::Message(line))| {
                 let event = Event::parse(line);
                 errors.extend(event.error());

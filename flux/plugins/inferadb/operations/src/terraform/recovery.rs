@@ -25,7 +25,10 @@ const REPEATABLE: [&str; 6] = [
     "aws_ce_",
 ];
 /// These have `prevent_destroy`, so Terraform cannot plan while they are tainted.
-const PROTECTED: [&str; 2] = ["module.state_backend", "module.zone"];
+const PROTECTED: [&str; 2] = [
+    "module.account.module.state_backend",
+    "module.account.module.zone",
+];
 
 /// What the caller knows about the cloud.
 #[derive(Clone, Copy)]
@@ -66,13 +69,7 @@ impl Terraform {
                 started.remove(&change.address);
                 step.update(format!("adopting {}", change.address));
                 // It fails if the resource does not exist. The apply then creates it.
-                let mut import = vec!["import", "-input=false", "-no-color"];
-                import.extend(
-                    self.variables
-                        .iter()
-                        .chain([&change.address, &id])
-                        .map(String::as_str),
-                );
+                let import = ["import", "-input=false", "-no-color", &change.address, &id];
                 has_imported |= self.change_state(&import, step).await?.is_ok();
             }
             if plan.is_empty() {

@@ -26,19 +26,24 @@ impl Disruption {
     }
 }
 
+/// Reports use camel case. The aliases are the provider's names.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 #[serde(
     tag = "status",
     rename_all = "lowercase",
-    rename_all_fields(serialize = "camelCase")
+    rename_all_fields = "camelCase"
 )]
 pub(crate) enum Rollout {
     Planned {
         disruption: Disruption,
         steps: Vec<String>,
+        #[serde(alias = "rebooted_nodes")]
         rebooted_nodes: Vec<String>,
+        #[serde(alias = "deleted_nodes")]
         deleted_nodes: Vec<String>,
+        #[serde(alias = "rolled_pools")]
         rolled_pools: Vec<String>,
+        #[serde(alias = "interrupts_api")]
         interrupts_api: bool,
         irreversible: bool,
     },

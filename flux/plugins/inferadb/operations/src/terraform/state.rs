@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 /// It has no `Debug`, because outputs and attributes can be secrets.
 #[derive(Default, Deserialize)]
-pub(super) struct State {
+pub(crate) struct State {
     #[serde(default)]
     outputs: BTreeMap<String, Output>,
     resources: Vec<Resource>,
@@ -60,14 +60,14 @@ impl State {
         self.outputs.get(name).map(|output| &output.value)
     }
 
-    pub(super) fn has_instance(&self, kind: &str, name: &str, key: &str) -> bool {
+    /// Returns an attribute of all managed resources of a type.
+    pub(crate) fn values(&self, kind: &str, attribute: &str) -> Vec<&str> {
         self.resources
             .iter()
-            .filter(|resource| {
-                resource.module.is_none() && resource.kind == kind && resource.name == name
-            })
+            .filter(|resource| resource.mode == "managed" && resource.kind == kind)
             .flat_map(|resource| &resource.instances)
-            .any(|instance| instance.index_key == key)
+            .filter_map(|instance| instance.attributes[attribute].as_str())
+            .collect()
     }
 
     /// Returns the addresses of the tainted resources without an index in these modules.

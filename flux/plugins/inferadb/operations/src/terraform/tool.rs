@@ -23,8 +23,13 @@ pub(crate) struct Tool {
     pub(crate) version: String,
     /// Where all root modules keep their providers, unless the user has such a folder.
     cache: PathBuf,
+}
+
+/// Our provider, in the version that a root module requires.
+pub(crate) struct PinnedProvider {
+    pub(crate) version: String,
     /// The binary that the provider's launcher starts.
-    provider: PathBuf,
+    pub(crate) binary: PathBuf,
 }
 
 impl Tool {
@@ -68,7 +73,7 @@ impl Tool {
     }
 
     /// Finds the program, and creates its cache.
-    pub(crate) async fn find(cache: &Path, provider: &Path) -> Result<Self> {
+    pub(crate) async fn find(cache: &Path) -> Result<Self> {
         let (path, name, version) = Self::identify().await?;
         tokio::fs::create_dir_all(cache)
             .await
@@ -78,13 +83,12 @@ impl Tool {
             name,
             version,
             cache: cache.to_owned(),
-            provider: provider.to_owned(),
         })
     }
 
     /// Returns the environment variables of each command. The user's own options and workspace
     /// would make it plan something that is not in Git.
-    pub(super) fn variables(&self) -> Vec<(OsString, OsString)> {
+    pub(super) fn variables(&self, provider: &PinnedProvider) -> Vec<(OsString, OsString)> {
         let cache =
             std::env::var_os("TF_PLUGIN_CACHE_DIR").unwrap_or_else(|| self.cache.clone().into());
         let fixed = [
@@ -103,7 +107,7 @@ impl Tool {
             .chain(options.map(|name| (name, OsString::new())))
             .chain([
                 ("TF_PLUGIN_CACHE_DIR".into(), cache),
-                ("INFERADB_PROVIDER".into(), self.provider.clone().into()),
+                ("INFERADB_PROVIDER".into(), provider.binary.clone().into()),
             ])
             .collect()
     }

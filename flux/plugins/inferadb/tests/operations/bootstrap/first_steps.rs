@@ -42,10 +42,10 @@ fn doctor_checks_terraform_and_the_provider_of_a_deployment() {
         .says("ok:       Terraform 1.11.0")
         .says("ok:       provider ");
     workspace.write("provider/version", "0.0.1");
-    workspace.write("home/terraform", "#!/bin/sh\necho Terraform v1.9.0\n");
+    workspace.write("home/bin/terraform", "#!/bin/sh\necho Terraform v1.9.0\n");
     run(&workspace, "doctor")
         .says("1.9.0 is too old")
         .says("another version than this plugin");
-    workspace.shell("rm -r terraform");
+    workspace.shell("rm -r environments");
     run(&workspace, "doctor").hides(&["Terraform", "another version"]);
 }

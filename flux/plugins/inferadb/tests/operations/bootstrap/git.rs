@@ -29,9 +29,7 @@ fn accepts_only_a_read_only_key_for_a_known_server() {
         "init trial --git-url ssh://git@git.example/team/fork.git",
     )
     .exits(0);
-    workspace.write("home/bin/draft", SSH);
-    let path =
-        workspace.shell(r#"install home/bin/draft home/bin/ssh; echo "$PWD/home/bin:$PATH""#);
+    workspace.install("ssh", SSH);
     let commit = workspace.shell("git rev-parse --short=7 HEAD");
     for (key, hosts, code, message) in [
         ("planted-reader", "right", 0, commit.as_str()),
@@ -41,11 +39,7 @@ fn accepts_only_a_read_only_key_for_a_known_server() {
         ("planted-writer", "right", 2, "the key can push"),
         ("planted-disconnected", "right", 2, "cannot tell whether"),
     ] {
-        let variables = [
-            ("PATH", path.as_str()),
-            ("GIT_PRIVATE_KEY", key),
-            ("GIT_KNOWN_HOSTS", hosts),
-        ];
+        let variables = [("GIT_PRIVATE_KEY", key), ("GIT_KNOWN_HOSTS", hosts)];
         run_with(&workspace, CHECK, &variables)
             .exits(code)
             .says(message)

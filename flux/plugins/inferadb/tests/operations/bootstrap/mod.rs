@@ -11,36 +11,25 @@ use serde_json::json;
 
 use crate::workspace::{Run, Workspace};
 
-/// Returns a fork with the trial, whose cluster exists. `https://git.example/NAME` is the folder
-/// `home/NAME`.
+/// Returns a repository with the trial, whose cluster exists.
 fn trial() -> Workspace {
-    let workspace = Workspace::new();
+    let workspace = Workspace::with_remote();
     let cluster = json!({ "kind": "cluster", "name": "trial-nyc1", "id": "sg-1" });
     let account =
         json!({ "id": "111111111111", "has_bucket": true, "quotas": [], "resources": [cluster] });
     workspace.write("provider/account", &account.to_string());
-    workspace.write("provider/version", env!("CARGO_PKG_VERSION"));
-    let home = workspace.path("home").display().to_string();
-    workspace.write(
-        "home/.gitconfig",
-        &format!("[url \"{home}/\"]\ninsteadOf = https://git.example/\n"),
-    );
-    workspace.shell(&format!(
-        "for folder in terraform/accounts/trial terraform/environments/trial terraform/regions flux/apps/trial flux/clusters/trial-nyc1; do
-           mkdir -p $folder && cp -R '{0}/../../../'$folder/* $folder
-         done
-         cp '{0}/../../../terraform/prices.yaml' terraform
-         touch terraform/accounts/trial/.terraform.lock.hcl terraform/environments/trial/.terraform.lock.hcl
-         printf '#!/bin/sh\\necho Terraform v1.11.0\\n' >home/terraform && chmod +x home/terraform
-         git init -q -b main && git init -q --bare home/fork.git && git remote add origin git@git.example:fork.git",
-        env!("CARGO_MANIFEST_DIR")
-    ));
+    workspace.add_local_release();
+    workspace.shell("git remote set-url origin git@git.example:fork.git");
     // With the list as errors show it.
     let values = "--image-repository ghcr.io/example --allowed-client-cidrs [203.0.113.7/32] \
                   --email ops@example.com";
-    run(&workspace, &format!("init trial {values}")).exits(0);
+    run(
+        &workspace,
+        &format!("init trial --region us-east-1 {values}"),
+    )
+    .exits(0);
     workspace.shell(
-        "git add environments flux terraform && git -c user.name=a -c user.email=a@example.com commit -qm Trial
+        "git add --all && git commit -qm Trial
          git push -q home/fork.git main && git remote set-url origin https://git.example/fork.git",
     );
     workspace
@@ -51,12 +40,7 @@ fn run(workspace: &Workspace, arguments: &str) -> Run {
 }
 
 fn run_with(workspace: &Workspace, arguments: &str, variables: &[(&str, &str)]) -> Run {
-    Run::of(
-        workspace
-            .command(arguments)
-            .envs(variables.iter().copied())
-            .env("TF_BIN", workspace.path("home/terraform")),
-    )
+    Run::of(workspace.command(arguments).envs(variables.iter().copied()))
 }
 
 /// Answers each request with the status line, headers and body that `answer` returns for its path
@@ -124,12 +108,12 @@ fn generates_no_master_key_while_kept_backups_need_one() {
 fn compares_with_the_repository_that_flux_reads() {
     let workspace = trial();
     workspace.shell(
-        "echo '# Changed' >>flux/apps/trial/kustomization.yaml && git -c user.name=a -c user.email=a@example.com commit -qam Change
+        "echo '# Changed' >>environments/trial.yaml && git commit -qam Change
          git clone -q --bare . home/other.git && git remote set-url origin https://git.example/other.git",
     );
     run(&workspace, "bootstrap trial --only secrets --dry-run")
         .exits(2)
-        .says("kustomization.yaml` differs from `main`");
+        .says("trial.yaml` differs from `main`");
 }
 
 /// Lets Terraform plan an update of the cluster. Its apply records the limit for the provider.
@@ -137,7 +121,7 @@ fn plan_rollout(workspace: &Workspace, rollout: &serde_json::Value) {
     let change = json!({ "actions": ["update"], "before": {}, "after": { "rollout": rollout } });
     let cluster = json!({ "address": "cluster", "type": "inferadb_cluster", "change": change });
     workspace.write(
-        "home/terraform.plan",
+        "home/bin/terraform.plan",
         &json!({ "resource_changes": [cluster] }).to_string(),
     );
     let script = r#"#!/bin/sh
@@ -146,8 +130,7 @@ fn plan_rollout(workspace: &Workspace, rollout: &serde_json::Value) {
           show) cat "$0.plan" ;;
           apply) printf '%s,' "$INFERADB_MAX_DISRUPTION" >>"$0.limits" ;;
         esac"#;
-    workspace.write("home/terraform", script);
-    workspace.write(".git/info/exclude", "terraform.d");
+    workspace.write("home/bin/terraform", script);
 }
 
 #[test]
@@ -175,7 +158,7 @@ fn deletes_no_node_without_being_told_that_it_may() {
     )
     .exits(0);
     assert_eq!(
-        allowed.json()["plan"]["changes"][0]["rollout"]["deletedNodes"],
+        allowed.json()["plan"]["changes"][0]["resources"][0]["rollout"]["deletedNodes"],
         json!(["general-1"])
     );
     plan_rollout(&workspace, &json!({ "status": "refused", "steps": [] }));
@@ -187,11 +170,11 @@ fn deletes_no_node_without_being_told_that_it_may() {
         .exits(0)
         .says("known only during the apply");
     assert_eq!(
-        workspace.shell("cat home/terraform.limits"),
+        workspace.shell("cat home/bin/terraform.limits"),
         "replace,reboot,"
     );
 
-    workspace.shell("echo '# Changed' >>terraform/environments/trial/terraform.tfvars");
+    workspace.shell("echo '# Changed' >>environments/trial.yaml");
     run(&workspace, bootstrap)
         .exits(2)
         .says("differs from `main`");
@@ -221,39 +204,62 @@ fn lists_all_limits_that_are_too_low() {
 
 #[test]
 #[ignore = "needs terraform"]
-fn upgrades_the_locked_provider_but_never_downgrades_it() {
+fn locks_the_provider_of_the_pinned_release() {
     let workspace = trial();
-    let folder = "terraform/environments/trial";
+    let folder = "terraform/environments/trial/nyc1";
     // Other providers would be downloaded.
-    workspace.shell(&format!(
-        r#"mkdir home/root && cp '{}/terraform/environments/dev/versions.tf' home/root
-           ln -s "$PWD/{folder}/terraform.d" home/root
-           printf '#!/bin/sh\n[ $1 = init ] || exec "%s" "$@"\n' '{terraform}' >home/terraform
-           echo "cp .terraform.lock.hcl '$PWD/home/root' && cd '$PWD/home/root' && '{terraform}' \"\$@\" &&
-                 cp .terraform.lock.hcl '$PWD/{folder}'" >>home/terraform"#,
+    let script = format!(
+        r#"#!/bin/sh -e
+        [ $1 = init ] || exec '{terraform}' "$@"
+        root=$(mktemp -d ~/root.XXXXXX)
+        touch .terraform.lock.hcl
+        cp -R '{}/terraform/modules/regional-stack/versions.tf' terraform.d .terraform.lock.hcl $root
+        (cd $root && '{terraform}' "$@")
+        cp $root/.terraform.lock.hcl ."#,
         test_support::repository().display(),
-        terraform = test_support::program("terraform").display(),
-    ));
+        terraform = test_support::program("terraform").display()
+    );
+    workspace.install("terraform", &script);
     let address = include_str!("../../../../../../provider/package/address").trim();
     let entry = |version| format!("provider \"{address}\" {{\n  version     = \"{version}\"\n");
     let lock = format!("{folder}/.terraform.lock.hcl");
     let read = || std::fs::read_to_string(workspace.path(&lock)).unwrap();
 
-    workspace.write(&lock, &(entry("0.0.9") + "  hashes = [\"h1:other\"]\n}\n"));
-    run(&workspace, "init trial").exits(0);
-    assert!(
-        read().contains(&entry(env!("CARGO_PKG_VERSION"))),
-        "{}",
-        read()
-    );
-
-    for (version, advice) in [
-        ("99.0.0", "in a checkout of 99.0.0"),
-        ("latest", "Restore the file"),
-    ] {
-        let text = entry(version) + "}\n";
-        workspace.write(&lock, &text);
-        run(&workspace, "init trial").exits(2).says(advice);
-        assert_eq!(read(), text);
+    for version in ["0.0.9", "99.0.0"] {
+        workspace.write(&lock, &(entry(version) + "  hashes = [\"h1:other\"]\n}\n"));
+        run(&workspace, "init trial").exits(0);
+        assert!(
+            read().contains(&entry(env!("CARGO_PKG_VERSION"))),
+            "{}",
+            read()
+        );
     }
+    let text = entry("latest") + "}\n";
+    workspace.write(&lock, &text);
+    run(&workspace, "init trial")
+        .exits(2)
+        .says("Restore the file");
+    assert_eq!(read(), text);
+}
+
+#[test]
+fn pushes_only_its_own_environment_and_only_after_the_approval() {
+    let workspace = trial();
+    answer_with(&workspace, 404);
+    let push = |option: &str| {
+        run(
+            &workspace,
+            &format!("bootstrap trial --only secrets --push {option}"),
+        )
+    };
+    let pushed = || workspace.shell("git -C home/fork.git show --name-only --format=%s");
+    workspace.shell("echo >>environments/trial.yaml; touch notes flux/other.yaml; git add notes");
+    push("--yes").exits(2).says("`flux/other.yaml` differs");
+    workspace.shell("rm flux/other.yaml; git switch -qc draft");
+    push("--yes").exits(2).says("git switch main");
+    workspace.shell("git switch -q main");
+    push("").exits(2).says("commit 1 file, and push");
+    assert!(pushed().starts_with("Trial"));
+    push("--yes").exits(0);
+    assert_eq!(pushed(), "Bootstrap trial\n\nenvironments/trial.yaml");
 }

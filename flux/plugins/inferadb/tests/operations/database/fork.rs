@@ -1,4 +1,4 @@
-//! A fork of this repository with one environment, its remote, and the APIs of its clusters.
+//! A repository with one environment, its remote, and the APIs of its clusters.
 
 use std::io::{Read as _, Write as _};
 use std::path::PathBuf;
@@ -24,37 +24,24 @@ pub(super) struct Fork {
 
 impl Fork {
     pub(super) fn new(environment: &str, regions: usize) -> Self {
-        let workspace = Workspace::new();
+        let workspace = Workspace::with_remote();
         let services = Services::start(PUBLIC_NAME, "nyc1");
         let prefix = environment.replace("production", "prod");
         workspace.write("ca.crt", services.ca_certificate());
+        workspace.add_local_release();
+        let source = repository().join(format!("environments/{environment}.yaml"));
         workspace.write(
-            "home/.gitconfig",
-            "[user]\nname = a\nemail = a@example.com\n",
+            &format!("environments/{environment}.yaml"),
+            &std::fs::read_to_string(source).unwrap(),
         );
-        // A user's fork has other buckets and roles than the recordings.
-        workspace.shell(&format!(
-            r#"for folder in terraform/accounts/{environment} terraform/environments/{environment} flux/apps/{environment} \
-                 flux/clusters/{prefix}-nyc1 flux/clusters/{prefix}-sfo1; do
-                 mkdir -p $folder && cp -R '{}/'$folder/* $folder
-               done
-               if [ {regions} = 3 ]; then
-                 third='s/sfo1/lon1/g; s/us-west-2/eu-west-2/g; s/(10[.][12]?)20[.]/\130./g'
-                 cp -R flux/clusters/{prefix}-sfo1 flux/clusters/{prefix}-lon1
-                 sed -E "$third" flux/clusters/{prefix}-sfo1/cluster-settings.yaml >flux/clusters/{prefix}-lon1/cluster-settings.yaml
-                 values=terraform/environments/{environment}/terraform.tfvars
-                 sed -E "/^  sfo1 = /{{p; $third;}}" $values >new && mv new $values
-               fi
-               for file in flux/clusters/*/cluster-settings.yaml; do
-                 case $file in *nyc1*) role=active ;; *) role=standby ;; esac
-                 sed -E "s/[a-z0-9-]+(-{environment}-[a-z0-9]+-fdb-backup)/test\1/; s/(DATABASE_ROLE: \")[a-z]+/\1$role/" $file >new
-                 mv new $file
-               done
-               export HOME=$PWD/home
-               git init -q -b main && git add flux terraform && git commit -qm Fork
-               git clone -q --bare . home/fork.git && git remote add origin "$HOME/fork.git""#,
-            repository().display()
-        ));
+        // The recordings have these buckets.
+        let mut init =
+            format!("init {environment} --account 111111111111 --set bucket_prefix=test");
+        if regions == 3 {
+            init += " --region eu-west-2 --region-name lon1 --set regions.lon1.service_cidr=10.230.0.0/16";
+        }
+        workspace.run(&init).exits(0);
+        workspace.shell("git add --all && git commit -qm Fork && git push -q origin main");
         let clusters = REGIONS[..regions].iter().map(|region| {
             Arc::new(Cluster::new(
                 &format!("{prefix}-{region}"),

@@ -14,11 +14,13 @@ use test_support::api_server::wait_until;
 use test_support::{program, repository};
 
 use super::cluster::{Cluster, NAME};
-use crate::workspace::Run;
+use crate::workspace::{Run, Workspace};
 
 const MANIFESTS: &str = "flux/infrastructure/shared/operations/artifact-copy";
 const SOURCE: &str = "flux-system/flux-system";
 const COPY: &str = "flux-system/artifact-copy";
+const RELEASE: &str = "flux-system/release";
+const RELEASE_COPY: &str = "flux-system/release-copy";
 const SOURCES: &str = "source.toolkit.fluxcd.io/v1";
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
 
@@ -63,7 +65,10 @@ impl Pod {
     fn start(cluster: &Cluster) -> Self {
         let workspace = &cluster.workspace;
         workspace.shell("rm -rf pod && mkdir -p pod/data pod/artifact-copy");
-        if let Some(copy) = cluster.get(kinds::CONFIG_MAP, COPY) {
+        for copy in [COPY, RELEASE_COPY]
+            .iter()
+            .filter_map(|name| cluster.get(kinds::CONFIG_MAP, name))
+        {
             for (name, content) in copy.0["binaryData"].as_object().unwrap() {
                 let content = STANDARD.decode(content.as_str().unwrap()).unwrap();
                 fs::write(workspace.path("pod/artifact-copy").join(name), content).unwrap();
@@ -111,14 +116,18 @@ fn init_script() -> String {
         .to_owned()
 }
 
-/// Returns the source after the controller has handled a request.
-fn reconcile(cluster: &Cluster, url: &str, request: &str) -> Object {
+/// Returns both sources after the controller has handled a request.
+fn reconcile(cluster: &Cluster, url: &str, request: &str) -> [Object; 2] {
+    [SOURCE, RELEASE].map(|name| reconcile_source(cluster, name, url, request))
+}
+
+fn reconcile_source(cluster: &Cluster, name: &str, url: &str, request: &str) -> Object {
     let source = json!({
         "metadata": { "annotations": { "reconcile.fluxcd.io/requestedAt": request } },
         "spec": { "interval": "1h", "url": url, "ref": { "name": "refs/heads/main" } },
     });
-    cluster.put(kinds::GIT_REPOSITORY, SOURCE, source);
-    let source = || cluster.get(kinds::GIT_REPOSITORY, SOURCE).unwrap();
+    cluster.put(kinds::GIT_REPOSITORY, name, source);
+    let source = || cluster.get(kinds::GIT_REPOSITORY, name).unwrap();
     wait_until("the source is reconciled", || {
         let source = source();
         let has_result = source.is_ready() || source.condition("FetchFailed").is_some();
@@ -152,6 +161,9 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
     {
         cluster.put(kind, COPY, serde_saphyr::from_str::<Value>(text).unwrap());
     }
+    let source = json!({ "kind": "GitRepository", "name": "release" });
+    let layer = json!({ "spec": { "interval": "1h", "prune": true, "sourceRef": source } });
+    cluster.put(kinds::KUSTOMIZATION, "flux-system/sources", layer);
     let api = cluster.mount_service_account("artifact-copy", "account");
     let path = format!(
         "{}:{}",
@@ -182,7 +194,7 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
     let [_, commit] = [(); 2].map(|()| {
         let commit = cluster.commit();
         reconcile(&cluster, &url, &commit);
-        copy().exits(0).says(&format!("Saved {commit}"));
+        copy().exits(0).says(&format!("_release_{commit}"));
         commit
     });
     copy().exits(0).hides(&["Saved"]);
@@ -192,17 +204,33 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
     workspace.write("down", "");
     drop(pod);
     let pod = Pod::start(&cluster);
-    let source = reconcile(&cluster, &url, "new pod");
-    assert!(!source.is_ready());
-    let artifact = source.text("/status/artifact/url").unwrap();
-    let files = workspace.shell(&format!("curl --silent --fail {artifact} | tar -tz"));
-    assert!(files.contains("cluster-settings.yaml"), "{files}");
+    for source in reconcile(&cluster, &url, "new pod") {
+        assert!(!source.is_ready());
+        let artifact = source.text("/status/artifact/url").unwrap();
+        let files = workspace.shell(&format!("curl --silent --fail {artifact} | tar -tz"));
+        assert!(files.contains("cluster-settings.yaml"), "{files}");
+    }
 
     // Whoever can write the copy must not decide what Flux applies.
-    let forged = json!({ "binaryData": { format!("{commit}.tar.gz"): "YQ==" } });
+    let forged = json!({ "binaryData": { format!("gitrepository_flux-system_flux-system_{commit}.tar.gz"): "YQ==" } });
     cluster.put(kinds::CONFIG_MAP, COPY, forged);
     drop(pod);
     let _pod = Pod::start(&cluster);
     reconcile(&cluster, &url, "forged copy");
     copy().exits(1).says("Flux has no artifact");
+}
+
+/// source-controller names the artifact of an `OCIRepository` after its digest.
+#[test]
+fn restores_a_name_with_a_colon() {
+    let workspace = Workspace::new();
+    workspace.write(
+        "artifact-copy/ocirepository_flux-system_release_sha256--1.tar.gz",
+        "a",
+    );
+    workspace.shell(&format!("mkdir data; cd data\n{}", init_script()));
+    assert_eq!(
+        workspace.read("data/ocirepository/flux-system/release/sha256:1.tar.gz"),
+        "a"
+    );
 }

@@ -120,4 +120,7 @@ fn reports_each_gap_and_a_fenced_database() {
         "artifact",
         "the Kustomization `apps` cannot build the artifact",
     );
+    let release = json!({ "spec": { "interval": "1h", "url": "https://example.com/a.git" } });
+    cluster.put(kinds::GIT_REPOSITORY, "flux-system/release", release);
+    assert_gap(&cluster, "artifact", "Flux has no artifact of the release");
 }

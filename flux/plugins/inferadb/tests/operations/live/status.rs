@@ -211,7 +211,7 @@ fn faults_of_the_database(cluster: &Cluster) {
         ),
         (
             "fdb_least_free_disk_ratio=0.07",
-            "✗ Database: a volume is 93% full. Raise FDB_VOLUME_SIZE",
+            "✗ Database: a volume is 93% full. Raise database.volume_size",
         ),
         (
             "fdb_database_locked=1",

@@ -1,6 +1,9 @@
 //! Everything that can be checked before anything costs money. Each phase that runs adds its own
 //! checks.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use clouds::ProviderType;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::process::find_on_path;
@@ -8,16 +11,14 @@ use inferadb_terminal::process::find_on_path;
 use super::git::{self, Git};
 use super::secrets::{self, Secrets};
 use super::{Phase, Run, delegation, flux, images, manifests, quotas};
-use crate::deployment::Account;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::process::Program;
 use crate::progress::Step;
+use crate::readiness::Expected;
 
 /// What the checks have found out.
 pub(super) struct Checked {
-    /// In the cloud region of the first cluster.
-    pub(super) account: Account,
     pub(super) git: Git,
     pub(super) has_images: bool,
     pub(super) secrets: Secrets,
@@ -25,41 +26,54 @@ pub(super) struct Checked {
     pub(super) without_flux: Vec<String>,
 }
 
+impl Checked {
+    /// A Kustomization cannot become ready without what the user has left out.
+    pub(super) fn expected(&self, timeout: Duration) -> Expected<'_> {
+        let mut excused = BTreeMap::new();
+        let mut excuse = |name: &str, missing: &str| {
+            excused.insert(
+                name.to_owned(),
+                format!("cannot become ready without {missing}"),
+            );
+        };
+        if !self.secrets.left_out.is_empty() {
+            excuse(
+                "operations",
+                &format!("the secrets {}", self.secrets.left_out.join(", ")),
+            );
+        }
+        if !self.has_images {
+            excuse("apps", "the images");
+        }
+        Expected {
+            commit: self.git.commit.as_deref(),
+            excused,
+            timeout,
+        }
+    }
+}
+
 pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     let deployment = run.deployment;
-    let is_drill = |cluster: &&&Cluster| {
-        !deployment
-            .environment
-            .regions()
-            .contains_key(&cluster.region)
-    };
-    if let Some(cluster) = run
-        .clusters
-        .iter()
-        .find(is_drill)
-        .filter(|_| run.includes(Phase::Infrastructure))
-    {
-        return Err(Error::new(format!(
-            "`{}` is not in `regions` of {}",
-            cluster.region,
-            deployment.name()
-        ))
-        .next(format!(
-            "Add it to `{}/terraform.tfvars`.",
-            deployment.environment.terraform_folder()
-        )));
+    if run.includes(Phase::Infrastructure) {
+        for cluster in &run.clusters {
+            deployment.check_permanent(cluster)?;
+        }
     }
     tools(run).await?;
     controller_token(run)?;
 
     let step = Step::start("Checking the account");
-    deployment.check_credentials(run.first_cluster()?).await?;
+    deployment.check_credentials(&run.clusters).await?;
     let mut accounts = Vec::new();
     let mut needs = quotas::Needs::default();
     let mut without_flux = Vec::new();
     for cluster in &run.clusters {
         let account = deployment.account(cluster).await?;
         let exists = account.has_cluster(cluster);
+        if exists && run.includes(Phase::Infrastructure) {
+            check_release(run, cluster).await?;
+        }
         if !exists && run.includes(Phase::Infrastructure) {
             needs.add(cluster, &account);
         }
@@ -71,16 +85,12 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     needs.check()?;
     let has_checked_quotas = run.includes(Phase::Infrastructure)
         && accounts.iter().all(|account| !account.quotas.is_empty());
-    let account = accounts
-        .into_iter()
-        .next()
-        .ok_or_else(|| Error::new("no cluster is selected"))?;
     step.finish(if deployment.is_on_docker() {
         "Docker is running".to_owned()
     } else {
         format!(
             "AWS account {}{}",
-            account.id,
+            deployment.adoption().account,
             if has_checked_quotas {
                 ", with enough quota"
             } else {
@@ -89,16 +99,15 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         )
     });
 
-    if let (Some(domain), Some(zone), true) = (
-        deployment.values.text("domain"),
-        &account.zone,
-        run.includes(Phase::Infrastructure),
-    ) {
-        delegation::check(run, domain, zone).await?;
+    if let Some(domain) = deployment.domain()
+        && run.includes(Phase::Infrastructure)
+        && let Some(zone) = deployment.shared_account().await?.zone
+    {
+        delegation::check(run, domain, &zone).await?;
     }
     let git = git::check(run, !without_flux.is_empty()).await?;
     // Nobody should type secrets for a run that then fails, unless the check needs one of them.
-    let (has_images, secrets) = if deployment.values.has_private_registry() {
+    let (has_images, secrets) = if deployment.settings().private_registry {
         let secrets = secrets::prepare(run).await?;
         (
             images::check(run, secrets.get("registry").await?).await?,
@@ -111,12 +120,26 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         )
     };
     Ok(Checked {
-        account,
         git,
         has_images,
         secrets,
         without_flux,
     })
+}
+
+/// Only `apply` keeps Terraform and Flux on one release, and tries it in the standbys first.
+async fn check_release(run: &Run<'_>, cluster: &Cluster) -> Result<()> {
+    match run.deployment.pending_release(cluster)? {
+        Some((from, to)) if has_flux(run, cluster).await? => Err(Error::new(format!(
+            "{} has not moved from release {from} to {to} yet",
+            cluster.name
+        ))
+        .next(format!(
+            "Run `flux inferadb apply {}`.",
+            cluster.environment
+        ))),
+        _ => Ok(()),
+    }
 }
 
 async fn tools(run: &Run<'_>) -> Result<()> {
@@ -174,8 +197,7 @@ async fn tools(run: &Run<'_>) -> Result<()> {
 fn controller_token(run: &Run<'_>) -> Result<()> {
     const VARIABLE: &str = "TF_VAR_digitalocean_controller_token";
     let is_needed = run
-        .deployment
-        .clusters()?
+        .clusters
         .iter()
         .any(|cluster| cluster.provider_type == ProviderType::DigitalOcean);
     if is_needed

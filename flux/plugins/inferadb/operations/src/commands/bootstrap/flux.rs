@@ -11,16 +11,20 @@ use serde_json::{Value as Json, json};
 
 use super::Run;
 use super::git::Git;
-use super::manifests::{instance, read_object};
+use super::manifests::{instance, of_release, read_object};
 use crate::deployment::dev_registry;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::process::Program;
 use crate::progress::{Poll, Step, wait_until};
+use crate::readiness::next_step;
 use crate::secret::Secret;
 
 pub(super) const NAMESPACE: &str = "flux-system";
 const OPERATOR: &str = "flux-operator";
+const OPERATOR_SOURCE: &str = "flux/infrastructure/base/sources/flux-operator.yaml";
+const OPERATOR_RELEASE: &str =
+    "flux/infrastructure/base/controllers/flux-operator/helmrelease.yaml";
 const TIMEOUT: Duration = Duration::from_mins(15);
 
 /// Returns the age key that the user wants to give to the cluster. It is not `SOPS_AGE_KEY_FILE`,
@@ -195,9 +199,8 @@ async fn install_operator(
                 .await?;
         }
     }
-    let base = deployment.fleet.root.join("flux/infrastructure/base");
-    let source = read_object(&base.join("sources/flux-operator.yaml")).await?;
-    let release = read_object(&base.join("controllers/flux-operator/helmrelease.yaml")).await?;
+    let source = of_release(deployment, cluster, OPERATOR_SOURCE).await?;
+    let release = of_release(deployment, cluster, OPERATOR_RELEASE).await?;
 
     let folder = deployment.workspace.path();
     let mut kubeconfig = tempfile::NamedTempFile::new_in(folder)
@@ -258,15 +261,15 @@ async fn apply_secret(kubernetes: &Kubernetes, name: &str, values: &[(&str, &str
 /// Without a domain, the public name is that of the load balancer. Only Terraform knows it.
 async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes) -> Result<()> {
     let deployment = run.deployment;
-    if deployment.is_on_docker() || deployment.values.text("domain").is_some() {
+    if deployment.is_on_docker() || deployment.domain().is_some() {
         return Ok(());
     }
-    let terraform = deployment.infrastructure();
+    let terraform = deployment.region_root(cluster)?;
     if run.args.only.is_some() {
         terraform.init(true).await?;
     }
     let address = terraform.output("cluster_address").await?;
-    let data = address.get(&cluster.region).ok_or_else(|| {
+    let data = address.as_object().ok_or_else(|| {
         Error::new(format!("Terraform has no address for {}", cluster.name))
             .next("Run the command without `--only`.")
     })?;
@@ -277,12 +280,4 @@ async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes
         .apply(kinds::CONFIG_MAP, &Object(config_map))
         .await
         .map(drop)
-}
-
-/// Returns what to do if Flux does not become ready.
-pub(super) fn next_step(cluster: &Cluster) -> String {
-    format!(
-        "Run `flux inferadb status {}` to see why. Flux keeps trying, and this command resumes.",
-        cluster.environment
-    )
 }

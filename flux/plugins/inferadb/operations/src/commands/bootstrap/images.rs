@@ -5,7 +5,8 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
 
 use super::{Phase, Run};
-use crate::deployment::{Deployment, blocking};
+use crate::deployment::Deployment;
+use crate::process::blocking;
 use crate::progress::Step;
 use crate::remote::{ImageRepository, basic_authorization};
 use crate::secret::Secret;
@@ -13,7 +14,7 @@ use crate::secret_store::Properties;
 
 /// Returns whether the services can start. `credentials` is the secret `registry`.
 pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Result<bool> {
-    if !run.includes(Phase::Ready) {
+    if !run.includes(Phase::Ready) || !run.deployment.settings().inferadb {
         return Ok(true);
     }
     let authorization = credentials.and_then(|properties| {
@@ -34,8 +35,8 @@ pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Res
 
 async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Result<()> {
     let step = Step::start("Checking the images");
-    let needs_signature = deployment.values.requires_signatures();
-    for image in deployment.environment.images(&deployment.values)? {
+    let needs_signature = deployment.settings().requires_signatures();
+    for image in deployment.environment.images() {
         let reference = format!("{}:{}", image.name, image.tag);
         let environment = deployment.name().to_owned();
         let authorization = authorization.clone();
@@ -56,10 +57,7 @@ async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Re
     }
     step.finish(format!(
         "Images in {}",
-        deployment
-            .values
-            .text("image_repository")
-            .unwrap_or_default()
+        deployment.settings().image_repository
     ));
     Ok(())
 }
@@ -78,7 +76,11 @@ fn inspect(
         None => "is not public",
     };
     let repository = ImageRepository::new(name, authorization)?;
-    let manifest = repository.manifest(tag)?.ok_or_else(|| {
+    // Nodes ignore the tag in `TAG@DIGEST`.
+    let reference = tag
+        .split_once('@')
+        .map_or(tag.as_str(), |(_, digest)| digest);
+    let manifest = repository.manifest(reference)?.ok_or_else(|| {
         Error::new(format!("the image {name}:{tag} does not exist or {reason}")).next(format!(
             "Push it as docs/images.md describes, or run `{init} --image-tag {service}=TAG`."
         ))

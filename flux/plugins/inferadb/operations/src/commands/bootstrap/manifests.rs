@@ -1,9 +1,10 @@
-//! Reads manifests of the working tree.
+//! Reads manifests of the working tree and of its release.
 
 use std::path::Path;
 
 use inferadb_terminal::error::{Error, Result};
 
+use crate::deployment::Deployment;
 use crate::fleet::Cluster;
 use crate::kubernetes::Object;
 
@@ -12,6 +13,22 @@ pub(super) async fn read_object(path: &Path) -> Result<Object> {
         .await
         .map_err(|error| Error::file("read", path, error))?;
     serde_saphyr::from_str(&text).map_err(|error| Error::file("read", path, error))
+}
+
+/// Returns an object of the release that a cluster follows.
+pub(super) async fn of_release(
+    deployment: &Deployment,
+    cluster: &Cluster,
+    path: &'static str,
+) -> Result<Object> {
+    let release = deployment
+        .environment
+        .applied_release(deployment.region(cluster)?)
+        .clone();
+    let text = deployment
+        .read(move |environment| Ok(environment.release_tree(&release)?.text(path)?))
+        .await?;
+    serde_saphyr::from_str(&text).map_err(|error| Error::file("read", Path::new(path), error))
 }
 
 /// Returns the `FluxInstance` in the working tree.

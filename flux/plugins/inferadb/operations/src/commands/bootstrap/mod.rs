@@ -12,7 +12,6 @@ mod images;
 mod infrastructure;
 mod manifests;
 mod quotas;
-mod readiness;
 mod secrets;
 mod summary;
 
@@ -31,18 +30,15 @@ use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
-use crate::{duration, prompt};
+use crate::{duration, prompt, readiness};
 pub(crate) use git::require_git_credentials;
 use summary::{Outcome, Summary};
-
-/// How long DNS and the load balancer may need once Flux is ready.
-const SMOKE_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Create an environment, from an empty account to a cluster that serves InferaDB.
 ///
 /// First checks the tools, credentials, quotas, Git token, images and DNS delegation. Then shows
 /// the plan with its monthly cost, and asks. If the command is interrupted, run it again: it
-/// resumes. It never overwrites a secret.
+/// resumes. It never overwrites a secret. To change a running environment, use `apply`.
 ///
 /// It asks for the secrets that it cannot generate, or reads them from variables: `GIT_PASSWORD`
 /// for Flux' read-only token, `GIT_USERNAME`, `GIT_PRIVATE_KEY` and `GIT_KNOWN_HOSTS` for SSH, and
@@ -52,8 +48,8 @@ const SMOKE_TIMEOUT: Duration = Duration::from_mins(10);
 /// cancel, 3 if it cannot reach a server.
 #[derive(Args, Debug, Default)]
 #[command(after_long_help = "Examples:
-  # Create the trial
-  flux inferadb bootstrap trial
+  # Push and create a new environment
+  flux inferadb bootstrap qa --push
 
   # Only check, and show the plan
   flux inferadb bootstrap production --dry-run
@@ -65,8 +61,8 @@ const SMOKE_TIMEOUT: Duration = Duration::from_mins(10);
   GIT_PASSWORD=$NEW_TOKEN flux inferadb bootstrap staging nyc1 --only flux")]
 pub struct BootstrapArgs {
     /// Environment to create, such as `trial`
-    #[arg(value_name = "ENVIRONMENT")]
-    environment: String,
+    #[arg(value_name = "ENV")]
+    pub(crate) environment: String,
     /// Region to create [default: all]
     #[arg(value_name = "REGION")]
     region: Option<String>,
@@ -76,6 +72,9 @@ pub struct BootstrapArgs {
     /// Most that the apply may do to running nodes [default: reboot with `--yes`, otherwise replace]
     #[arg(long, value_enum, value_name = "LEVEL")]
     max_disruption: Option<Disruption>,
+    /// Also commit and push the environment's files, after the question
+    #[arg(long)]
+    push: bool,
     /// Stop after the checks and the plan
     #[arg(long, conflicts_with = "yes")]
     dry_run: bool,
@@ -98,7 +97,7 @@ pub struct BootstrapArgs {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
-    repository: RepositoryArgs,
+    pub(crate) repository: RepositoryArgs,
     #[command(flatten)]
     target: TargetArgs,
 }
@@ -112,7 +111,7 @@ impl BootstrapArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 enum Phase {
-    /// The state bucket and the DNS zone
+    /// The state buckets and the DNS zone
     Account,
     /// The secrets that do not exist yet
     Secrets,
@@ -139,13 +138,6 @@ impl Run<'_> {
         self.args.only.is_none_or(|only| only == phase)
             && self.args.until.is_none_or(|last| phase <= last)
     }
-
-    fn first_cluster(&self) -> Result<&Cluster> {
-        let name = self.deployment.name();
-        self.clusters.first().copied().ok_or_else(|| {
-            Error::new(format!("{name} has no regions")).next("Add one to `regions`.")
-        })
-    }
 }
 
 pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
@@ -159,9 +151,9 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         deployment: &deployment,
         clusters,
     };
-    let checked = Box::pin(checks::run(&run)).await?;
-    let plans = Box::pin(infrastructure::plan(&run, &checked.account)).await?;
-    let summary = Summary::new(&run, &checked, &plans)?;
+    let mut checked = Box::pin(checks::run(&run)).await?;
+    let plans = Box::pin(infrastructure::plan(&run)).await?;
+    let summary = Summary::new(&run, &checked, &plans).await?;
     if args.dry_run {
         args.output.print(&summary)?;
         return Ok(Status::Success);
@@ -172,6 +164,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         approve(&summary, args.yes).await?;
     }
 
+    checked.git.push(&deployment).await?;
     let mut outcome = Outcome::new(summary);
     if let Some(plan) = plans.account {
         Box::pin(infrastructure::apply_account(&run, plan)).await?;
@@ -180,7 +173,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         checked.secrets.store().await?;
     }
     if run.includes(Phase::Infrastructure) {
-        Box::pin(infrastructure::apply(&run, plans.infrastructure)).await?;
+        Box::pin(infrastructure::apply(&run, plans.regions)).await?;
     }
     for cluster in &run.clusters {
         if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
@@ -189,7 +182,8 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
                 Box::pin(flux::install(&run, cluster, &kubernetes, &checked.git)).await?;
             }
             if run.includes(Phase::Ready) {
-                Box::pin(readiness::wait(&run, cluster, &kubernetes, &checked)).await?;
+                let expected = checked.expected(args.timeout);
+                Box::pin(readiness::wait(cluster, &kubernetes, &expected)).await?;
             }
         }
         // A standby serves no requests.
@@ -237,7 +231,7 @@ pub(crate) async fn install_flux(
 }
 
 async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
-    if is_approved && !summary.deletions().is_empty() {
+    if is_approved && summary.deletes() {
         return Err(Error::new("the plan deletes or replaces resources")
             .next("Nothing was changed. Run it without `--yes`."));
     }
@@ -247,13 +241,12 @@ async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
 /// Repeats the test until it passes, and returns the last result.
 async fn smoke_test(run: &Run<'_>, cluster: &Cluster) -> Result<smoke::Outcome> {
     let mut options = run.args.target.clone();
-    if let Some(port) =
-        run.deployment.environment.variable("regions")[&cluster.region]["ports"]["443"].as_u64()
-    {
+    let ports = run.deployment.region(cluster)?.options.ports.as_ref();
+    if let Some(port) = ports.and_then(|ports| ports.get("443")) {
         options.connect_to = options
             .connect_to
             .or_else(|| format!("127.0.0.1:{port}").parse().ok());
     }
     let target = Target::of(cluster, &options).await?;
-    smoke::run_until_it_passes(&target, SMOKE_TIMEOUT.min(run.args.timeout)).await
+    smoke::run_until_it_passes(&target, smoke::SETTLE_TIMEOUT.min(run.args.timeout)).await
 }

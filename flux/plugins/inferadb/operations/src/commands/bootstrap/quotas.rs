@@ -42,7 +42,7 @@ impl Needs {
         if lines.is_empty() {
             return Ok(());
         }
-        let mut steps = vec!["Change the nodes in terraform.tfvars".to_owned()];
+        let mut steps = vec!["Change the nodes in the environment's file".to_owned()];
         steps.extend(
             clouds
                 .into_iter()

@@ -2,6 +2,7 @@
 //! not exist.
 
 use clouds::ProviderType;
+use inferadb_environment::Profile;
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Phase, Run};
@@ -42,7 +43,7 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
         if need == Need::Unused {
             continue;
         }
-        let asked = if entry.key == "control" && deployment.values.text("domain").is_none() {
+        let asked = if entry.key == "control" && deployment.domain().is_none() {
             &[]
         } else {
             entry.asked
@@ -129,9 +130,9 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
 }
 
 fn need(run: &Run<'_>, key: &str) -> Result<Need> {
-    let environment = &run.deployment.environment;
-    let values = &run.deployment.values;
+    let settings = run.deployment.settings();
     let (need, is_used) = match key {
+        "engine" | "control" | "fdb-dr" if !settings.inferadb => return Ok(Need::Unused),
         // DigitalOcean has no routers, but the region of a drill may.
         "tailscale-router"
             if run
@@ -140,9 +141,9 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
                 .iter()
                 .all(|cluster| cluster.provider_type == ProviderType::DigitalOcean) =>
         {
-            (Need::Optional, values.has_tailscale(environment))
+            (Need::Optional, settings.has_tailscale())
         }
-        "tailscale-router" => (Need::Required, values.has_tailscale(environment)),
+        "tailscale-router" => (Need::Required, settings.has_tailscale()),
         "fdb-dr"
             if run
                 .deployment
@@ -153,12 +154,11 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
             (Need::Required, true)
         }
         // For the region of a drill.
-        "fdb-dr" => (Need::Optional, values.has_tailscale(environment)),
-        "registry" => (Need::Required, values.has_private_registry()),
-        "tailscale" => (Need::Optional, environment.declares("tailscale")),
-        "etcd-snapshots" => (Need::Optional, environment.declares("etcd_snapshots")),
+        "fdb-dr" => (Need::Optional, settings.has_tailscale()),
+        "registry" => (Need::Required, settings.private_registry),
+        "tailscale" | "etcd-snapshots" => (Need::Optional, settings.profile.is_full()),
         "slack" | "pagerduty" | "heartbeat" | "tailnet" => {
-            (Need::Optional, environment.name() == "production")
+            (Need::Optional, settings.profile == Profile::Production)
         }
         _ => (Need::Required, true),
     };
@@ -173,19 +173,19 @@ async fn collect(
     asked: &[&str],
     need: Need,
 ) -> Result<Option<Properties>> {
-    let environment = &run.deployment.environment;
-    let values = &run.deployment.values;
+    let settings = run.deployment.settings();
     if entry.key == "etcd-snapshots" {
         let properties = |bucket| {
             [("bucket", bucket), ("region", store.region())]
                 .map(|(name, value)| (name.to_owned(), value.to_owned().into()))
         };
-        return Ok(values
-            .text("etcd_snapshot_bucket")
-            .map(|bucket| properties(bucket).into()));
+        return Ok(settings
+            .etcd_snapshots
+            .as_ref()
+            .map(|snapshots| properties(snapshots.bucket.as_str()).into()));
     }
     let is_wanted = need == Need::Required
-        || !(run.args.yes || (entry.key == "tailscale" && !values.has_tailscale(environment)));
+        || !(run.args.yes || (entry.key == "tailscale" && !settings.has_tailscale()));
     let mut properties = catalog::generate(entry.key)?;
     for (index, property) in asked.iter().enumerate() {
         let variable = format!("INFERADB_SECRET_{}_{property}", entry.key)

@@ -1,17 +1,19 @@
 //! The plan as the user sees it, and the result of the command.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use inferadb_environment::Environment;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 use serde::Serialize;
 
 use super::checks::Checked;
-use super::infrastructure::{InfrastructurePlan, Plans};
 use super::{Phase, Run};
+use crate::deployment::Plans;
 use crate::output::{Report, Table, count};
+use crate::preview::{RootChanges, budget_warning, check_rollouts};
 use crate::smoke;
-use crate::terraform::{Disruption, Plan, Rollout};
+use crate::terraform::Disruption;
 
 /// What the phases will do.
 #[derive(Serialize)]
@@ -22,7 +24,10 @@ pub(super) struct Summary {
     #[serde(skip)]
     place: String,
     clusters: Vec<String>,
-    changes: Vec<ResourceChange>,
+    /// The files that `--push` commits.
+    pushes: Option<Vec<String>>,
+    /// Without the root modules that stay as they are.
+    changes: Vec<Root>,
     /// Whether the infrastructure can only be planned later, when the DNS zone exists.
     awaits_zone: bool,
     new_secrets: Vec<&'static str>,
@@ -35,12 +40,11 @@ pub(super) struct Summary {
 }
 
 #[derive(Serialize)]
-struct ResourceChange {
-    phase: &'static str,
-    action: String,
-    address: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    rollout: Option<Rollout>,
+struct Root {
+    /// `account`, or the name of a cluster.
+    name: String,
+    #[serde(flatten)]
+    changes: RootChanges,
 }
 
 #[derive(Serialize)]
@@ -51,43 +55,51 @@ struct Cost {
 }
 
 impl Summary {
-    pub(super) fn new(run: &Run<'_>, checked: &Checked, plans: &Plans) -> Result<Self> {
+    pub(super) async fn new(run: &Run<'_>, checked: &Checked, plans: &Plans<'_>) -> Result<Self> {
         let deployment = run.deployment;
-        let changes = |phase, plan: Option<&Plan>| {
-            let changes = plan.into_iter().flat_map(|plan| &plan.changes);
+        let account = plans
+            .account
+            .iter()
+            .map(|account| ("account", &account.planned.plan));
+        let regions = plans
+            .regions
+            .iter()
+            .filter_map(|(cluster, plan)| Some((cluster.name.as_str(), plan.plan()?)));
+        let mut roots = Vec::new();
+        for (name, plan) in account.chain(regions) {
+            let changes = RootChanges::of(plan);
             changes
-                .map(|it| ResourceChange {
-                    phase,
-                    action: it.action().to_owned(),
-                    address: it.address.clone(),
-                    rollout: it.rollout(),
-                })
-                .collect::<Vec<_>>()
+                .warnings
+                .iter()
+                .for_each(|warning| print_warning(warning));
+            if !changes.is_empty() {
+                roots.push(Root {
+                    name: name.to_owned(),
+                    changes,
+                });
+            }
+        }
+        let estimate = if !deployment.is_on_docker() && run.includes(Phase::Infrastructure) {
+            Some(deployment.read(Environment::estimate).await?)
+        } else {
+            None
         };
-        let mut all = changes(
-            "account",
-            plans.account.as_ref().map(|account| &account.plan),
-        );
-        all.extend(changes("infrastructure", plans.infrastructure.plan()));
-        let is_billed = !deployment.is_on_docker() && run.includes(Phase::Infrastructure);
-        let estimate = is_billed
-            .then(|| deployment.environment.estimate(&deployment.values))
-            .transpose()?;
         let items = estimate
             .iter()
             .flat_map(|estimate| &estimate.items)
             .filter(|item| item.monthly() > 0.0);
         Ok(Self {
             environment: deployment.name().to_owned(),
-            account: deployment.values.text("account").map(str::to_owned),
+            account: deployment.account_id().map(str::to_owned),
             place: deployment.place(&run.clusters),
             clusters: run
                 .clusters
                 .iter()
                 .map(|cluster| cluster.name.clone())
                 .collect(),
-            changes: all,
-            awaits_zone: matches!(plans.infrastructure, InfrastructurePlan::NeedsZone),
+            pushes: checked.git.unpushed.clone(),
+            changes: roots,
+            awaits_zone: plans.regions.iter().any(|(_, plan)| plan.plan().is_none()),
             new_secrets: checked.secrets.new_keys(),
             installs_flux: checked.without_flux.clone(),
             monthly_costs: items
@@ -100,77 +112,41 @@ impl Summary {
             unpriced_machine_types: estimate
                 .map(|estimate| estimate.unpriced)
                 .unwrap_or_default(),
-            monthly_limit: deployment
-                .environment
-                .size(&deployment.values)
-                .monthly_limit,
+            monthly_limit: deployment.monthly_limit(),
         })
     }
 
     pub(super) fn has_changes(&self) -> bool {
         !(self.changes.is_empty() && self.new_secrets.is_empty() && self.installs_flux.is_empty())
             || self.awaits_zone
+            || self.pushes.is_some()
     }
 
-    pub(super) fn deletions(&self) -> Vec<&str> {
-        let deletions = self
+    pub(super) fn deletes(&self) -> bool {
+        self.changes.iter().any(|root| root.changes.deletes())
+    }
+
+    pub(super) fn check_rollouts(&self, limit: Option<Disruption>) -> Result<()> {
+        // This command starts with the active region, and checks nothing in between.
+        if self
             .changes
             .iter()
-            .filter(|change| matches!(change.action.as_str(), "delete" | "replace"));
-        deletions.map(|change| change.address.as_str()).collect()
-    }
-
-    /// Stops before any resource changes if the provider would refuse the update of a cluster.
-    pub(super) fn check_rollouts(&self, limit: Option<Disruption>) -> Result<()> {
-        for ResourceChange {
-            address, rollout, ..
-        } in &self.changes
+            .filter_map(|root| root.changes.rollout())
+            .count()
+            > 1
         {
-            match rollout {
-                Some(Rollout::Refused { .. }) => {
-                    return Err(
-                        Error::new(format!("the provider refuses to update `{address}`"))
-                            .next("Nothing was changed. Follow the warning above."),
-                    );
-                }
-                Some(Rollout::Planned { disruption, .. })
-                    if limit.is_some_and(|limit| limit < *disruption) =>
-                {
-                    let level = disruption.as_str();
-                    let next = format!(
-                        "Nothing was changed. To allow it, add `--max-disruption {level}`."
-                    );
-                    return Err(
-                        Error::new(format!("the plan disrupts nodes of `{address}`")).next(next),
-                    );
-                }
-                _ => {}
-            }
+            return Err(
+                Error::new("the plan changes the nodes of several running clusters").next(format!(
+                    "Nothing was changed. Run `flux inferadb apply {}`, or name one region.",
+                    self.environment
+                )),
+            );
         }
-        Ok(())
-    }
-
-    fn add_resources(&self, phase: &str, table: &mut Table) {
-        let mut actions = BTreeMap::<&str, Vec<&ResourceChange>>::new();
-        for change in self.changes.iter().filter(|change| change.phase == phase) {
-            actions.entry(&change.action).or_default().push(change);
-        }
-        let label = format!("  {phase}");
-        for (action, changes) in actions {
-            if action == "create" {
-                table.row(&[
-                    &label,
-                    &format!("create {}", count(changes.len(), "resource")),
-                ]);
-                continue;
-            }
-            for change in changes {
-                table.row(&[&label, &format!("{action} {}", change.address)]);
-                for line in change.rollout.iter().flat_map(Rollout::lines) {
-                    table.row(&["", &format!("  {line}")]);
-                }
-            }
-        }
+        let roots = self
+            .changes
+            .iter()
+            .map(|root| (root.name.as_str(), &root.changes));
+        check_rollouts(roots, limit)
     }
 }
 
@@ -182,14 +158,24 @@ impl Report for Summary {
             return format!("No changes for {clusters} {place}.\n");
         }
         let mut table = Table::default();
-        self.add_resources("account", &mut table);
+        if let Some(files) = &self.pushes {
+            table.row(&[
+                "  git",
+                &format!("commit {}, and push", count(files.len(), "file")),
+            ]);
+        }
         if !self.new_secrets.is_empty() {
             table.row(&[
                 "  secrets",
                 &format!("create {}", self.new_secrets.join(", ")),
             ]);
         }
-        self.add_resources("infrastructure", &mut table);
+        for Root { name, changes } in &self.changes {
+            let mut label = format!("  {name}");
+            for line in changes.lines() {
+                table.row(&[std::mem::take(&mut label), line]);
+            }
+        }
         if self.awaits_zone {
             table.row(&[
                 "  infrastructure",
@@ -231,28 +217,18 @@ impl Report for Summary {
             }
             text.extend(
                 self.monthly_limit
-                    .and_then(|limit| budget_warning(&self.environment, total, limit)),
+                    .and_then(|limit| budget_warning(&self.environment, total, limit))
+                    .map(|warning| warning + "\n"),
             );
         }
         for name in &self.unpriced_machine_types {
             let _ = writeln!(
                 text,
-                "This excludes the nodes of type {name}. Add its price to terraform/prices.yaml."
+                "This excludes the nodes of type {name}, which has no known price."
             );
         }
         text
     }
-}
-
-/// The committed budgets fit the committed regions, on AWS.
-fn budget_warning(environment: &str, total: f64, limit: f64) -> Option<String> {
-    (total > limit * 0.8).then(|| {
-        format!(
-            "The budget of ${limit} alerts at 80%. Raise `monthly_limit` in terraform.tfvars \
-             above {}, and run `flux inferadb init {environment}`.\n",
-            (total * 1.25).ceil()
-        )
-    })
 }
 
 /// What the command has done.
@@ -274,20 +250,5 @@ impl Outcome {
 impl Report for Outcome {
     fn text(&self) -> String {
         self.smoke.iter().map(Report::text).collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::budget_warning;
-
-    #[test]
-    fn warns_if_the_expected_costs_would_trigger_the_budget() {
-        assert_eq!(budget_warning("staging", 879.0, 1100.0), None);
-        assert!(
-            budget_warning("staging", 900.0, 1100.0)
-                .unwrap()
-                .contains("above 1125,")
-        );
     }
 }

@@ -91,7 +91,7 @@ pub(crate) async fn run(ChaosArgs { experiment }: &ChaosArgs) -> Result<Status> 
     | Experiment::LoseZone { args, .. }) = experiment;
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
-    if cluster.environment == "production" && !args.allow_production {
+    if cluster.is_production() && !args.allow_production {
         return Err(
             Error::new(format!("{} is a cluster of production", cluster.name))
                 .next("Pass `--allow-production`."),

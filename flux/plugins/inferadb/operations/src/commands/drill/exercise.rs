@@ -66,7 +66,7 @@ impl Exercise<'_> {
         Ok((lag, duration))
     }
 
-    /// Makes staging independent of the drill's region.
+    /// Makes the environment independent of the drill's region.
     pub(super) async fn end(&self) -> Result<()> {
         let regions = self.regions().await?;
         self.return_home(&regions).await?;
@@ -83,7 +83,7 @@ impl Exercise<'_> {
         Regions::open(self.fleet, &self.away.environment).await
     }
 
-    /// Makes staging's own region the active one, from any point of a drill and without loss.
+    /// Makes the permanent region the active one, from any point of a drill and without loss.
     async fn return_home(&self, regions: &Regions) -> Result<()> {
         let home = Regions::name_of(&self.home.cluster)?;
         for _ in 0..MAX_COMMANDS {

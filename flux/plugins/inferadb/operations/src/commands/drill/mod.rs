@@ -23,31 +23,33 @@ use crate::smoke::{self, Target, TargetArgs};
 use exercise::Exercise;
 use infrastructure::Infrastructure;
 
-const ENVIRONMENT: &str = "staging";
 const RPO: Duration = Duration::from_secs(5);
 const RTO: Duration = Duration::from_mins(15);
 
-/// Try a failover in staging, with a temporary region.
+/// Try a failover, with a temporary region.
 ///
-/// Adds the region of `drill.tfvars`, replicates to it, promotes it, and checks data through the
-/// public name. Then moves the data back and deletes the region, also after a failure. It only
-/// applies plans that change nothing else, and writes nothing to Git. If it is interrupted, run it
-/// again in the same checkout, or pass `--clean-up`. Flux reads the repository with `GIT_PASSWORD`.
+/// Adds the region with `drill: true`, replicates to it, promotes it, and checks data through the
+/// public name. Then moves the data back and deletes the region, also after a failure. It writes
+/// nothing to Git. If it is interrupted, run it again in the same checkout, or pass `--clean-up`.
+/// Flux reads the repository with `GIT_PASSWORD`.
 ///
 /// Exit codes: 0 for success, 1 if it misses an objective, 2 if a check or a step fails or you
 /// cancel, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  GIT_PASSWORD=$TOKEN flux inferadb drill
+  GIT_PASSWORD=$TOKEN flux inferadb drill staging
 
   # End a drill that was killed on another machine
-  flux inferadb drill --clean-up")]
+  flux inferadb drill staging --clean-up")]
 pub struct DrillArgs {
+    /// Environment with one permanent region, such as `staging`
+    #[arg(value_name = "ENV")]
+    pub(crate) environment: String,
     /// Only move the data back, and delete the region
     #[arg(long)]
     clean_up: bool,
     #[command(flatten)]
-    common: RecoveryArgs,
+    pub(crate) common: RecoveryArgs,
     #[command(flatten)]
     target: TargetArgs,
 }
@@ -62,10 +64,11 @@ struct Outcome {
 }
 
 pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
-    let mut deployment = Deployment::open(args.common.repository.root()?, ENVIRONMENT).await?;
+    let mut deployment =
+        Deployment::open(args.common.repository.root()?, &args.environment).await?;
     deployment.fleet = deployment.fleet.with_access(&args.common.access)?;
     let (home, away) = regions(&deployment)?;
-    let infrastructure = Infrastructure::open(&deployment, &away.region).await?;
+    let infrastructure = Infrastructure::open(&deployment, away).await?;
     let home = Region::connect(home).await?;
     let timeout = args.common.timeout;
     let exercise = Exercise {
@@ -79,9 +82,9 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
         timeout,
     };
     if !args.clean_up && !infrastructure.is_ours().await {
-        infrastructure.check_unchanged().await?;
+        infrastructure.check_absent().await?;
         bootstrap::require_git_credentials(&deployment)?;
-        // The way back saves staging's data there.
+        // The way back saves the active region's data there.
         home.backups()
             .names(&Bucket::of(&home.cluster, &home.cluster)?)
             .await?;
@@ -89,7 +92,12 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     }
     if !args
         .common
-        .approve(&plan(&home.cluster.region, &away.region, args.clean_up))
+        .approve(&plan(
+            &args.environment,
+            &home.cluster.region,
+            &away.region,
+            args.clean_up,
+        ))
         .await?
     {
         return Ok(Status::Success);
@@ -125,7 +133,10 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
             "{} still exists, and is billed: {error}",
             away.region
         ))
-        .next("Then run `flux inferadb drill --clean-up`.")
+        .next(format!(
+            "Then run `flux inferadb drill {} --clean-up`.",
+            args.environment
+        ))
     })?;
     let outcome = outcome.map_err(|error| {
         error
@@ -144,30 +155,34 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     })
 }
 
-/// Returns staging's own cluster, and that of the drill.
+/// Returns the environment's own cluster, and that of the drill.
 fn regions(deployment: &Deployment) -> Result<(&Cluster, &Cluster)> {
+    let name = deployment.name();
+    let instead = format!("Use `flux inferadb failover {name} --to REGION` instead.");
     let &[home] = deployment.clusters()?.as_slice() else {
-        return Err(Error::new(
-            "staging has several permanent regions, whose replication a drill would end",
-        )
-        .next("Try them with `flux inferadb failover staging --to REGION --promote` instead."));
+        return Err(Error::new(format!(
+            "{name} has several permanent regions, whose replication a drill would end"
+        ))
+        .next(instead));
     };
-    match deployment
-        .environment
-        .drill_regions()?
-        .keys()
-        .collect::<Vec<_>>()
-        .as_slice()
-    {
-        [away] if **away != home.region => Ok((home, deployment.cluster(away)?)),
-        _ => Err(
-            Error::new("`drill.tfvars` does not name one temporary region")
-                .next("Correct `drill_regions` in it."),
-        ),
+    if home.is_production() {
+        return Err(Error::new(format!(
+            "a drill makes requests fail, and {name} has the profile `production`"
+        ))
+        .next("Run it in another environment."));
+    }
+    let mut others = deployment.fleet.environment(name)?;
+    others.retain(|cluster| cluster.name != home.name);
+    match others[..] {
+        [away] => Ok((home, away)),
+        _ => Err(Error::new(format!(
+            "{name} needs exactly one region with `drill: true`"
+        ))
+        .next(format!("Correct `regions` in `environments/{name}.yaml`."))),
     }
 }
 
-fn plan(home: &str, away: &str, only_cleans_up: bool) -> Plan {
+fn plan(environment: &str, home: &str, away: &str, only_cleans_up: bool) -> Plan {
     let exercise = [
         format!("Create {away}, and install Flux"),
         format!("Replicate {home}, and compare the data"),
@@ -179,7 +194,7 @@ fn plan(home: &str, away: &str, only_cleans_up: bool) -> Plan {
     ];
     Plan {
         title: format!(
-            "{} a drill in staging.",
+            "{} a drill in {environment}.",
             if only_cleans_up { "End" } else { "Run" }
         ),
         steps: exercise
@@ -187,7 +202,9 @@ fn plan(home: &str, away: &str, only_cleans_up: bool) -> Plan {
             .filter(|_| !only_cleans_up)
             .chain(end)
             .collect(),
-        warnings: vec!["Requests to staging fail for some minutes during each move.".to_owned()],
+        warnings: vec![format!(
+            "Requests to {environment} fail for some minutes during each move."
+        )],
     }
 }
 

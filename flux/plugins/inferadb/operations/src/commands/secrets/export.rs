@@ -10,10 +10,11 @@ use inferadb_terminal::error::{Error, Result};
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
-use crate::deployment::{Account, blocking};
+use crate::deployment::Account;
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::process::Program;
+use crate::process::blocking;
 use crate::provider::Provider;
 use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;

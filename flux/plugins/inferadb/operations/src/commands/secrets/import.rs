@@ -8,9 +8,9 @@ use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
 use super::export::{Export, open_store};
-use crate::deployment::blocking;
 use crate::fleet::RepositoryArgs;
 use crate::output::{OutputArgs, Report};
+use crate::process::blocking;
 use crate::secret::Secret;
 use crate::secret_store::Properties;
 use crate::secret_store::catalog::SECRETS;

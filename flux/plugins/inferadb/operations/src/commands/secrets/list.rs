@@ -98,10 +98,13 @@ pub(super) async fn run(args: &ListArgs) -> Result<Status> {
 async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<List> {
     let store = SecretStore::new(provider, fleet, environment)?;
     let clusters = fleet.environment(environment)?;
-    let (stored, sites) = tokio::join!(store.list(), Site::read_all(&clusters));
+    let (stored, sites) = tokio::join!(store.list_any(), Site::read_all(&clusters));
     let mut errors = Vec::new();
     let stored = match stored {
-        Ok(stored) => stored,
+        Ok((stored, failure)) => {
+            errors.extend(failure.map(|error| error.to_string()));
+            stored
+        }
         Err(error) => {
             let error = error.context(format!("cannot read the store of `{environment}`"));
             return Ok(List {

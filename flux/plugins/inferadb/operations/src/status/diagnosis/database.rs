@@ -97,7 +97,7 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         status.error(
             "Database",
             format!(
-                "a volume is {:.0}% full. Raise FDB_VOLUME_SIZE",
+                "a volume is {:.0}% full. Raise database.volume_size",
                 (1.0 - free) * 100.0
             ),
         );

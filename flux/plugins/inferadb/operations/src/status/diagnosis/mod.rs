@@ -29,7 +29,9 @@ pub(super) fn diagnose(
     controllers::diagnose_inputs(snapshot, status);
     certificates::diagnose(snapshot, status);
     workloads::diagnose(snapshot, status);
-    database::diagnose(cluster, snapshot, status);
+    if cluster.has_inferadb() {
+        database::diagnose(cluster, snapshot, status);
+    }
     controllers::diagnose_appliers(snapshot, status);
     match &snapshot.monitoring {
         Ok(Some(monitoring)) => monitoring.report(status),

@@ -33,11 +33,11 @@ fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
         workspace.shell("git -C home/fork.git show main | sed -n 's/^+ *\\([A-Za-z#]\\)/\\1/p'");
     let dns = r#"ACTIVE_REGION_DNS: "10.220.0.10""#;
     let expected = [
+        "active_region: sfo1",
         r#"DATABASE_ROLE: "standby""#,
         dns,
         r#"DATABASE_ROLE: "active""#,
         dns,
-        r#"active_region = "sfo1""#,
     ];
     assert_eq!(added, expected.join("\n"));
     assert_eq!(roles(world), [(false, false), (true, false)]);

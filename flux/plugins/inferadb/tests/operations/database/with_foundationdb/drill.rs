@@ -2,17 +2,18 @@
 //! the start.
 
 use super::world::{ONE_SERVER, World, printed};
-use crate::database::staging::{self, ROOT};
+use crate::database::staging;
 
 fn prepare(world: &World) {
     let workspace = &world.fork.workspace;
     staging::create(workspace);
-    // `init` has named buckets that do not exist yet.
-    world.run("drill --dry-run").says("cannot read the bucket");
-    workspace.shell(
-        "for region in nyc1 sfo1; do mkdir \
-         $region/s3/idb-123456789012-staging-$region-fdb-backup; done",
-    );
+    workspace
+        .run("init staging --set bucket_prefix=missing")
+        .exits(0);
+    world
+        .run("drill staging --dry-run")
+        .says("cannot read the bucket");
+    workspace.shell("git checkout .");
 }
 
 fn assert_is_as_before(world: &World) {
@@ -20,13 +21,7 @@ fn assert_is_as_before(world: &World) {
     world.await_commits();
     assert!(world.lost_in(nyc1).is_empty());
     assert!(nyc1.cluster.is_active("apps") && !nyc1.cluster.is_pinned());
-    assert_eq!(
-        world
-            .fork
-            .workspace
-            .shell(&format!("cd {ROOT} && terraform state list")),
-        r#"terraform_data.cluster["nyc1"]"#
-    );
+    assert_eq!(staging::regions(&world.fork.workspace), "nyc1");
     assert_eq!(world.fork.log(), "Fork");
     assert!(
         !printed(
@@ -37,21 +32,19 @@ fn assert_is_as_before(world: &World) {
         )
         .contains("DR")
     );
-    // The pods have the committed settings.
-    world.fork.workspace.shell("git checkout flux");
     world.run("backup now staging-nyc1").exits(0);
 }
 
 #[test]
-#[ignore = "needs foundationdb, kustomize, jq"]
+#[ignore = "needs foundationdb, kustomize, jq, terraform"]
 fn a_drill_measures_a_promotion_and_leaves_nothing() {
     let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
         return;
     };
     prepare(world);
-    world.run("drill --dry-run").exits(0);
+    world.run("drill staging --dry-run").exits(0);
     let run = world
-        .run("drill --yes")
+        .run("drill staging --yes")
         .says("staging-sfo1 serves what a client wrote")
         .says("RPO");
     // A busy machine can miss the objectives.
@@ -60,21 +53,23 @@ fn a_drill_measures_a_promotion_and_leaves_nothing() {
 }
 
 #[test]
-#[ignore = "needs foundationdb, kustomize, jq"]
+#[ignore = "needs foundationdb, kustomize, jq, terraform"]
 fn a_killed_drill_moves_the_data_back_before_it_deletes_the_region() {
     let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
         return;
     };
     prepare(world);
     while !world.regions[1].cluster.is_active("apps") {
-        assert!(world.run_one_step("drill --yes").is_none());
+        assert!(world.run_one_step("drill staging --yes").is_none());
     }
     world.await_commits();
     world.fork.workspace.shell("rm -r .inferadb");
     world
-        .run("drill --yes")
+        .run("drill staging --yes")
         .exits(2)
         .says("another drill has created sfo1");
-    world.run_with_kills("drill --clean-up --yes").exits(0);
+    world
+        .run_with_kills("drill staging --clean-up --yes")
+        .exits(0);
     assert_is_as_before(world);
 }

@@ -3,7 +3,7 @@
 use inferadb_terminal::error::{Error, Result};
 
 use super::deploy_key::DeployKey;
-use crate::deployment::blocking;
+use crate::process::blocking;
 use crate::secret::Secret;
 use crate::{prompt, remote};
 

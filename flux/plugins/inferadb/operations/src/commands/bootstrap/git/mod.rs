@@ -6,8 +6,8 @@ mod deploy_key;
 
 use inferadb_terminal::error::{Error, Result};
 
-use super::{Phase, Run, manifests};
-use crate::deployment::{Deployment, origin_url};
+use super::{Phase, Run};
+use crate::deployment::Deployment;
 use crate::process::Program;
 use crate::progress::Step;
 use credentials::Credentials;
@@ -19,14 +19,16 @@ pub(super) struct Git {
     pub(super) credentials: Option<Credentials>,
     /// The commit of the branch that the clusters sync.
     pub(super) commit: Option<String>,
+    /// The files that `--push` commits, if it has something to push.
+    pub(super) unpushed: Option<Vec<String>>,
 }
 
 pub(super) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git> {
-    let Some(url) = run.deployment.values.text("git_url") else {
+    let Some(url) = run.deployment.git_url() else {
         return Ok(Git::default());
     };
-    let instance = manifests::instance(run.first_cluster()?).await?;
-    let reference = instance.text("/spec/sync/ref").unwrap_or("refs/heads/main");
+    let checkout = run.deployment.checkout();
+    let reference = &format!("refs/heads/{}", checkout.branch);
     let credentials = match Credentials::from_variables(url)? {
         None if needs_credentials => Some(Credentials::ask(url).await?),
         credentials => credentials,
@@ -37,15 +39,8 @@ pub(super) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git>
         credentials.read_commit(url, reference).await?
     } else {
         // The user has credentials for `origin`, but it can be another repository.
-        let name = |url: &str| {
-            url.trim_end_matches('/')
-                .trim_end_matches(".git")
-                .to_lowercase()
-        };
-        let is_origin = origin_url(&run.deployment.fleet.root)
-            .await
-            .is_some_and(|origin| name(&origin) == name(url));
-        let references = git(run, "ls-remote")
+        let is_origin = run.deployment.check_origin().await.is_ok();
+        let references = Program::git(checkout.root, "ls-remote")
             .args([if is_origin { "origin" } else { url }, reference])
             .output()
             .await;
@@ -56,86 +51,67 @@ pub(super) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git>
             .next()
             .map(str::to_owned)
     };
-    let branch = reference.trim_start_matches("refs/heads/");
-    let commit = commit.ok_or_else(|| {
-        Error::new(format!("{url} has no branch `{branch}`")).next("Push your commits to it.")
-    })?;
-    // A drill installs Flux from an older checkout, and Flux then updates itself.
-    if run.args.only != Some(Phase::Flux) {
-        match check_pushed(run, &commit, branch).await {
-            // A dry run can preview a pull request.
-            Err(error) if run.args.dry_run => step.print(&format!("! {error}")),
-            result => result?,
+    let unpushed = match compare(run, url, commit.as_deref()).await {
+        // A dry run can preview a pull request.
+        Err(error) if run.args.dry_run => {
+            step.print(&format!("! {error}"));
+            None
         }
-    }
-    step.finish(format!(
-        "{url} at {branch}@{}",
-        commit.get(..7).unwrap_or_default()
-    ));
+        result => result?,
+    };
+    step.finish(match &commit {
+        Some(commit) => format!("{url} at {}@{commit:.7}", checkout.branch),
+        None => format!("{url}, still without `{}`", checkout.branch),
+    });
     Ok(Git {
         credentials,
-        commit: Some(commit),
+        commit,
+        unpushed,
     })
+}
+
+/// Fails unless Flux will find the working tree. Returns the files to commit, if that needs a push.
+async fn compare(run: &Run<'_>, url: &str, commit: Option<&str>) -> Result<Option<Vec<String>>> {
+    let checkout = run.deployment.checkout();
+    if !run.args.push {
+        let commit = commit.ok_or_else(|| {
+            Error::new(format!("{url} has no branch `{}`", checkout.branch))
+                .next("Push your commits to it, or pass `--push`.")
+        })?;
+        // A drill installs Flux from an older checkout, and Flux then updates itself.
+        if run.args.only != Some(Phase::Flux) {
+            checkout.check_pushed(commit, &[]).await?;
+        }
+        return Ok(None);
+    }
+    run.deployment.check_origin().await?;
+    checkout.check_can_push(commit).await?;
+    let own = run.deployment.paths().await?;
+    // A change of another environment must not reach its clusters unseen.
+    if let Some(commit) = commit {
+        checkout.check_pushed(commit, &own).await?;
+    }
+    let files = checkout.uncommitted(&own).await?;
+    let is_pushed = files.is_empty() && checkout.head().await.ok().as_deref() == commit;
+    Ok((!is_pushed).then_some(files))
+}
+
+impl Git {
+    pub(super) async fn push(&mut self, deployment: &Deployment) -> Result<()> {
+        if let Some(files) = self.unpushed.take() {
+            let checkout = deployment.checkout();
+            let message = format!("Bootstrap {}", deployment.name());
+            self.commit = Some(checkout.push(&files, &message).await?);
+            Step::done(&format!("Pushed to {}", checkout.branch));
+        }
+        Ok(())
+    }
 }
 
 /// Fails without Flux' credentials, for a command that needs them long after its start.
 pub(crate) fn require_git_credentials(deployment: &Deployment) -> Result<()> {
-    match deployment.values.text("git_url") {
+    match deployment.git_url() {
         Some(url) if Credentials::from_variables(url)?.is_none() => Err(credentials::missing(url)),
         _ => Ok(()),
     }
-}
-
-fn git(run: &Run<'_>, command: &str) -> Program {
-    Program::git(&run.deployment.fleet.root, command)
-}
-
-/// Fails if the files that decide what is deployed differ from the commit.
-async fn check_pushed(run: &Run<'_>, commit: &str, branch: &str) -> Result<()> {
-    // Lock files gain checksums on each platform.
-    const PATHS: [&str; 8] = [
-        "--",
-        "environments",
-        "flux",
-        "terraform",
-        ":!flux/observability",
-        ":!flux/plugins",
-        ":!*.md",
-        ":!*.lock.hcl",
-    ];
-    if git(run, "cat-file")
-        .args(["-e", commit])
-        .output()
-        .await
-        .is_err()
-    {
-        return Err(
-            Error::new(format!("`{branch}` has commits that this checkout lacks"))
-                .next("Run `git pull`."),
-        );
-    }
-    let changed = git(run, "diff")
-        .args(["--name-only", "--no-ext-diff", commit])
-        .args(PATHS)
-        .output()
-        .await?;
-    let untracked = git(run, "ls-files")
-        .args(["--others", "--exclude-standard"])
-        .args(PATHS)
-        .output()
-        .await?;
-    let mut files = changed.expose().lines().chain(untracked.expose().lines());
-    let Some(first) = files.next() else {
-        return Ok(());
-    };
-    let others = match files.count() {
-        0 => "differs".to_owned(),
-        others => format!("and {} differ", crate::output::count(others, "other file")),
-    };
-    Err(Error::new(format!(
-        "`{first}` {others} from `{branch}`, which Flux reads"
-    ))
-    .next(format!(
-        "Commit your changes and push them to `{branch}`, or run `git pull`."
-    )))
 }

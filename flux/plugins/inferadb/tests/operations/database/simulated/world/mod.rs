@@ -130,11 +130,12 @@ impl World {
         self.fork.pull();
         self.fork.workspace.shell(&format!(
             r#"for file in flux/clusters/*/cluster-settings.yaml; do
-                 case $file in *{}*) role=active ;; *) role=standby ;; esac
-                 sed -E "s/(DATABASE_ROLE: \")[a-z]+/\1$role/; s/(ACTIVE_REGION_DNS: \"10.2)./\1{}/" $file >new
+                 case $file in *{0}*) role=active ;; *) role=standby ;; esac
+                 sed -E "s/(DATABASE_ROLE: \")[a-z]+/\1$role/; s/(ACTIVE_REGION_DNS: \"10.2)./\1{1}/" $file >new
                  mv new $file
                done
-               HOME=$PWD/home git commit --allow-empty -qam Roles && git push -q origin main"#,
+               sed -i 's/^active_region: .*/active_region: {0}/' environments/*.roles.yaml
+               git commit --allow-empty -qam Roles && git push -q origin main"#,
             REGIONS[active],
             active + 1
         ));

@@ -1,10 +1,10 @@
-//! The phase `ready`: waits until each Kustomization has applied the pushed commit and is healthy.
+//! Waits until each Kustomization has applied the current artifact of its source, and is healthy.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
 
 use inferadb_terminal::error::Result;
 
-use super::checks::Checked;
-use super::flux::{NAMESPACE, next_step};
-use super::{Phase, Run};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::one_line;
@@ -13,12 +13,30 @@ use crate::progress::{Poll, Step, wait_until};
 /// The name of the source, and of the Kustomization that creates the others.
 const ROOT: &str = "flux-system";
 const MESSAGE_LENGTH: usize = 300;
+const NAMESPACE: &str = "flux-system";
 
-pub(super) async fn wait(
-    run: &Run<'_>,
+/// What to wait for.
+pub(crate) struct Expected<'a> {
+    /// This commit or a later one. Without it, Flux fetches its source again.
+    pub(crate) commit: Option<&'a str>,
+    /// The Kustomizations that need not become ready, with the reason.
+    pub(crate) excused: BTreeMap<String, String>,
+    /// For each Kustomization.
+    pub(crate) timeout: Duration,
+}
+
+/// Returns what to do if Flux does not become ready.
+pub(crate) fn next_step(cluster: &Cluster) -> String {
+    format!(
+        "Run `flux inferadb status {}` to see why. Flux keeps trying, and this command resumes.",
+        cluster.environment
+    )
+}
+
+pub(crate) async fn wait(
     cluster: &Cluster,
     kubernetes: &Kubernetes,
-    checked: &Checked,
+    expected: &Expected<'_>,
 ) -> Result<()> {
     let source = if cluster.is_on_docker() {
         kinds::OCI_REPOSITORY
@@ -43,13 +61,9 @@ pub(super) async fn wait(
             )));
         };
         let revision = object.text("/status/artifact/revision").unwrap_or_default();
-        let is_known = checked
-            .git
+        let is_known = expected
             .commit
-            .as_ref()
-            .map_or(!run.includes(Phase::Flux), |commit| {
-                revision.ends_with(commit)
-            });
+            .is_some_and(|commit| revision.ends_with(commit));
         // After a request, the revision is at least as new as the one that was checked.
         let is_fresh = request.is_some()
             && object.text("/status/lastHandledReconcileAt") == request.as_deref();
@@ -65,7 +79,7 @@ pub(super) async fn wait(
             message(&object)
         }))
     };
-    wait_until(&step, run.args.timeout, fetch)
+    wait_until(&step, expected.timeout, fetch)
         .await
         .map_err(|error| explain(source.name, error))?;
     drop(step);
@@ -74,20 +88,10 @@ pub(super) async fn wait(
     let mut next = Some(ROOT.to_owned());
     while let Some(name) = next {
         let step = Step::start(format!("Waiting for {name}"));
-        let missing = missing_input(&name, checked);
-        if missing.is_none() {
-            let check = async || {
-                let source = kubernetes.get(source, Some(NAMESPACE), ROOT).await?;
-                state(
-                    kubernetes,
-                    &name,
-                    source
-                        .as_ref()
-                        .and_then(|source| source.text("/status/artifact/revision")),
-                )
-                .await
-            };
-            wait_until(&step, run.args.timeout, check)
+        let excuse = expected.excused.get(&name);
+        if excuse.is_none() {
+            let check = async || state(kubernetes, &name).await;
+            wait_until(&step, expected.timeout, check)
                 .await
                 .map_err(|error| explain(&name, error))?;
         }
@@ -98,24 +102,14 @@ pub(super) async fn wait(
                 .await
                 .map(Poll::Done)
         };
-        next = first_in_order(&wait_until(&step, run.args.timeout, list).await?, &done);
-        if let Some(missing) = missing {
-            step.print(&format!("! {name} cannot become ready without {missing}"));
+        next = first_in_order(&wait_until(&step, expected.timeout, list).await?, &done);
+        if let Some(excuse) = excuse {
+            step.print(&format!("! {name} {excuse}"));
         } else {
             step.finish(format!("{name} is ready"));
         }
     }
     Ok(())
-}
-
-/// Returns what a Kustomization needs and the user has left out.
-fn missing_input(name: &str, checked: &Checked) -> Option<String> {
-    let secrets = &checked.secrets.left_out;
-    match name {
-        "operations" if !secrets.is_empty() => Some(format!("the secrets {}", secrets.join(", "))),
-        "apps" if !checked.has_images => Some("the images".to_owned()),
-        _ => None,
-    }
 }
 
 /// Returns a Kustomization that is not done, if possible one whose dependencies are.
@@ -135,15 +129,26 @@ fn first_in_order(kustomizations: &[Object], done: &[String]) -> Option<String> 
         .map(|object| object.name().to_owned())
 }
 
-async fn state(kubernetes: &Kubernetes, name: &str, revision: Option<&str>) -> Result<Poll<()>> {
+async fn state(kubernetes: &Kubernetes, name: &str) -> Result<Poll<()>> {
     let Some(object) = kubernetes
         .get(kinds::KUSTOMIZATION, Some(NAMESPACE), name)
         .await?
     else {
         return Ok(Poll::Pending("it does not exist yet".to_owned()));
     };
-    let is_current = object.text("/spec/sourceRef/name") != Some(ROOT)
-        || object.text("/status/lastAppliedRevision") == revision;
+    let mut is_current = true;
+    if let Some(source) = kubernetes.source_of(&object).await? {
+        // A source that cannot fetch a new release keeps the artifact of the old one.
+        if !source.is_ready() {
+            return Ok(Poll::Pending(format!(
+                "its source `{}`: {}",
+                source.name(),
+                message(&source)
+            )));
+        }
+        is_current =
+            object.text("/status/lastAppliedRevision") == source.text("/status/artifact/revision");
+    }
     if object.is_ready() {
         return Ok(if is_current {
             Poll::Done(())

@@ -1,0 +1,175 @@
+//! Observes an environment before and after the change of one cluster.
+//!
+//! The baseline stays in that cluster until the change has passed. Otherwise a second run would
+//! take the damage of the first for normal, and continue with the active region.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
+use serde_json::json;
+
+use super::baseline::{self, Baseline};
+use crate::database::Sample;
+use crate::deployment::Deployment;
+use crate::fleet::Cluster;
+use crate::kubernetes::{Kubernetes, Object, kinds};
+use crate::output::to_json;
+use crate::progress::{Poll, Step, wait_until};
+use crate::readiness::{self, Expected};
+use crate::smoke::{self, Target, TargetArgs};
+use crate::status::{ClusterStatus, Monitor, compare_copies};
+
+const RECORD_NAMESPACE: Option<&str> = Some("kube-system");
+const RECORD: &str = "inferadb-apply";
+const FLUX: Option<&str> = Some("flux-system");
+const STATUS_TIMEOUT: Duration = Duration::from_mins(1);
+
+pub(super) struct Health<'a> {
+    pub(super) deployment: &'a Deployment,
+    pub(super) target: &'a TargetArgs,
+    pub(super) timeout: Duration,
+}
+
+/// Returns the baseline of an apply that has not passed its checks.
+pub(super) async fn unfinished(cluster: &Cluster) -> Result<Option<Baseline>> {
+    let api = Kubernetes::connect(cluster).await?;
+    let Some(record) = api.get(kinds::CONFIG_MAP, RECORD_NAMESPACE, RECORD).await? else {
+        return Ok(None);
+    };
+    serde_json::from_str(record.required("/data/baseline")?)
+        .map_err(|error| Error::new(format!("the ConfigMap `{RECORD}` is invalid: {error}")))
+}
+
+/// Fails unless a standby has a copy of the database. The commit of a failover starts CI, while the
+/// old region has writes that nothing has saved yet, and the new one has the only current data.
+pub(super) async fn check_replicates(standby: &Cluster) -> Result<()> {
+    let sample = async { Sample::read(&Kubernetes::connect(standby).await?).await };
+    if sample
+        .await
+        .is_ok_and(|sample| sample.is("fdb_dr_complete_copy"))
+    {
+        return Ok(());
+    }
+    Err(Error::new(format!(
+        "{} is not known to replicate the database",
+        standby.name
+    ))
+    .next(format!(
+        "Nothing was changed. Run `flux inferadb failback {}`, or apply without `--yes`.",
+        standby.environment
+    )))
+}
+
+impl Health<'_> {
+    pub(super) async fn record(
+        &self,
+        cluster: &Cluster,
+        changes_release: bool,
+    ) -> Result<Baseline> {
+        let step = Step::start(format!(
+            "Checking {} before the change",
+            self.deployment.name()
+        ));
+        let clusters = check(&mut self.monitors()?).await;
+        drop(step);
+        let smoke = self.smoke(Duration::ZERO).await.inspect_err(|error| {
+            print_warning(&format!("the smoke test cannot stop this apply: {error}"));
+        });
+        let mut baseline = Baseline::new(&clusters, smoke.is_ok(), [].into());
+        let store = async {
+            let api = Kubernetes::connect(cluster).await?;
+            let layers = api.list(kinds::KUSTOMIZATION, FLUX).await?;
+            baseline.stuck = baseline::stuck(&layers, changes_release);
+            let record = json!({
+                "apiVersion": "v1",
+                "kind": "ConfigMap",
+                "metadata": { "name": RECORD, "namespace": RECORD_NAMESPACE },
+                "data": { "baseline": to_json(&baseline)? },
+            });
+            api.apply(kinds::CONFIG_MAP, &Object(record)).await
+        };
+        match store.await {
+            Ok(_) => {}
+            Err(error) if changes_release => {
+                return Err(error
+                    .context(format!("cannot check a new release in {}", cluster.name))
+                    .next("It was not changed. Repair it first, with `--repair`."));
+            }
+            Err(error) => print_warning(&format!(
+                "if this apply stops, the next one will not know what worked before: {}",
+                error.problem()
+            )),
+        }
+        Ok(baseline)
+    }
+
+    /// Waits until Flux has applied a commit, and nothing is worse than before.
+    pub(super) async fn verify(
+        &self,
+        cluster: &Cluster,
+        baseline: &Baseline,
+        commit: &str,
+    ) -> Result<()> {
+        let api = Kubernetes::connect(cluster).await?;
+        if !api.list(kinds::KUSTOMIZATION, FLUX).await?.is_empty() {
+            let excuse = |name: &String| (name.clone(), "was not ready before either".to_owned());
+            let expected = Expected {
+                commit: Some(commit),
+                excused: baseline.stuck.iter().map(excuse).collect(),
+                timeout: self.timeout,
+            };
+            Box::pin(readiness::wait(cluster, &api, &expected)).await?;
+        }
+        let step = Step::start(format!(
+            "Checking {} after the change",
+            self.deployment.name()
+        ));
+        let mut monitors = self.monitors()?;
+        wait_until(&step, self.timeout, async || {
+            let regression = baseline.regression(&cluster.name, &check(&mut monitors).await);
+            Ok(regression.map_or(Poll::Done(()), Poll::Pending))
+        })
+        .await?;
+        step.finish("`status` has no new errors");
+        if baseline.passed_smoke {
+            self.smoke(self.timeout.min(smoke::SETTLE_TIMEOUT)).await?;
+        }
+        api.delete(kinds::CONFIG_MAP, RECORD_NAMESPACE, RECORD)
+            .await
+            .map(drop)
+    }
+
+    fn monitors(&self) -> Result<Vec<Monitor<'_>>> {
+        let Deployment {
+            fleet, provider, ..
+        } = self.deployment;
+        let clusters = self.deployment.clusters()?.into_iter();
+        Ok(clusters
+            .map(|cluster| Monitor::new(&fleet.root, provider, cluster))
+            .collect())
+    }
+
+    async fn smoke(&self, timeout: Duration) -> Result<()> {
+        let active = self.deployment.fleet.active(self.deployment.name())?;
+        let target = Target::of(active, self.target).await?;
+        if let Some(failure) = smoke::run_until_it_passes(&target, timeout)
+            .await?
+            .failure()
+        {
+            return Err(failure);
+        }
+        Step::done(&format!("{} passes the smoke test", active.name));
+        Ok(())
+    }
+}
+
+async fn check(monitors: &mut [Monitor<'_>]) -> Vec<ClusterStatus> {
+    let checks = monitors
+        .iter_mut()
+        .map(|monitor| monitor.check(STATUS_TIMEOUT));
+    let mut clusters = join_all(checks).await;
+    compare_copies(&mut clusters);
+    clusters
+}

@@ -1,0 +1,163 @@
+//! `flux inferadb destroy`.
+
+mod outcome;
+mod region;
+
+use clap::Args;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::{print_message, print_warning};
+
+use crate::deployment::{Deployment, dev_registry, kept_backups};
+use crate::fleet::{Cluster, RepositoryArgs};
+use crate::output::{OutputArgs, count};
+use crate::progress::Step;
+use crate::prompt;
+use crate::recovery::check_role;
+use outcome::Outcome;
+use region::Deletion;
+
+/// Delete the clusters of an environment, keep its backups, and list what remains.
+///
+/// Shows what it deletes, and asks you to type the environment's name. Volumes, logs and metrics
+/// are deleted too. The backups, the secrets with their master key, the state buckets and the DNS
+/// zone remain, and `bootstrap` uses them again. If the command is interrupted, run it again.
+///
+/// Exit codes: 0 for success, 1 if something remains that should be deleted, 2 if the command
+/// fails or is cancelled, 3 if it cannot reach a server.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Delete the trial
+  flux inferadb destroy trial
+
+  # The same without a question
+  flux inferadb destroy trial --confirm trial --output json")]
+pub struct DestroyArgs {
+    /// Environment to delete, such as `trial`
+    #[arg(value_name = "ENV")]
+    pub(crate) environment: String,
+    /// Standby region to delete [default: all regions]
+    #[arg(value_name = "REGION")]
+    region: Option<String>,
+    /// The environment's name again, instead of typing it
+    #[arg(long, value_name = "ENVIRONMENT")]
+    confirm: Option<String>,
+    /// Also delete the backups, and their replicas in the same account
+    #[arg(long)]
+    delete_backups: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    pub(crate) repository: RepositoryArgs,
+}
+
+pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
+    let deployment = Deployment::open(args.repository.root()?, &args.environment).await?;
+    let name = deployment.name();
+    let clusters = select(&deployment, args.region.as_deref()).await?;
+    let step = Step::start(format!("Planning the deletion of {name}"));
+    deployment.check_credentials(&clusters).await?;
+    let mut deletions = Vec::new();
+    for cluster in &clusters {
+        deletions.extend(Deletion::plan(&deployment, cluster, &step).await?);
+    }
+    drop(step);
+
+    let resources = deletions.iter().map(Deletion::resources).sum();
+    let is_on_docker = deployment.is_on_docker();
+    if resources > 0 || (is_on_docker && dev_registry::has_leftovers(&deployment).await?) {
+        let names: Vec<&str> = clusters
+            .iter()
+            .map(|cluster| cluster.name.as_str())
+            .collect();
+        print_message(&format!(
+            "This deletes {} {}: {}, with the database and its volumes.{}",
+            names.join(" and "),
+            deployment.place(&clusters),
+            count(resources, "resource"),
+            describe_backups(&deployment, args)
+        ));
+        confirm(name, args.confirm.as_deref()).await?;
+        if is_on_docker {
+            dev_registry::delete(&deployment).await?;
+        }
+        for deletion in deletions {
+            deletion.apply(&deployment, args.delete_backups).await?;
+        }
+        if is_on_docker {
+            dev_registry::delete_leftovers(&deployment).await?;
+        }
+    } else if args.delete_backups {
+        let kept = kept_backups::list(&deployment, &clusters).await?;
+        let buckets: Vec<String> = kept.into_keys().collect();
+        if !buckets.is_empty() {
+            print_message(&format!(
+                "This deletes all backups in {}.",
+                buckets.join(" and ")
+            ));
+            confirm(name, args.confirm.as_deref()).await?;
+        }
+    }
+    if args.delete_backups {
+        kept_backups::delete(&deployment, &clusters).await?;
+    }
+    let outcome = Outcome::read(&deployment, &clusters, args.region.as_deref(), resources).await?;
+    args.output.print(&outcome)?;
+    if args.region.is_some() && deployment.settings().inferadb {
+        print_warning(
+            "the active database keeps all writes for a standby that has replicated it. Follow \
+             \"Remove a lost standby\" in docs/runbooks/region-failover.md.",
+        );
+    }
+    Ok(if outcome.is_complete() {
+        Status::Success
+    } else {
+        Status::Findings
+    })
+}
+
+/// Returns the clusters to delete, the active one last. They include that of a drill.
+async fn select<'a>(deployment: &'a Deployment, region: Option<&str>) -> Result<Vec<&'a Cluster>> {
+    let name = deployment.name();
+    let Some(region) = region else {
+        let mut clusters = deployment.fleet.environment(name)?;
+        clusters.sort_by_key(|cluster| !cluster.is_standby());
+        return Ok(clusters);
+    };
+    let cluster = deployment.cluster(region)?;
+    // This checkout can be older than a failover.
+    if !cluster.is_standby() || deployment.fetch_branch().await?.is_active(cluster).await? {
+        return Err(
+            Error::new(format!("{region} is the active region of {name}"))
+                .next("Nothing was deleted. Fail over first, or delete the whole environment."),
+        );
+    }
+    check_role(cluster).await?;
+    Ok(vec![cluster])
+}
+
+fn describe_backups(deployment: &Deployment, args: &DestroyArgs) -> &'static str {
+    match (deployment.environment.has_backups(), args.delete_backups) {
+        (false, _) => " It has no backups.",
+        (true, false) => " It keeps the backups and the secrets.",
+        (true, true) => " It also deletes all backups.",
+    }
+}
+
+async fn confirm(name: &str, given: Option<&str>) -> Result<()> {
+    let typed = match given {
+        Some(typed) => typed.to_owned(),
+        None => {
+            prompt::ask(
+                &format!("Type `{name}` to delete it:"),
+                &format!("--confirm {name}"),
+            )
+            .await?
+        }
+    };
+    if typed == name {
+        Ok(())
+    } else {
+        Err(Error::new(format!("`{typed}` is not `{name}`")).next("Nothing was deleted."))
+    }
+}

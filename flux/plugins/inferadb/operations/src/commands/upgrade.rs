@@ -1,0 +1,92 @@
+//! `flux inferadb upgrade`.
+
+use std::path::Path;
+
+use clap::Args;
+use inferadb_environment::Environment;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::Result;
+use inferadb_terminal::output::print_message;
+
+use super::plan::{self, ReportArgs};
+use crate::deployment::{Deployment, advance_release, write_changed};
+use crate::fleet::{Fleet, RepositoryArgs};
+use crate::process::blocking;
+use crate::progress::Step;
+use crate::releases;
+
+/// Move an environment's files to another release, and show the plan.
+///
+/// Sets `release` in the environment's file, and regenerates its files with the plugin of that
+/// release, which must be installed. It changes no size and no other environment. Clusters keep
+/// their release after the merge, until `apply` moves them.
+///
+/// Exit codes: 0 for success, 1 if there are changes and `--exit-code` is set, 2 if something was
+/// not compared or the command fails, 3 if it cannot reach a server.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Move staging to a published release
+  flux inferadb upgrade staging --to 0.2.0
+
+  # Try a commit that you have built in one standby
+  flux inferadb upgrade production --to 1aba257 --region sfo1")]
+pub struct UpgradeArgs {
+    /// Environment to upgrade, such as `staging`
+    #[arg(value_name = "ENV")]
+    pub(crate) environment: String,
+    /// Version or commit of an installed release. It can be an earlier one
+    #[arg(long, value_name = "RELEASE")]
+    to: String,
+    /// Region that gets the release [default: all]
+    #[arg(long)]
+    region: Option<String>,
+    #[command(flatten)]
+    report: ReportArgs,
+    #[command(flatten)]
+    pub(crate) repository: RepositoryArgs,
+}
+
+pub(crate) async fn run(args: &UpgradeArgs) -> Result<Status> {
+    let root = args.repository.root()?;
+    let name = args.environment.clone();
+    let to = args.to.clone();
+    let region = args.region.clone();
+    blocking(move || write_files(&root, &name, &to, region.as_deref())).await?;
+
+    let name = &args.environment;
+    let deployment = Deployment::open(args.repository.root()?, name).await?;
+    deployment.lock_providers().await?;
+    Step::done(&format!(
+        "Wrote the files of {name} for release {}",
+        args.to
+    ));
+    let status = plan::show(&deployment, args.region.as_deref(), &args.report).await?;
+    print_message(&if deployment.is_on_docker() {
+        format!("\nNext, run `flux inferadb bootstrap {name}`.")
+    } else {
+        format!("\nCommit and merge the files. Then run `flux inferadb apply {name}`.")
+    });
+    Ok(status)
+}
+
+fn write_files(root: &Path, name: &str, to: &str, region: Option<&str>) -> Result<()> {
+    let release = releases::find(to)?;
+    let environment = Environment::open(root, name)?;
+    let region = region
+        .map(|region| environment.region(region))
+        .transpose()?;
+    // A release that cannot be downloaded must leave the files as they are.
+    environment.release_tree(&release)?;
+    write_changed(root, [environment.with_release(&release, region)?])?;
+    // The other plugin runs this command again, and finds the key already set.
+    releases::hand_over(root, name)?;
+
+    // `apply` never reaches a cluster on Docker.
+    if !environment.profile().is_on_cloud() {
+        for cluster in Fleet::read(root.to_owned())?.environment(name)? {
+            advance_release(cluster)(root)?;
+        }
+    }
+    Environment::open(root, name)?.write(root)?;
+    Ok(())
+}

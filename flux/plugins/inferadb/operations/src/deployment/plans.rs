@@ -1,0 +1,159 @@
+//! Plans the root modules of an environment: the account's, and one for each region.
+//!
+//! The account creates the buckets for all states. Until a bucket exists, Terraform runs in a copy
+//! of the configuration without backends.
+
+use std::path::PathBuf;
+
+use inferadb_terminal::error::Result;
+
+use super::Deployment;
+use crate::fleet::Cluster;
+use crate::output::count;
+use crate::progress::Step;
+use crate::terraform::{Adoption, Disruption, Plan, Terraform};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Changes nothing, not even a state.
+    Show,
+    /// The same, but fails if the provider cannot look at something.
+    CheckDrift,
+    /// First repairs what a killed run has left behind.
+    Apply,
+    /// Covers only the cluster, without the services that AWS controls from us-east-1.
+    Repair,
+}
+
+pub(crate) struct Plans<'a> {
+    pub(crate) account: Option<AccountPlan>,
+    pub(crate) regions: Vec<(&'a Cluster, RegionPlan)>,
+}
+
+/// A plan that can be applied.
+pub(crate) struct Planned {
+    terraform: Terraform,
+    pub(crate) plan: Plan,
+}
+
+pub(crate) struct AccountPlan {
+    pub(crate) planned: Planned,
+    /// The state that must be moved into the bucket.
+    pub(crate) local_state: Option<PathBuf>,
+}
+
+pub(crate) enum RegionPlan {
+    /// Terraform cannot plan before the DNS zone exists.
+    NeedsZone,
+    /// A plan without the backend, which only shows what will be created.
+    NeedsBucket(Plan),
+    Ready(Box<Planned>),
+}
+
+impl RegionPlan {
+    pub(crate) fn plan(&self) -> Option<&Plan> {
+        match self {
+            Self::NeedsZone => None,
+            Self::NeedsBucket(plan) => Some(plan),
+            Self::Ready(planned) => Some(&planned.plan),
+        }
+    }
+}
+
+impl Planned {
+    pub(crate) async fn new(
+        terraform: Terraform,
+        purpose: Purpose,
+        adoption: Adoption<'_>,
+        step: &Step,
+    ) -> Result<Self> {
+        let terraform = match purpose {
+            Purpose::CheckDrift => terraform.with_variable("INFERADB_STRICT_REFRESH", "true"),
+            Purpose::Repair => terraform.with_variable("INFERADB_SKIP_GLOBAL_SERVICES", "true"),
+            Purpose::Show | Purpose::Apply => terraform,
+        };
+        terraform.init(true).await?;
+        let plan = match purpose {
+            Purpose::Show | Purpose::CheckDrift => terraform.plan(&[]).await?,
+            Purpose::Apply => terraform.recover_and_plan(adoption, step).await?,
+            Purpose::Repair => terraform.plan_repair(step).await?,
+        };
+        Ok(Self { terraform, plan })
+    }
+
+    /// `subject` is the name of the cluster, or `the account`.
+    pub(crate) async fn apply(mut self, subject: &str, limit: Option<Disruption>) -> Result<()> {
+        if self.plan.is_empty() {
+            Step::done(&format!("The resources of {subject} are up to date"));
+            return Ok(());
+        }
+        let step = Step::start(format!("Applying {subject}"));
+        self.plan.max_disruption = limit;
+        self.terraform.apply(&self.plan, &step).await?;
+        let resources = count(self.plan.changes.len(), "resource");
+        step.finish(format!("Applied {resources} of {subject}"));
+        Ok(())
+    }
+}
+
+impl<'a> Plans<'a> {
+    /// Without the account, it only calls the regions of these clusters.
+    pub(crate) async fn new(
+        deployment: &Deployment,
+        includes_account: bool,
+        clusters: &[&'a Cluster],
+        purpose: Purpose,
+    ) -> Result<Self> {
+        let step = Step::start("Planning");
+        let mut plans = Self {
+            account: None,
+            regions: Vec::new(),
+        };
+        let mut needs_zone = false;
+        let mut is_new = false;
+        if includes_account && let Some(mut terraform) = deployment.account_root()? {
+            step.update("the account");
+            let account = deployment.shared_account().await?;
+            let state = deployment
+                .workspace
+                .in_copy(terraform.folder())
+                .join("terraform.tfstate");
+            needs_zone = deployment.domain().is_some() && account.zone.is_none();
+            is_new = !account.has_bucket || tokio::fs::try_exists(&state).await.unwrap_or(true);
+            if is_new {
+                terraform = without_backend(deployment, terraform).await?;
+            }
+            plans.account = Some(AccountPlan {
+                planned: Planned::new(terraform, purpose, account.adoption(), &step).await?,
+                local_state: is_new.then_some(state),
+            });
+        }
+        for &cluster in clusters {
+            step.update(&cluster.name);
+            let terraform = deployment.region_root(cluster)?;
+            let plan = |terraform| Planned::new(terraform, purpose, deployment.adoption(), &step);
+            let plan = if needs_zone {
+                RegionPlan::NeedsZone
+            } else if is_new || !deployment.has_backend(cluster).await? {
+                RegionPlan::NeedsBucket(
+                    plan(without_backend(deployment, terraform).await?)
+                        .await?
+                        .plan,
+                )
+            } else {
+                RegionPlan::Ready(Box::new(plan(terraform).await?))
+            };
+            plans.regions.push((cluster, plan));
+        }
+        Ok(plans)
+    }
+}
+
+async fn without_backend(deployment: &Deployment, terraform: Terraform) -> Result<Terraform> {
+    deployment
+        .workspace
+        .copy_without_backends(terraform.folder())
+        .await?;
+    let copy = deployment.workspace.in_copy(terraform.folder());
+    Ok(terraform.in_copy(copy))
+}

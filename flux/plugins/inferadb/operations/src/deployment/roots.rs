@@ -1,0 +1,68 @@
+//! The Terraform root modules of an environment.
+
+use inferadb_environment::Release;
+use inferadb_terminal::error::Result;
+
+use super::Deployment;
+use crate::fleet::Cluster;
+use crate::progress::Step;
+use crate::releases;
+use crate::terraform::{Adoption, Terraform};
+
+impl Deployment {
+    /// Returns the one with what the regions share. Docker has none.
+    pub(crate) fn account_root(&self) -> Result<Option<Terraform>> {
+        let folder = self.environment.account_folder();
+        folder
+            .map(|folder| self.root(&folder, &self.settings().release, "account"))
+            .transpose()
+    }
+
+    pub(crate) fn region_root(&self, cluster: &Cluster) -> Result<Terraform> {
+        let region = self.region(cluster)?;
+        let folder = self.environment.region_folder(region);
+        self.root(&folder, self.environment.release(region), &cluster.name)
+    }
+
+    fn root(&self, folder: &str, release: &Release, name: &str) -> Result<Terraform> {
+        let provider = releases::provider_of(release, &self.provider)?;
+        let folder = self.fleet.root.join(folder);
+        Ok(Terraform::new(
+            &self.tool,
+            provider,
+            folder,
+            self.workspace.path(),
+            name,
+        ))
+    }
+
+    /// Returns what the root module of a region needs to import resources.
+    pub(crate) fn adoption(&self) -> Adoption<'_> {
+        Adoption {
+            account: self.account_id().unwrap_or_default(),
+            zone: None,
+        }
+    }
+
+    /// Writes the lock files that are missing or out of date, and returns their paths.
+    pub(crate) async fn lock_providers(&self) -> Result<Vec<String>> {
+        let mut roots = Vec::from_iter(self.account_root()?);
+        for cluster in self.fleet.environment(self.name())? {
+            roots.push(self.region_root(cluster)?);
+        }
+        let mut written = Vec::new();
+        for terraform in roots {
+            if !terraform.is_locked().await? {
+                let folder = terraform.folder();
+                let folder = folder
+                    .strip_prefix(&self.fleet.root)
+                    .unwrap_or(folder)
+                    .display();
+                let _step = Step::start(format!("Locking the providers of {folder}"));
+                terraform.init(false).await?;
+                written.push(format!("{folder}/.terraform.lock.hcl"));
+            }
+        }
+        Ok(written)
+    }
+}

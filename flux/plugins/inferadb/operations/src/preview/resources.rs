@@ -1,0 +1,120 @@
+//! Terraform's part of a report.
+
+use inferadb_terminal::error::{Error, Result};
+use serde::{Deserialize, Serialize};
+
+use crate::output::{count, one_line};
+use crate::terraform::{AttributeChange, Disruption, Plan, Rollout};
+
+const VALUE_LENGTH: usize = 80;
+/// More new resources than this are only counted.
+const LISTED_CREATIONS: usize = 3;
+
+/// What a plan does to the resources of one root module.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct RootChanges {
+    pub(crate) resources: Vec<ResourceChange>,
+    pub(crate) warnings: Vec<String>,
+}
+
+#[derive(PartialEq, Serialize, Deserialize)]
+pub(crate) struct ResourceChange {
+    pub(crate) action: String,
+    pub(crate) address: String,
+    attributes: Vec<AttributeChange>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rollout: Option<Rollout>,
+}
+
+impl RootChanges {
+    pub(crate) fn of(plan: &Plan) -> Self {
+        let resources = plan.changes.iter().map(|change| ResourceChange {
+            action: change.action().to_owned(),
+            address: change.address.clone(),
+            attributes: change.attributes(),
+            rollout: change.rollout(),
+        });
+        // The others are about options that the plugin sets.
+        let warnings = plan
+            .warnings
+            .iter()
+            .filter(|(address, _)| address.is_some());
+        Self {
+            resources: resources.collect(),
+            warnings: warnings.map(|(_, text)| text.clone()).collect(),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.resources.is_empty()
+    }
+
+    pub(crate) fn deletes(&self) -> bool {
+        self.resources
+            .iter()
+            .any(|change| matches!(change.action.as_str(), "delete" | "replace"))
+    }
+
+    pub(crate) fn rollout(&self) -> Option<&Rollout> {
+        self.resources
+            .iter()
+            .find_map(|change| change.rollout.as_ref())
+    }
+
+    /// Describes the resources, with their details indented.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        let (created, mut listed): (Vec<_>, Vec<_>) = self
+            .resources
+            .iter()
+            .partition(|change| change.action == "create");
+        if created.len() > LISTED_CREATIONS {
+            lines.push(format!("create {}", count(created.len(), "resource")));
+        } else {
+            listed.extend(created);
+        }
+        for change in listed {
+            lines.push(format!("{} {}", change.action, change.address));
+            for AttributeChange {
+                path,
+                before,
+                after,
+            } in &change.attributes
+            {
+                let before = one_line(&before.to_string(), VALUE_LENGTH);
+                let after = one_line(&after.to_string(), VALUE_LENGTH);
+                lines.push(format!("  {path}: {before} → {after}"));
+            }
+            let steps = change.rollout.iter().flat_map(Rollout::lines);
+            lines.extend(steps.map(|step| format!("  {step}")));
+        }
+        lines
+    }
+}
+
+/// Stops before any resource changes if the provider would refuse the update of a cluster.
+pub(crate) fn check_rollouts<'a>(
+    clusters: impl IntoIterator<Item = (&'a str, &'a RootChanges)>,
+    limit: Option<Disruption>,
+) -> Result<()> {
+    for (cluster, changes) in clusters {
+        match changes.rollout() {
+            Some(Rollout::Refused { .. }) => {
+                return Err(
+                    Error::new(format!("the provider refuses to update {cluster}"))
+                        .next("Nothing was changed. Follow the warning above."),
+                );
+            }
+            Some(Rollout::Planned { disruption, .. })
+                if limit.is_some_and(|limit| limit < *disruption) =>
+            {
+                let level = disruption.as_str();
+                let next =
+                    format!("Nothing was changed. To allow it, add `--max-disruption {level}`.");
+                return Err(Error::new(format!("the plan disrupts nodes of {cluster}")).next(next));
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,122 @@
+//! The releases that the installer has put on this machine (ADR 0133). Nothing here downloads one.
+
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use inferadb_environment::{PinnedRelease, Release};
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::process::path_from_env;
+
+use crate::provider::Provider;
+use crate::terraform::PinnedProvider;
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// As short as Git abbreviates a commit.
+const MIN_ABBREVIATION: usize = 7;
+
+struct Installed {
+    folder: PathBuf,
+    release: PinnedRelease,
+}
+
+/// A folder without a valid description is not a release, and errors say that it is not installed.
+fn installed() -> Vec<Installed> {
+    let home = path_from_env("INFERADB_HOME")
+        .or_else(|| Some(std::env::home_dir()?.join(".local/share/inferadb")));
+    let entries = home.and_then(|home| std::fs::read_dir(home.join("releases")).ok());
+    let read = |folder: PathBuf| {
+        let description = std::fs::read(folder.join("release.json")).ok()?;
+        let release = serde_json::from_slice(&description).ok()?;
+        Some(Installed {
+            folder: folder.canonicalize().ok()?,
+            release,
+        })
+    };
+    entries
+        .into_iter()
+        .flatten()
+        .filter_map(|entry| read(entry.ok()?.path()))
+        .collect()
+}
+
+/// Returns the installed release with a version, a commit, or the start of a commit.
+pub(crate) fn find(name: &str) -> Result<Release> {
+    let name = name.strip_prefix('v').unwrap_or(name);
+    let mut matches = installed();
+    matches.retain(|Installed { release, .. }| {
+        let is_abbreviation = name.len() >= MIN_ABBREVIATION && release.commit.starts_with(name);
+        release.name() == name || (is_abbreviation && release.artifact().is_none())
+    });
+    match matches.as_slice() {
+        [] => Err(missing(name)),
+        [only] => Ok(Release::Pinned(only.release.clone())),
+        _ => Err(Error::new(format!("several releases start with `{name}`"))
+            .next("Pass the whole commit.")),
+    }
+}
+
+/// Returns where the programs of a release are, or `None` if this plugin is one of them.
+fn other_folder(release: &Release) -> Result<Option<PathBuf>> {
+    let Some(pinned) = release.pinned() else {
+        return Ok(None);
+    };
+    let is_own = match Release::own()? {
+        Some(own) => own.to_string() == pinned.name(),
+        // Without the installer, the plugin only knows its version.
+        None => pinned.version == VERSION,
+    };
+    if is_own {
+        return Ok(None);
+    }
+    let other = installed()
+        .into_iter()
+        .find(|it| it.release.name() == pinned.name());
+    Ok(Some(other.ok_or_else(|| missing(pinned.name()))?.folder))
+}
+
+/// The advice never has a URL from the repository, which a pull request could have changed.
+fn missing(name: &str) -> Error {
+    let downloads = Release::own()
+        .ok()
+        .and_then(|own| own?.pinned()?.downloads.clone());
+    let next = match downloads.filter(|_| semver::Version::parse(name).is_ok()) {
+        Some(url) => format!("Run `curl -fsSL {url}/v{name}/install.sh | bash`."),
+        None => "Check it out, and run `make install`, as docs/install.md describes.".to_owned(),
+    };
+    Error::new(format!("the release {name} is not installed")).next(next)
+}
+
+/// Replaces this process with the plugin of an environment's release, unless this is that plugin.
+pub(crate) fn hand_over(root: &Path, environment: &str) -> Result<()> {
+    // The command itself reports a file that is missing or invalid.
+    let Some(release) = Release::of_environment(root, environment)? else {
+        return Ok(());
+    };
+    let Some(folder) = other_folder(&release)? else {
+        return Ok(());
+    };
+    let plugin = folder.join("flux-inferadb");
+    // It would belong to another release, and hand over again forever.
+    if plugin.is_symlink() {
+        return Err(missing(&release.to_string()));
+    }
+    let error = Command::new(&plugin)
+        .args(std::env::args_os().skip(1))
+        .exec();
+    Err(Error::file("run", &plugin, error).next("Install that release again."))
+}
+
+/// Returns the provider for the root modules of a release.
+pub(crate) fn provider_of(release: &Release, own: &Provider) -> Result<PinnedProvider> {
+    Ok(PinnedProvider {
+        version: release
+            .pinned()
+            .map_or(VERSION, |pinned| &pinned.version)
+            .to_owned(),
+        binary: match other_folder(release)? {
+            Some(folder) => folder.join("terraform-provider-inferadb"),
+            None => own.path().to_owned(),
+        },
+    })
+}

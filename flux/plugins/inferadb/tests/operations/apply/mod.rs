@@ -1,0 +1,132 @@
+//! The order and the guards of `plan`, `apply` and `upgrade`. The acceptance tests run them with
+//! real Terraform and Flux.
+
+mod production;
+mod releases;
+
+use serde_json::json;
+
+use production::Production;
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_broken_standby_protects_the_active_region_in_every_later_run() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    production.change("update", 2);
+    workspace.write("home/sfo1.effect", "touch sfo1.broken");
+    for _ in 0..2 {
+        production.apply_in_vain().says("general-0 in prod-sfo1");
+        workspace.shell("rm -r .inferadb");
+    }
+    workspace.write("home/sfo1.down", "");
+    production
+        .apply("--yes")
+        .exits(3)
+        .says("cannot check prod-sfo1");
+    assert_eq!(production.applied(), "sfo1");
+
+    workspace.shell("rm home/sfo1.down home/sfo1.broken");
+    production.apply("--yes").exits(0);
+    assert_eq!(production.applied(), "sfo1 nyc1");
+    assert_eq!(workspace.read("home/sfo1.record"), "");
+
+    // The same holds the other way round.
+    production.change("update", 3);
+    workspace.write("home/nyc1.effect", "touch nyc1.broken");
+    production.apply("nyc1 --yes --timeout 1s").exits(1);
+    production
+        .apply("--yes")
+        .exits(2)
+        .says("First run `flux inferadb apply production nyc1`");
+    assert_eq!(production.applied(), "sfo1 nyc1 nyc1");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_failing_smoke_test_stops_it_until_a_person_accepts_that() {
+    let production = Production::new();
+    production.change("update", 2);
+    production
+        .workspace
+        .write("home/sfo1.effect", "touch nyc1.refuses-tokens");
+    production
+        .apply_in_vain()
+        .says("the smoke test of `prod-nyc1` failed");
+    assert_eq!(production.applied(), "sfo1");
+    production
+        .apply("--yes --accept-problems")
+        .exits(0)
+        .says("the smoke test cannot stop this apply");
+    assert_eq!(production.applied(), "sfo1 nyc1");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn changes_only_what_is_approved_and_still_wanted() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    production
+        .run("plan production --exit-code")
+        .exits(0)
+        .says("No changes");
+    production.change("update", 2);
+    production
+        .run("plan production --exit-code --output markdown --out home/plan.json")
+        .exits(1)
+        .says("## Plan for production")
+        .says("count: 1 → 2");
+    let approved = || production.apply("--plan home/plan.json").exits(2);
+    production.apply("").exits(2).says("Pass `--yes`");
+    workspace.write("home/sfo1.outdated", "");
+    production
+        .apply("--yes")
+        .exits(2)
+        .says("prod-sfo1 is not known to replicate");
+    production.change("create", 2);
+    approved().says("flux inferadb bootstrap production sfo1");
+    production.change("update", 3);
+    approved().says("does not show this update");
+    production.change("update", 2);
+    // Without a zone, it asks no DNS server.
+    workspace.shell("sed -i s/zone/hidden/ provider/account");
+    production
+        .run("bootstrap production --only infrastructure --yes")
+        .exits(2)
+        .says("several running clusters");
+    workspace.shell("sed -i s/hidden/zone/ provider/account");
+
+    let promoted = json!({ "data": { "DATABASE_ROLE": "active" } });
+    workspace.write("home/sfo1.settings", &promoted.to_string());
+    approved().says("prod-sfo1 does not have its role from Git");
+    for (region, refusal) in [
+        ("sfo1", "its role from Git"),
+        ("nyc1", "is the active region"),
+    ] {
+        production
+            .run(&format!("destroy production {region} --confirm production"))
+            .exits(2)
+            .says(refusal);
+    }
+    workspace
+        .shell("rm home/sfo1.settings; git remote set-url origin https://git.example/mine.git");
+    approved().says("`origin` is not https://git.example/fork.git");
+    workspace.shell("git remote set-url origin https://git.example/fork.git");
+    assert_eq!(production.applied(), "");
+
+    let meanwhile = "git clone -q fork.git other; cd other; echo >>environments/production.yaml
+                     git commit -qam Revert; git push -q";
+    workspace.write("home/sfo1.effect", meanwhile);
+    approved().says("has changed on origin/main since the plan");
+    assert_eq!(production.applied(), "sfo1");
+    production
+        .apply("nyc1 --repair")
+        .exits(2)
+        .says("This checkout is behind");
+    workspace.shell("rm -r home/fork.git");
+    production
+        .apply("nyc1 --repair --yes")
+        .exits(0)
+        .says("This checkout may be behind");
+    assert_eq!(production.applied(), "sfo1 nyc1");
+}

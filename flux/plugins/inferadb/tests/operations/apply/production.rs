@@ -1,0 +1,200 @@
+//! A user's repository with production in two regions, and two installed releases. Git is real.
+//! Terraform and the clusters follow files in `home`.
+
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+use stand_in::{Fault, Services};
+use test_support::{program, repository};
+
+use crate::workspace::{PUBLIC_NAME, Run, Workspace};
+
+/// `REGION.plan` has the pending changes, and `REGION.effect` runs during their apply.
+const TERRAFORM: &str = r#"#!/bin/sh -e
+root=${PWD##*/}
+case $1 in
+  version) echo Terraform v1.11.0 ;;
+  init) touch .terraform.lock.hcl ;;
+  plan) echo "$INFERADB_PROVIDER" >~/$root.provider ;;
+  show) cat ~/$root.plan 2>/dev/null || echo '{}' ;;
+  apply)
+    cd
+    [ ! -e $root.effect ] || sh -e $root.effect
+    rm $root.plan
+    echo $root >>applied ;;
+esac
+"#;
+
+/// Commits the product twice, and installs each commit.
+const INSTALL: &str = r#"
+mkdir home/product.git && cd home/product.git && git init -q
+tar -C "$SOURCE" --exclude flux/plugins --exclude flux/observability -c .sourceignore flux terraform/prices.yaml | tar -x
+git config uploadpack.allowAnySHA1InWant true
+git config --global url.git.example:product.insteadOf https://git.example/product
+git config --global ssh.variant simple
+for name in first second; do
+  git add --all && git commit -q --allow-empty -m $name
+  commit=$(git rev-parse HEAD)
+  folder=~/.local/share/inferadb/releases/$commit
+  mkdir -p $folder && ln -s $folder ~/$name
+  ln "$PLUGIN" $folder 2>/dev/null || cp "$PLUGIN" $folder
+  printf '{"version": "%s", "git": "https://git.example/product.git", "commit": "%s"}' $VERSION $commit >$folder/release.json
+  echo $commit
+done
+"#;
+
+pub(super) struct Production {
+    pub(super) workspace: Workspace,
+    /// It runs the first one.
+    pub(super) releases: Vec<String>,
+    services: Arc<Services>,
+}
+
+impl Production {
+    pub(super) fn new() -> Self {
+        let workspace = Workspace::with_remote();
+        workspace.install("terraform", TERRAFORM);
+        // The plugin downloads no release from a folder.
+        workspace.install("ssh", "#!/bin/sh\nexec git upload-pack ~/product.git");
+        let releases = workspace.shell(&format!(
+            "SOURCE='{}' PLUGIN='{}' VERSION={}{INSTALL}",
+            repository().display(),
+            env!("CARGO_BIN_EXE_flux-inferadb"),
+            env!("CARGO_PKG_VERSION")
+        ));
+        let services = Arc::new(Services::start(PUBLIC_NAME, "nyc1"));
+        workspace.write("home/ca.crt", services.ca_certificate());
+        for region in ["nyc1", "sfo1"] {
+            let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+            let url = format!("http://{}", listener.local_addr().unwrap());
+            workspace.add_credentials(&format!("prod-{region}"), &url, "");
+            let files = workspace.path("home").join(region);
+            let services = Arc::clone(&services);
+            std::thread::spawn(move || {
+                for stream in listener.incoming().flatten() {
+                    if files.with_extension("refuses-tokens").exists() {
+                        services.inject(Fault::WrongAudience);
+                    }
+                    answer(&stream, &files);
+                }
+            });
+        }
+        let production = Self {
+            workspace,
+            releases: releases.lines().map(str::to_owned).collect(),
+            services,
+        };
+        let values = "--domain example.com --image-repository ghcr.io/example --email a@example.com \
+                      --allowed-client-cidrs 203.0.113.7/32 --require-signatures=false";
+        production
+            .run(&format!("init production --region us-east-1 {values}"))
+            .exits(0);
+        production
+            .run("init production --region us-west-2")
+            .exits(0);
+        production.push();
+        production
+    }
+
+    pub(super) fn push(&self) {
+        self.workspace
+            .shell("git add --all && git commit -qm Change && git push -q origin main");
+    }
+
+    pub(super) fn run(&self, arguments: &str) -> Run {
+        let plugin = self.workspace.path("home/first/flux-inferadb");
+        Run::of(
+            self.workspace
+                .command_of(&plugin, arguments)
+                .env("KUSTOMIZE", program("kustomize")),
+        )
+    }
+
+    /// Runs an apply whose checks must fail, and so waits only briefly.
+    pub(super) fn apply_in_vain(&self) -> Run {
+        self.apply("--yes --timeout 10s").exits(1)
+    }
+
+    pub(super) fn apply(&self, options: &str) -> Run {
+        let port = self.services.port();
+        self.run(&format!(
+            "apply production --connect-to 127.0.0.1:{port} --ca-file home/ca.crt {options}"
+        ))
+    }
+
+    /// Lets Terraform plan an action on the cluster of each region.
+    pub(super) fn change(&self, action: &str, count: u32) {
+        let change =
+            json!({ "actions": [action], "before": { "count": 1 }, "after": { "count": count } });
+        let cluster = json!({ "address": "cluster", "type": "inferadb_cluster", "change": change });
+        for region in ["nyc1", "sfo1"] {
+            let plan = json!({ "resource_changes": [cluster] }).to_string();
+            self.workspace.write(&format!("home/{region}.plan"), &plan);
+        }
+    }
+
+    /// Returns the regions that Terraform has changed, in order.
+    pub(super) fn applied(&self) -> String {
+        self.workspace
+            .read("home/applied")
+            .trim()
+            .replace('\n', " ")
+    }
+}
+
+/// An API with one node, the database's log, the settings in `REGION.settings`, and a place for the baseline.
+fn answer(mut stream: &TcpStream, files: &Path) -> Option<()> {
+    let mut reader = BufReader::new(stream);
+    let lines = reader.by_ref().lines().map_while(Result::ok);
+    let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+    let length = head
+        .iter()
+        .find_map(|line| line.strip_prefix("content-length: "));
+    let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
+    reader.read_exact(&mut body).ok()?;
+    let mut words = head.first()?.split([' ', '?']);
+    let file = |name: &str| files.with_extension(name);
+    let read = |name| serde_json::from_slice::<Value>(&std::fs::read(file(name)).ok()?).ok();
+    let answer = match (words.next()?, words.next()?.rsplit('/').next()?) {
+        _ if file("down").exists() => return None,
+        ("GET", "nodes") => {
+            let status = if file("broken").exists() {
+                "False"
+            } else {
+                "True"
+            };
+            let status = json!({ "conditions": [{ "type": "Ready", "status": status }] });
+            let node = json!({ "metadata": { "name": "general-0" }, "status": status });
+            Some(json!({ "metadata": {}, "items": [node] }))
+        }
+        ("GET", "pods") => {
+            let pod =
+                json!({ "metadata": { "name": "fdb-status" }, "status": { "phase": "Running" } });
+            Some(json!({ "metadata": {}, "items": [pod] }))
+        }
+        ("GET", "log") => {
+            let copies = u8::from(!file("outdated").exists());
+            let sample = format!("fdb_status_timestamp_seconds=1 fdb_dr_complete_copy={copies}");
+            return write!(stream, "HTTP/1.0 200 -\r\n\r\n{sample}").ok();
+        }
+        ("GET", "cluster-settings") => read("settings"),
+        ("GET", "inferadb-apply") => read("record"),
+        ("PATCH", "inferadb-apply") => std::fs::write(file("record"), body)
+            .ok()
+            .and(read("record")),
+        ("DELETE", "inferadb-apply") => std::fs::remove_file(file("record"))
+            .ok()
+            .map(|()| json!({})),
+        _ => None,
+    };
+    let status = if answer.is_some() { 200 } else { 404 };
+    write!(
+        stream,
+        "HTTP/1.0 {status} -\r\n\r\n{}",
+        answer.unwrap_or_default()
+    )
+    .ok()
+}
