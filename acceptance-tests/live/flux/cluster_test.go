@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -25,6 +26,7 @@ type cluster struct {
 	t        *testing.T
 	name     string
 	settings object // the data of cluster-settings
+	region   object // the environment's file, with the keys of this region on top
 	dir      string // for temporary files
 
 	ctx   context.Context
@@ -40,7 +42,10 @@ type cluster struct {
 func newCluster(t *testing.T, name string) *cluster {
 	// Not t.TempDir: the path of a socket must be short.
 	c := &cluster{t: t, name: name, dir: must(os.MkdirTemp("", "flux-live"))}
-	c.settings = parse(read(*repository, "flux/clusters", name, "cluster-settings.yaml"))[0].at("data")
+	root := cmp.Or(*deployment, *repository)
+	c.settings = parse(read(root, "flux/clusters", name, "cluster-settings.yaml"))[0].at("data")
+	environment := parse(read(root, "environments", c.settings.text("ENVIRONMENT")+".yaml"))[0]
+	c.region = merged(environment, environment.at("regions", c.settings.text("REGION")))
 	c.ctx, c.stop = context.WithCancelCause(context.Background())
 	check(os.RemoveAll(filepath.Dir(c.log(""))))
 	check(os.MkdirAll(filepath.Dir(c.log("")), 0o755))
@@ -54,19 +59,6 @@ func newCluster(t *testing.T, name string) *cluster {
 
 func (c *cluster) path(name ...string) string {
 	return filepath.Join(c.dir, filepath.Join(name...))
-}
-
-// serviceCIDR searches all .tfvars files of the environment, because temporary regions have their own.
-func (c *cluster) serviceCIDR() string {
-	files, err := filepath.Glob(filepath.Join(*repository, "terraform/environments", c.settings.text("ENVIRONMENT"), "*.tfvars"))
-	check(err)
-	for _, file := range files {
-		if block := readVariables(read(file)).text("regions", c.settings.text("REGION"), "service_cidr"); block != "" {
-			return block
-		}
-	}
-	c.t.Fatalf("no service_cidr for the region %s in %v", c.settings.text("REGION"), files)
-	return ""
 }
 
 // startControlPlane starts etcd and Kubernetes with the settings of Talos.
@@ -85,7 +77,7 @@ func (c *cluster) startControlPlane(talos machineConfig) {
 	c.serve("kube-apiserver", "--etcd-servers="+store, "--bind-address=127.0.0.1", "--secure-port="+port,
 		"--tls-cert-file=server.crt", "--tls-private-key-file=server.key",
 		"--service-account-key-file=server.key", "--service-account-signing-key-file=server.key", "--service-account-issuer=https://127.0.0.1",
-		"--service-cluster-ip-range="+c.serviceCIDR(), "--endpoint-reconciler-type=none", "--advertise-address=127.0.0.1",
+		"--service-cluster-ip-range="+c.region.text("service_cidr"), "--endpoint-reconciler-type=none", "--advertise-address=127.0.0.1",
 		"--token-auth-file="+write(c.path("tokens.csv"), []byte(token+",admin,admin,system:masters\n")),
 		"--admission-control-config-file="+write(c.path("admission.json"), encode(talos.admission())),
 		"--egress-selector-config-file="+write(c.path("egress.json"), encode(c.egressConfiguration())),

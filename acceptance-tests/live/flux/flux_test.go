@@ -102,10 +102,13 @@ func (c *cluster) objectsOfInstance(instance object, s *source) []object {
 	return parse(string(built))
 }
 
-// fetchSource marks a source on the internet as ready.
+// fetchSource marks a source on the internet as ready. It hands the release over to the real controller.
 func (c *cluster) fetchSource(source object) error {
 	if source.text("metadata", "labels", onLoopback) != "" {
 		return nil
+	}
+	if source.name() == "release" {
+		return c.patch(source, object{"metadata": object{"labels": object{onLoopback: "true"}}})
 	}
 	c.note("sources that are marked ready", source.name())
 	var err error

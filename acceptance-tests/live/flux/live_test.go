@@ -22,6 +22,7 @@ import (
 
 var (
 	repository  = flag.String("repository", "", "absolute path of the working tree")
+	deployment  = flag.String("deployment", "", "absolute path of a user's repository with the cluster, for TestServe")
 	build       = flag.String("build", "", "absolute path of the directory with bin/ and charts/")
 	definitions = flag.String("definitions", "", "absolute path of the custom resource definitions, as GROUP/PLURAL.yaml")
 	clusters    = flag.String("clusters", "", "directories of flux/clusters, separated by spaces")
@@ -57,7 +58,7 @@ func TestClusters(t *testing.T) {
 // startCluster starts a cluster without Flux, as Terraform leaves it.
 func startCluster(t *testing.T, name string) *cluster {
 	c := newCluster(t, name)
-	talos := readMachineConfig(c.settings.text("ENVIRONMENT"))
+	talos := readMachineConfig(c.settings.text("PROFILE"))
 	c.startControlPlane(talos)
 	c.startServices()
 	c.startNodes(talos)
@@ -145,7 +146,7 @@ func (c *cluster) testSecondReconciliation(*source) {
 // testBrokenCommit shows that this test notices and explains a fault, and that the fix need not wait for the health check's
 // timeout.
 func (c *cluster) testBrokenCommit(s *source) {
-	overlay := "flux/apps/" + c.settings.text("ENVIRONMENT")
+	overlay := "flux/apps/" + c.settings.text("PROFILE")
 	file := filepath.Join(s.dir, overlay, "broken.yaml")
 	write(file, encode(newWorkload("Deployment", "inferadb", "broken", 1, restrictedPod(object{"app.kubernetes.io/name": "broken"}, object{
 		"name": "broken", "image": "ghcr.io/inferadb/broken:v1", "envFrom": []object{{"secretRef": object{"name": "missing"}}},

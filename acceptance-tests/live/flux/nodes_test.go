@@ -1,15 +1,11 @@
 package live
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	ctyjson "github.com/zclconf/go-cty/cty/json"
 	nodestages "sigs.k8s.io/kwok/kustomize/stage/node/fast"
 	podstages "sigs.k8s.io/kwok/kustomize/stage/pod/fast"
 )
@@ -37,22 +33,17 @@ var (
 	reservedOnControlPlane = resources{50 + 200 + 50 + 10, 512 + 100 + 512 + 256 + 64}
 )
 
-// startNodes registers the nodes of the environment's terraform.tfvars, and lets KWOK play them. Autoscaled pools have their
+// startNodes registers the nodes of the environment's file, and lets KWOK play them. Autoscaled pools have their
 // minimum size.
 func (c *cluster) startNodes(talos machineConfig) {
-	variables := readVariables(read(*repository, "terraform/environments", c.settings.text("ENVIRONMENT"), "terraform.tfvars"))
-	// As the environment's clouds.tf adapts a pool.
-	onCloud := func(name string, pool object) object {
-		return merged(pool, object{"machine_type": cmp.Or(variables.text("machine_types", c.cloud(), name), pool.text("machine_type"))})
-	}
-	controlPlane := merged(onCloud("control_plane", variables.at("control_plane")), object{"labels": object{controlPlaneRole: ""}})
+	controlPlane := merged(c.region.at("control_plane"), object{"labels": object{controlPlaneRole: ""}})
 	if talos.taintsControlPlane() {
 		controlPlane["taints"] = []string{controlPlaneRole + ":NoSchedule"}
 	}
 	nodes := c.nodesOf("control-plane", controlPlane, reservedOnControlPlane)
-	for name := range variables.at("worker_pools") {
-		pool := merged(object{"labels": object{"inferadb.com/pool": name}}, onCloud(name, variables.at("worker_pools", name)))
-		if pool["spot"] != nil && c.cloud() != "digitalocean" {
+	for name := range c.region.at("worker_pools") {
+		pool := merged(object{"labels": object{"inferadb.com/pool": name}}, c.region.at("worker_pools", name))
+		if pool["spot"] != nil {
 			pool.at("labels")["node.kubernetes.io/lifecycle"] = "spot"
 			pool["taints"] = append(pool.texts("taints"), "spot-instance=true:NoSchedule")
 		}
@@ -62,7 +53,7 @@ func (c *cluster) startNodes(talos machineConfig) {
 		status := node.at("status")
 		status["addresses"] = []object{{"type": "Hostname", "address": node.name()}, {"type": "InternalIP", "address": fmt.Sprint("192.0.2.", i+1)}}
 		status["nodeInfo"] = object{
-			"kubeletVersion": "v" + variables.text("kubernetes_version"), "osImage": "Talos (" + variables.text("talos_version") + ")",
+			"kubeletVersion": "v" + c.region.text("kubernetes_version"), "osImage": "Talos (" + c.region.text("talos_version") + ")",
 		}
 	}
 	c.install("kubelet", nodes...)
@@ -149,17 +140,4 @@ func (c *cluster) machineType(name string) (string, resources) {
 		c.t.Fatalf("add the machine type %q to instanceTypes", name)
 	}
 	return name, size
-}
-
-func readVariables(text string) object {
-	file, diagnostics := hclsyntax.ParseConfig([]byte(text), "terraform.tfvars", hcl.InitialPos)
-	if diagnostics.HasErrors() {
-		panic(diagnostics)
-	}
-	variables := object{}
-	for name, attribute := range file.Body.(*hclsyntax.Body).Attributes {
-		value, _ := attribute.Expr.Value(nil)
-		variables[name] = ctyjson.SimpleJSONValue{Value: value}
-	}
-	return as[object](variables)
 }

@@ -2,23 +2,34 @@ package live
 
 import (
 	"errors"
-	"regexp"
 	"slices"
-	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
+	"github.com/zclconf/go-cty/cty/function/stdlib"
 )
 
 // machineConfig is the documents of an environment's machine config patches.
 type machineConfig []object
 
-// readMachineConfig returns the patches that the environment's main.tf lists, for the newest Talos version.
-func readMachineConfig(environment string) (config machineConfig) {
-	main := strings.NewReplacer(
-		"${local.environment}", environment,
-		"${var.regions[each.key].talos_patches}", "since-v1.14",
-		"${local.region_values[each.key].talos_patches}", "since-v1.14",
-	).Replace(read(*repository, "terraform/environments", environment, "main.tf"))
-	for _, match := range regexp.MustCompile(`file\("\$\{local\.patches\}/([^"]+)"\)`).FindAllStringSubmatch(main, -1) {
-		config = append(config, parse(read(*repository, "terraform/talos/patches", match[1]))...)
+// readMachineConfig returns the patches that the module `talos-patches` selects, for the newest Talos version.
+func readMachineConfig(profile string) (config machineConfig) {
+	file, problems := hclsyntax.ParseConfig([]byte(read(*repository, "terraform/modules/talos-patches/main.tf")), "main.tf", hcl.InitialPos)
+	check(errors.Join(problems.Errs()...))
+	scope := &hcl.EvalContext{
+		Variables: map[string]cty.Value{"var": cty.ObjectVal(map[string]cty.Value{"profile": cty.StringVal(profile), "variant": cty.StringVal("since-v1.14")})},
+		Functions: map[string]function.Function{"compact": stdlib.CompactFunc, "contains": stdlib.ContainsFunc},
+	}
+	locals := map[string]cty.Value{}
+	for _, name := range []string{"has_machines", "is_monitored", "all_nodes", "control_plane"} {
+		scope.Variables["local"] = cty.ObjectVal(locals)
+		locals[name], problems = file.Body.(*hclsyntax.Body).Blocks[0].Body.Attributes[name].Expr.Value(scope)
+		check(errors.Join(problems.Errs()...))
+	}
+	for _, name := range append(locals["all_nodes"].AsValueSlice(), locals["control_plane"].AsValueSlice()...) {
+		config = append(config, parse(read(*repository, "terraform/talos/patches", name.AsString()))...)
 	}
 	return config
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // The tests do not have these programs, or they are part of the shell. docs/runbooks/README.md says so.
-var notChecked = []string{"age", "agent", "cmctl", "dr", "export", "flux", "grep", "jq", "openssl", "read", "talosctl"}
+var notChecked = []string{"age", "agent", "cmctl", "dr", "export", "flux", "git", "grep", "jq", "openssl", "read", "talosctl"}
 
 // commands returns the words of each command in a page's console blocks, without variables and functions.
 func commands(page string) (all [][]string) {

@@ -22,7 +22,7 @@ impl Laptop {
             home: TempDir::with_prefix("a home ").unwrap(),
             tool: program(tool),
         };
-        let script = r#"mkdir clone && cp "$REPOSITORY/terraform/environments/dev/versions.tf" clone
+        let script = r#"mkdir clone && cp "$REPOSITORY/terraform/modules/regional-stack/versions.tf" clone
             echo 'provider "inferadb" { environment = "test" }' >clone/main.tf"#;
         laptop.run(script).unwrap();
         laptop
@@ -99,31 +99,6 @@ fn terraform() {
 #[ignore = "needs tofu"]
 fn opentofu() {
     plans_with_the_lock_file_of_a_colleague("tofu");
-}
-
-#[test]
-fn runbooks_initialize_each_root_module_that_they_use() {
-    let mut count = 0;
-    for entry in fs::read_dir(repository().join("docs/runbooks")).unwrap() {
-        let path = entry.unwrap().path();
-        let page = fs::read_to_string(&path).unwrap();
-        let commands: Vec<&str> = page
-            .lines()
-            .filter_map(|line| line.trim().strip_prefix("$ "))
-            .collect();
-        for (index, command) in commands.iter().enumerate() {
-            if let ["terraform", folder, ..] = command.split(' ').collect::<Vec<_>>()[..] {
-                let init = format!("terraform {folder} init");
-                assert!(
-                    commands[..=index].contains(&init.as_str()),
-                    "{}: {command}",
-                    path.display()
-                );
-                count += 1;
-            }
-        }
-    }
-    assert!(count > 0);
 }
 
 #[test]

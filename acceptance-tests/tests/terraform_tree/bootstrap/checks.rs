@@ -3,60 +3,61 @@
 use insta::assert_snapshot;
 
 use super::domain::Resolver;
-use super::fork::Fork;
 use super::hosting::WRITE_TOKEN;
+use super::laptop::Laptop;
 
 const TRIAL: &str = "flux inferadb bootstrap trial --yes";
 
 /// Runs a script that ends with a command that must fail, and returns the error.
-async fn refusal(fork: &Fork, script: &str) -> String {
-    let before = fork.sandbox.ledger().newest();
-    let ended = fork.run(script).await;
+async fn refusal(laptop: &Laptop, script: &str) -> String {
+    let before = laptop.sandbox.ledger().newest();
+    let ended = laptop.run(script).await;
     assert!(matches!(ended.code, Some(2 | 3)), "{}", ended.output);
-    assert_eq!(fork.writes_after(before), Vec::<String>::new());
+    assert_eq!(laptop.writes_after(before), Vec::<String>::new());
     assert!(!ended.output.contains("planted"), "{}", ended.output);
     let error = ended.output.split_once("error: ").unwrap().1.trim_end();
     let error = error
-        .replace(&fork.host, "HOST")
-        .replace(fork.home().to_str().unwrap(), "~");
+        .replace(&laptop.host, "HOST")
+        .replace(sandbox::cli_config::VERSION, "VERSION")
+        .replace(laptop.home().to_str().unwrap(), "~");
     format!("{error} [{}]", ended.code.unwrap())
 }
 
-async fn with_trial() -> Fork {
-    let fork = Fork::without_terraform().await;
-    fork.init("trial", "").await;
-    fork
+async fn with_trial() -> Laptop {
+    let laptop = Laptop::without_terraform().await;
+    laptop.init("trial", "--region us-east-1").await;
+    laptop
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws"]
+#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
 async fn files_and_tools() {
-    let fork = with_trial().await;
-    assert_snapshot!(refusal(&fork, "flux inferadb bootstrap prod").await, @"unknown environment `prod`. Use one of: dev, production, staging, trial. [2]");
-    assert_snapshot!(refusal(&fork, "flux inferadb bootstrap staging").await, @"`environments/staging.yaml` does not exist. Run `flux inferadb init staging` to create it. [2]");
-    assert_snapshot!(refusal(&fork, "flux inferadb bootstrap trial lon1").await, @"trial has no cluster in `lon1`. Use nyc1, or run `flux inferadb new-region`. [2]");
-    assert_snapshot!(refusal(&fork, &format!("INFERADB_PROVIDER=none {TRIAL}")).await, @"`none` is not a file. Correct or unset `INFERADB_PROVIDER`. [2]");
-    assert_snapshot!(refusal(&fork, &format!("TF_BIN=none {TRIAL}")).await, @"cannot find Terraform or OpenTofu. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
-    fork.install("old-terraform", "echo Terraform v1.9.8");
-    assert_snapshot!(refusal(&fork, &format!("TF_BIN=old-terraform {TRIAL}")).await, @"Terraform 1.9.8 is too old. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
-    assert_snapshot!(refusal(&fork, &format!("{TRIAL} --age-key-file none")).await, @"cannot read `none`: No such file or directory (os error 2). Correct `--age-key-file`. [2]");
-    let lock = std::fs::File::create(fork.path(".inferadb/trial/lock")).unwrap();
+    let laptop = with_trial().await;
+    assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap prod").await, @"unknown environment `prod`. Use one of: trial. [2]");
+    assert_snapshot!(refusal(&laptop, "mkdir ~/empty; flux inferadb bootstrap staging --repo ~/empty").await, @"this repository has no environments. Run `flux inferadb init staging` to create one. [2]");
+    assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap trial lon1").await, @"trial has no cluster in `lon1`. Use nyc1, or add it with `flux inferadb init trial --region`. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("INFERADB_PROVIDER=none {TRIAL}")).await, @"`none` is not a file. Correct or unset `INFERADB_PROVIDER`. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("TF_BIN=none {TRIAL}")).await, @"cannot find Terraform or OpenTofu. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
+    laptop.install("old-terraform", "echo Terraform v1.9.8");
+    assert_snapshot!(refusal(&laptop, &format!("TF_BIN=old-terraform {TRIAL}")).await, @"Terraform 1.9.8 is too old. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("{TRIAL} --age-key-file none")).await, @"cannot read `none`: No such file or directory (os error 2). Correct `--age-key-file`. [2]");
+    let lock = std::fs::File::create(laptop.path(".inferadb/trial/lock")).unwrap();
     lock.lock().unwrap();
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"another command is working on trial. Wait until it has ended. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"another command is working on trial. Wait until it has ended. [2]");
     drop(lock);
-    fork.install("helm", "echo v3.19.0+g3d8990f");
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"Helm 3.19.0 is too old. Install Helm 4: https://helm.sh/docs/intro/install/ [2]");
-    fork.install_provider("echo terraform-provider-inferadb 0.0.1; exit");
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"`~/bin/terraform-provider-inferadb` has another version than this plugin. Run `make install`. [2]");
-    fork.replace("environments/trial.yaml", "127.0.0.0/8", "203.0.113.0/24");
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"`terraform/environments/trial/generated.auto.tfvars` does not match `environments/trial.yaml`. Run `flux inferadb init trial`, and commit the result. [2]");
+    laptop.install("helm", "echo v3.19.0+g3d8990f");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"Helm 3.19.0 is too old. Install Helm 4: https://helm.sh/docs/intro/install/ [2]");
+    laptop.install_provider("echo terraform-provider-inferadb 0.0.1; exit");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`~/.local/share/inferadb/releases/VERSION/terraform-provider-inferadb` has another version than this plugin. Install both as docs/install.md describes. [2]");
+    laptop.replace("environments/trial.yaml", "127.0.0.0/8", "203.0.113.0/24");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`flux/clusters/trial-nyc1/cluster-settings.yaml` does not match `environments/trial.yaml`. Run `flux inferadb init trial`, and commit the result. [2]");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws"]
+#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
 async fn credentials_account_and_quota() {
-    let fork = with_trial().await;
-    assert_snapshot!(refusal(&fork, &format!("unset AWS_ACCESS_KEY_ID; {TRIAL}")).await, @r"
+    let laptop = with_trial().await;
+    assert_snapshot!(refusal(&laptop, &format!("unset AWS_ACCESS_KEY_ID; {TRIAL}")).await, @r"
     `terraform-provider-inferadb account` failed: No credentials for AWS
     The provider found no credentials in:
     - the environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY): environment variable not set
@@ -66,88 +67,95 @@ async fn credentials_account_and_quota() {
     - the instance metadata service: IMDS disabled by AWS_EC2_METADATA_DISABLED env var set to `true`
     Add credentials to one of these places, or check the cloud's block in the provider configuration. [2]
     ");
-    assert_snapshot!(refusal(&fork, &format!("AWS_ACCESS_KEY_ID=AKIAUNKNOWN {TRIAL}")).await, @r"
+    assert_snapshot!(refusal(&laptop, &format!("AWS_ACCESS_KEY_ID=AKIAUNKNOWN {TRIAL}")).await, @r"
     `terraform-provider-inferadb account` failed: Cannot connect to `aws/us-east-1`
     `sts:GetCallerIdentity` for the credentials was denied: InvalidClientTokenId: The security token included in the request is invalid.
     AWS does not recognize these credentials: they were deleted or deactivated, belong to another partition, or the account has not enabled this region. Use other credentials, or enable the region. [2]
     ");
-    let denial = fork.sandbox.deny("ec2", "DescribeVpcs");
-    assert_snapshot!(refusal(&fork, TRIAL).await, @r"
+    let denial = laptop.sandbox.deny("ec2", "DescribeVpcs");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @r"
     `terraform-provider-inferadb account` failed: Cannot read the account
     `ec2:DescribeVpcs` for the networks was denied: UnauthorizedOperation: You are not authorized to perform this operation. User: arn:aws:iam::123456789012:user/sandbox is not authorized to perform: ec2:DescribeVpcs because no identity-based policy allows the ec2:DescribeVpcs action
     Allow the denied action for these credentials, or use other credentials. [2]
     ");
-    fork.sandbox.ledger().withdraw(denial);
-    fork.sandbox.set_instance_quota(Some(2));
-    assert_snapshot!(refusal(&fork, TRIAL).await, @r#"
+    laptop.sandbox.ledger().withdraw(denial);
+    laptop.sandbox.set_instance_quota(Some(2));
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @r#"
     the account's limits are too low:
     - aws/us-east-1: "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances" is 4, but must be 10: 0 in use, 6 new, 4 for a spare node
-    Change the nodes in terraform.tfvars or request more at https://console.aws.amazon.com/servicequotas [2]
+    Change the nodes in the environment's file or request more at https://console.aws.amazon.com/servicequotas [2]
     "#);
-    fork.init("trial", "--account 999999999999").await;
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");
-    assert_snapshot!(refusal(&fork, "flux inferadb destroy trial --confirm trial").await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");
+    laptop.init("trial", "--account 999999999999").await;
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");
+    assert_snapshot!(refusal(&laptop, "flux inferadb destroy trial --confirm trial").await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws"]
+#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
 async fn git_and_images() {
-    let fork = with_trial().await;
-    assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD= {TRIAL}")).await, @"Flux needs a token to read http://HOST/deploy.git. Set `GIT_PASSWORD` to a read-only token. [2]");
-    assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD=planted-wrong {TRIAL}")).await, @"the token cannot read http://HOST/deploy.git. Set `GIT_PASSWORD` to a token that can, or correct `git_url` in the environment's file. For a deploy token of GitLab, also set `GIT_USERNAME`. [2]");
-    assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD={WRITE_TOKEN} {TRIAL}")).await, @r#"the token can push to http://HOST/deploy.git, so one cluster could change all others. Use a token that can only read, such as a fine-grained one with "Contents: read-only" on GitHub. [2]"#);
-    fork.run("flux inferadb init trial --image-tag control=v2")
+    let laptop = with_trial().await;
+    assert_snapshot!(refusal(&laptop, &format!("GIT_PASSWORD= {TRIAL}")).await, @"Flux needs a token to read http://HOST/deploy.git. Set `GIT_PASSWORD` to a read-only token. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("GIT_PASSWORD=planted-wrong {TRIAL}")).await, @"the token cannot read http://HOST/deploy.git. Set `GIT_PASSWORD` to a token that can, or correct `git_url` in the environment's file. For a deploy token of GitLab, also set `GIT_USERNAME`. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("GIT_PASSWORD={WRITE_TOKEN} {TRIAL}")).await, @r#"the token can push to http://HOST/deploy.git, so one cluster could change all others. Use a token that can only read, such as a fine-grained one with "Contents: read-only" on GitHub. [2]"#);
+    laptop
+        .run("flux inferadb init trial --image-tag control=v2")
         .await
         .succeeds();
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"`flux/apps/trial/kustomization.yaml` differs from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
-    assert_snapshot!(refusal(&fork, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`flux/apps/trial/kustomization.yaml` and 1 other file differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
-    fork.push().await;
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
-    fork.run(&format!(
-        "flux inferadb init trial --image-repository {}/private",
-        fork.host
-    ))
-    .await
-    .succeeds();
-    fork.push().await;
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`environments/trial.yaml` and 1 other file differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`environments/trial.yaml` and 2 other files differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
+    laptop.push().await;
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
+    laptop
+        .run(&format!(
+            "flux inferadb init trial --image-repository {}/private",
+            laptop.host
+        ))
+        .await
+        .succeeds();
+    laptop.push().await;
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
     let colleague = format!(
         "(git clone -q {} ~/second; cd ~/second; git commit -q --allow-empty -m Other; git push \
          -q)",
-        fork.git_url()
+        laptop.git_url()
     );
-    assert_snapshot!(refusal(&fork, &format!("{colleague}; {TRIAL}")).await, @"`main` has commits that this checkout lacks. Run `git pull`. [2]");
-    fork.run("flux inferadb init trial --git-url http://127.0.0.1:1/deploy.git")
+    assert_snapshot!(refusal(&laptop, &format!("{colleague}; {TRIAL}")).await, @"`main` has commits that this checkout lacks. Run `git pull`. [2]");
+    laptop
+        .run("flux inferadb init trial --git-url http://127.0.0.1:1/deploy.git")
         .await
         .succeeds();
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"cannot reach http://127.0.0.1:1/deploy.git/info/refs?service=git-upload-pack: Connection refused (os error 111). Check the network and `HTTPS_PROXY`. [3]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"cannot reach http://127.0.0.1:1/deploy.git/info/refs?service=git-upload-pack: Connection refused (os error 111). Check the network and `HTTPS_PROXY`. [3]");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws"]
+#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
 async fn delegation_and_secrets() {
-    let fork = Fork::without_terraform().await;
+    let laptop = Laptop::without_terraform().await;
     let resolver = Resolver::start();
-    fork.init("staging", "--domain staging.example.com").await;
+    laptop
+        .init("staging", "--region us-east-1 --domain staging.example.com")
+        .await;
+    laptop.init("staging", "--region us-west-2 --drill").await;
     let staging = format!(
         "flux inferadb bootstrap staging --yes --resolver {}",
         resolver.address
     );
-    assert_snapshot!(refusal(&fork, &staging).await, @"the new secret `inferadb/staging/control` needs `smtp_host`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`. [2]");
-    assert_snapshot!(refusal(&fork, "flux inferadb bootstrap staging sfo1").await, @"`sfo1` is not in `regions` of staging. Add it to `terraform/environments/staging/terraform.tfvars`. [2]");
-    let store = "echo '{\"private_key\": \"planted\"}' | $INFERADB_PROVIDER secrets \
+    assert_snapshot!(refusal(&laptop, &staging).await, @"the new secret `inferadb/staging/control` needs `smtp_host`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`. [2]");
+    assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap staging sfo1").await, @"sfo1 only exists during a drill. Run `flux inferadb drill staging`. [2]");
+    let store = "echo '{\"private_key\": \"planted\"}' | provider secrets \
                  aws/us-east-1 create inferadb/staging/control";
-    fork.run(store).await.succeeds();
-    assert_snapshot!(refusal(&fork, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add it in AWS Secrets Manager. This command never changes an existing secret. [2]");
+    laptop.run(store).await.succeeds();
+    assert_snapshot!(refusal(&laptop, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add it in AWS Secrets Manager. This command never changes an existing secret. [2]");
 
     let python = sandbox::python::interpreter().await.unwrap();
     let zone = "import boto3; \
                 boto3.client('route53').create_hosted_zone(Name='staging.example.com', \
                 CallerReference='1')";
-    fork.run(&format!("{} -c \"{zone}\"", python.display()))
+    laptop
+        .run(&format!("{} -c \"{zone}\"", python.display()))
         .await
         .succeeds();
-    assert_snapshot!(refusal(&fork, &staging).await, @"staging.example.com is not delegated. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");
+    assert_snapshot!(refusal(&laptop, &staging).await, @"staging.example.com is not delegated. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");
     resolver.delegate(&["ns1.registrar.example"]);
-    assert_snapshot!(refusal(&fork, &staging).await, @"staging.example.com is delegated to other name servers: ns1.registrar.example. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");
+    assert_snapshot!(refusal(&laptop, &staging).await, @"staging.example.com is delegated to other name servers: ns1.registrar.example. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");
 }

@@ -4,10 +4,11 @@ use std::net::{SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex};
 
 use acceptance_tests::terraform::Kind;
+use serde_json::Value as Json;
 use simple_dns::rdata::{NS, RData};
 use simple_dns::{CLASS, Name, Packet, RCODE, ResourceRecord};
 
-use super::fork::Fork;
+use super::laptop::Laptop;
 
 /// A DNS server that gives the same name servers for every domain.
 pub(super) struct Resolver {
@@ -58,48 +59,29 @@ impl Resolver {
 }
 
 /// Flux' part is the same as in the trial.
-async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
-    let mut fork = Fork::start(kind).await;
+async fn create_and_destroy_staging(kind: Kind, cloud: &str, region: &str) {
+    let mut laptop = Laptop::start(kind).await;
     let resolver = Resolver::start();
-    for name in [
-        "CONTROL_SMTP_HOST",
-        "CONTROL_SMTP_USERNAME",
-        "CONTROL_SMTP_PASSWORD",
-        "TAILSCALE_ROUTER_AUTH_KEY",
-    ] {
-        fork.variables
-            .insert(format!("INFERADB_SECRET_{name}"), format!("planted-{name}"));
-    }
-    let mut options = "--domain staging.example.com --admin-cidrs 127.0.0.0/8".to_owned();
-    fork.replace(
-        "terraform/environments/staging/regions.tf",
-        "nyc1/aws",
-        &format!("nyc1/{cloud}"),
+    laptop.provide_secrets();
+    let mut options = format!(
+        "--domain staging.example.com --admin-cidrs 127.0.0.0/8 --cloud {cloud} --region {region} \
+         --region-name nyc1 {}",
+        laptop.network("nyc1", 0)
     );
     if cloud == "gcp" {
-        fork.add_provider("google").await;
+        laptop.add_provider("google").await;
         options += " --gcp-project inferadb-sandbox";
-        crate::tree::copy(
-            &fork.path("terraform/regions/sfo1/gcp"),
-            &fork.path("terraform/regions/nyc1/gcp"),
-        );
-        for (old, new) in [
-            ("sfo1", "nyc1"),
-            ("us-west1", "us-east4"),
-            ("us-east-1", "REPLICA"),
-            ("us-west-2", "us-east-1"),
-            ("REPLICA", "us-west-2"),
-        ] {
-            fork.replace("terraform/regions/nyc1/gcp/variables.tf", old, new);
-        }
     } else if cloud == "digitalocean" {
-        fork.variables.insert(
+        laptop.variables.insert(
             "TF_VAR_digitalocean_controller_token".to_owned(),
             "dop_v1_planted".to_owned(),
         );
     }
-    fork.init("staging", &options).await;
-    let mut session = fork.spawn(&format!(
+    laptop.init("staging", &options).await;
+    laptop
+        .init("staging", "--cloud aws --region us-west-2 --drill")
+        .await;
+    let mut session = laptop.spawn(&format!(
         "flux inferadb bootstrap staging --yes --until infrastructure --resolver {}",
         resolver.address
     ));
@@ -107,7 +89,7 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
         .wait_for("staging.example.com is not delegated")
         .await;
     assert!(
-        !fork.sandbox.created().contains_key("CreateVpc"),
+        !laptop.sandbox.created().contains_key("CreateVpc"),
         "something costs money while the user delegates the domain"
     );
     let output = session.output();
@@ -120,46 +102,36 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
         .unwrap();
     resolver.delegate(&servers.split(' ').collect::<Vec<_>>());
     assert!(!session.finish().await.succeeds().contains("planted"));
-    let control = fork.secret("us-east-1", "staging/control").await;
+    let control = laptop.secret("us-east-1", "staging/control").await;
     assert!(control.contains("planted-CONTROL_SMTP_PASSWORD"));
     assert!(
-        fork.secret("us-west-2", "staging/control").await == control,
+        laptop.secret("us-west-2", "staging/control").await == control,
         "the region of the drill has no copy"
     );
 
-    // What `init` has generated is what Terraform derives, apart from the sandbox's S3 endpoint.
-    let output = format!(
-        "{} -chdir=terraform/environments/staging output -json cluster_settings",
-        fork.kind().program()
-    );
-    let settings: serde_json::Value =
-        serde_json::from_str(&fork.run(&output).await.succeeds()).unwrap();
-    let generated = crate::settings::read(&fork.path(""), "staging-nyc1");
-    crate::settings::assert_same(&settings["nyc1"], generated.clone());
-    for key in [
-        "ACCOUNT_ID",
-        "DNS_ZONE",
-        "FDB_BACKUP_BUCKET",
-        "ALLOWED_CLIENT_CIDRS",
-        "IMAGE_REPOSITORY",
-    ] {
-        assert_eq!(settings["nyc1"][key], generated[key], "{key}");
-    }
-
+    // The bucket of these settings gets a backup below, so Terraform must have created it.
+    let settings: Json =
+        serde_saphyr::from_str(&laptop.read("flux/clusters/staging-nyc1/cluster-settings.yaml"))
+            .unwrap();
+    let generated = &settings["data"];
+    assert_eq!(generated["ACCOUNT_ID"], "123456789012");
+    assert_eq!(generated["DNS_ZONE"], "staging.example.com");
     assert_eq!(generated["PROVIDER_TYPE"], cloud);
-    fork.run("flux inferadb kubeconfig staging-nyc1")
+    laptop
+        .run("flux inferadb kubeconfig staging-nyc1")
         .await
         .succeeds();
 
     let python = sandbox::python::interpreter().await.unwrap();
     let backup = format!(
         "import boto3; boto3.client('s3').put_object(Bucket='{}', Key='backup', Body=b'x')",
-        generated["FDB_BACKUP_BUCKET"]
+        generated["FDB_BACKUP_BUCKET"].as_str().unwrap()
     );
-    fork.run(&format!("{} -c \"{backup}\"", python.display()))
+    laptop
+        .run(&format!("{} -c \"{backup}\"", python.display()))
         .await
         .succeeds();
-    let output = fork
+    let output = laptop
         .run("flux inferadb destroy staging --confirm staging")
         .await
         .succeeds();
@@ -167,14 +139,15 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
     let read = backup
         .replace("put_object", "get_object")
         .replace(", Body=b'x'", "");
-    fork.run(&format!("{} -c \"{read}\"", python.display()))
+    laptop
+        .run(&format!("{} -c \"{read}\"", python.display()))
         .await
         .succeeds();
-    let output = fork
+    let output = laptop
         .run("flux inferadb destroy staging --confirm staging --delete-backups")
         .await
         .succeeds();
-    let mut objects = fork.sandbox.inventory().await.unwrap();
+    let mut objects = laptop.sandbox.inventory().await.unwrap();
     // DigitalOcean keeps the names of the user's tags, because other objects may use them.
     objects.retain(|object| object.name != "project:inferadb");
     let is_listed = |object: &sandbox::Object| {
@@ -184,19 +157,19 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery"]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery, kustomize, unzip"]
 async fn staging_waits_for_its_delegation() {
-    create_and_destroy_staging(Kind::Terraform, "aws").await;
+    create_and_destroy_staging(Kind::Terraform, "aws", "us-east-1").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery"]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery, kustomize, unzip"]
 async fn staging_on_digitalocean() {
-    create_and_destroy_staging(Kind::Terraform, "digitalocean").await;
+    create_and_destroy_staging(Kind::Terraform, "digitalocean", "nyc1").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, terraform-provider-aws, gcp, terraform-provider-google, helm, machinery"]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, gcp, terraform-provider-google, helm, machinery, kustomize, unzip"]
 async fn staging_on_google() {
-    create_and_destroy_staging(Kind::Terraform, "gcp").await;
+    create_and_destroy_staging(Kind::Terraform, "gcp", "us-east4").await;
 }

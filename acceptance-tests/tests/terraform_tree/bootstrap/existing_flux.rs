@@ -3,20 +3,20 @@
 
 use std::fs;
 
-use super::fork::Fork;
 use super::hosting::READ_TOKEN;
+use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
 
-const INSTALL: &str = "flux inferadb bootstrap trial --only flux --yes";
+const INSTALL: &str = "flux inferadb bootstrap qa --only flux --yes";
 const VERSIONS: &str = "get secrets,configmaps,fluxinstances -n flux-system \
                         -o jsonpath={.items[*].metadata.resourceVersion}";
 
-pub(super) async fn assert_refuses_or_repairs(fork: &Fork, cluster: &LiveCluster) {
+pub(super) async fn assert_refuses_or_repairs(laptop: &Laptop, cluster: &LiveCluster) {
     // Flux would revert the changes below.
     cluster.kubectl(r#"patch kustomization flux-system -n flux-system --type merge -p {"spec":{"suspend":true}}"#).await;
-    refuses_another_folder(fork, cluster).await;
-    adopts_the_operator(fork, cluster).await;
-    repairs_the_source(fork, cluster).await;
+    refuses_another_folder(laptop, cluster).await;
+    adopts_the_operator(laptop, cluster).await;
+    repairs_the_source(laptop, cluster).await;
 }
 
 /// Returns the versions of the objects that `bootstrap` writes.
@@ -33,28 +33,28 @@ async fn set_sync(cluster: &LiveCluster, field: &str, value: &str) {
         .await;
 }
 
-async fn refuses_another_folder(fork: &Fork, cluster: &LiveCluster) {
+async fn refuses_another_folder(laptop: &Laptop, cluster: &LiveCluster) {
     set_sync(cluster, "path", "flux/clusters/staging-nyc1").await;
     let before = versions(cluster).await;
-    let refused = fork
+    let refused = laptop
         .run(&format!("GIT_PASSWORD={READ_TOKEN} {INSTALL}"))
         .await;
     assert_eq!(refused.code, Some(2), "{}", refused.output);
     assert!(
         refused
             .output
-            .contains("Flux in trial-nyc1 syncs `flux/clusters/staging-nyc1`"),
+            .contains("Flux in qa-fra1 syncs `flux/clusters/staging-nyc1`"),
         "{}",
         refused.output
     );
     assert_eq!(versions(cluster).await, before);
     // The following runs accept this spelling of the right folder.
-    set_sync(cluster, "path", "./flux/clusters/trial-nyc1/").await;
+    set_sync(cluster, "path", "./flux/clusters/qa-fra1/").await;
 }
 
-async fn adopts_the_operator(fork: &Fork, cluster: &LiveCluster) {
+async fn adopts_the_operator(laptop: &Laptop, cluster: &LiveCluster) {
     let installations = || {
-        fs::read_to_string(fork.home().join("arguments"))
+        fs::read_to_string(laptop.home().join("arguments"))
             .unwrap()
             .matches("helm upgrade ")
             .count()
@@ -81,7 +81,7 @@ async fn adopts_the_operator(fork: &Fork, cluster: &LiveCluster) {
             "create deployment flux-operator -n flux-system --image flux-operator --replicas 0",
         )
         .await;
-    fork.run(INSTALL).await.succeeds();
+    laptop.run(INSTALL).await.succeeds();
     assert_eq!(
         operator(".spec.selector.matchLabels").await,
         r#"{"app.kubernetes.io/name":"flux-operator"}"#
@@ -89,12 +89,12 @@ async fn adopts_the_operator(fork: &Fork, cluster: &LiveCluster) {
 
     // Helm's own Deployment, which Flux has not adopted yet, is upgraded in place.
     let id = operator(".metadata.uid").await;
-    fork.run(INSTALL).await.succeeds();
+    laptop.run(INSTALL).await.succeeds();
     assert_eq!((installations(), operator(".metadata.uid").await), (3, id));
 }
 
 /// Flux cannot fetch the commit that would repair these.
-async fn repairs_the_source(fork: &Fork, cluster: &LiveCluster) {
+async fn repairs_the_source(laptop: &Laptop, cluster: &LiveCluster) {
     let sync = async |field: &str| {
         cluster
             .kubectl(&format!(
@@ -104,17 +104,17 @@ async fn repairs_the_source(fork: &Fork, cluster: &LiveCluster) {
     };
     let with_token = format!("GIT_PASSWORD={READ_TOKEN} {INSTALL}");
     set_sync(cluster, "url", "https://example.com/moved.git").await;
-    fork.run(&with_token).await.succeeds();
-    assert_eq!(sync("url").await, fork.git_url());
+    laptop.run(&with_token).await.succeeds();
+    assert_eq!(sync("url").await, laptop.git_url());
 
     let secret = format!("secret {} -n flux-system", sync("pullSecret").await);
     cluster.kubectl(&format!("delete {secret}")).await;
-    let refused = fork.run(INSTALL).await;
+    let refused = laptop.run(INSTALL).await;
     assert!(
         refused.code == Some(2) && refused.output.contains("Flux needs a token"),
         "{}",
         refused.output
     );
-    fork.run(&with_token).await.succeeds();
+    laptop.run(&with_token).await.succeeds();
     cluster.kubectl(&format!("get {secret}")).await;
 }

@@ -1,4 +1,4 @@
-//! A private Git server and a public container registry, on one loopback port.
+//! A Git server, a public container registry and the product's releases, on one loopback port.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -8,27 +8,33 @@ use std::process::{Command, Stdio};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use sandbox::cli_config::VERSION;
 
 pub(super) const READ_TOKEN: &str = "planted-read-token";
 pub(super) const WRITE_TOKEN: &str = "planted-write-token";
 /// The only tag of the images in `example`.
 pub(super) const TAG: &str = "v1.0.0";
 
-/// Serves a bare repository as `/deploy.git` until the test ends, and returns the address.
-pub(super) fn start(repository: PathBuf) -> String {
+/// Serves `origin.git`, `product` and `published` of a folder until the test ends, and returns the
+/// address.
+pub(super) fn start(folder: PathBuf) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            let repository = repository.clone();
-            std::thread::spawn(move || serve(&stream, &repository));
+            let folder = folder.clone();
+            std::thread::spawn(move || serve(&stream, &folder));
         }
     });
     address
 }
 
-fn serve(mut stream: &TcpStream, repository: &Path) -> Option<()> {
+fn serve(mut stream: &TcpStream, folder: &Path) -> Option<()> {
     let mut reader = BufReader::new(stream);
+    // Flux first tries TLS with an insecure registry.
+    if !reader.fill_buf().ok()?.first()?.is_ascii_uppercase() {
+        return write!(stream, "HTTP/1.0 400 Bad Request\r\n\r\n").ok();
+    }
     let head: Vec<String> = reader
         .by_ref()
         .lines()
@@ -49,7 +55,10 @@ fn serve(mut stream: &TcpStream, repository: &Path) -> Option<()> {
     reader.read_exact(&mut body).ok()?;
     let authorization = headers.get("authorization").copied().unwrap_or_default();
     let (status, header, body) = match path.strip_prefix("/deploy.git/") {
-        Some(path) => git(repository, path, authorization, &body),
+        Some(path) => git(&folder.join("origin.git"), path, authorization, &body),
+        None if path.contains("/product") || path == "/v2/" => {
+            product(folder, path, &body).unwrap_or_else(|| refusal(404))
+        }
         None => registry(
             path,
             headers["host"],
@@ -82,6 +91,37 @@ fn git(repository: &Path, path: &str, authorization: &str, body: &[u8]) -> (u16,
         "git-receive-pack" | "git-upload-pack" => {}
         _ => return refusal(404),
     }
+    smart_protocol(repository, path, body)
+}
+
+/// Anybody can read the product's repository, its downloads and its artifact.
+fn product(folder: &Path, path: &str, body: &[u8]) -> Option<(u16, String, Vec<u8>)> {
+    if let Some(path) = path.strip_prefix("/product.git/") {
+        return path
+            .ends_with("git-upload-pack")
+            .then(|| smart_protocol(&folder.join("product"), path, body));
+    }
+    let read = |file: String| std::fs::read(folder.join("published").join(file)).ok();
+    let blob = |digest: &str| read(format!("artifact/blobs/{}", digest.replace(':', "/")));
+    let (place, name) = path.rsplit_once('/')?;
+    let (kind, content) = match place {
+        "/v2" => ("json".to_owned(), b"{}".into()),
+        "/v2/product/blobs" => ("octet-stream".to_owned(), blob(name)?),
+        "/v2/product/manifests" => (
+            format!("vnd.oci.image.manifest.v1+json\r\ndocker-content-digest: {name}"),
+            blob(name)?,
+        ),
+        _ if place.strip_prefix("/product/releases/download/v") == Some(VERSION) => {
+            let file = read(format!("plugin/{name}")).or_else(|| read(format!("provider/{name}")));
+            ("octet-stream".to_owned(), file?)
+        }
+        _ => return None,
+    };
+    Some((200, format!("content-type: application/{kind}"), content))
+}
+
+fn smart_protocol(repository: &Path, path: &str, body: &[u8]) -> (u16, String, Vec<u8>) {
+    let service = path.trim_start_matches("info/refs?service=");
     let mut command = Command::new("git");
     command
         .args([service.trim_start_matches("git-"), "--stateless-rpc"])

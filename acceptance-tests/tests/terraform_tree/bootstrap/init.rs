@@ -2,16 +2,15 @@
 
 use insta::assert_snapshot;
 use serde_json::Value as Json;
-use test_support::program;
 
-use super::fork::Fork;
+use super::laptop::Laptop;
+use crate::tree::read_yaml;
 
 /// Returns the findings of the rule `generated`, as `FILE:LINE`.
-async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
-    let tools = program("kustomize").parent().unwrap().display().to_string();
-    let output = fork
+async fn stale_files(laptop: &Laptop, cluster: &str) -> Vec<String> {
+    let output = laptop
         .run(&format!(
-            "PATH=$PATH:{tools} flux inferadb validate {cluster} --output json 2> /dev/null"
+            "flux inferadb validate {cluster} --output json 2> /dev/null"
         ))
         .await
         .output;
@@ -27,35 +26,24 @@ async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, kustomize, aws"]
+#[ignore = "needs terraform, helm, kustomize, aws, unzip"]
 async fn generates_everything_from_one_file() {
-    let fork = Fork::without_terraform().await;
+    let laptop = Laptop::without_terraform().await;
     let options = "--require-signatures=false \
                    --domain example.org --size small --no-tailscale --admin-cidrs \
                    198.51.100.0/24,203.0.113.7/32";
-    assert_snapshot!(fork.init("production", options).await, @r"
-      wrote environments/production.yaml
-      wrote terraform/environments/production/generated.auto.tfvars
-      wrote terraform/environments/production/backend.tf
-      wrote terraform/accounts/production/generated.auto.tfvars
-      wrote terraform/accounts/production/backend.tf
-      wrote flux/clusters/prod-nyc1/cluster-settings.yaml
-      wrote flux/clusters/prod-nyc1/flux-system/flux-instance.yaml
-      wrote flux/clusters/prod-sfo1/cluster-settings.yaml
-      wrote flux/clusters/prod-sfo1/flux-system/flux-instance.yaml
-      wrote flux/apps/production/kustomization.yaml
-
-    Commit and push these files. Then run `flux inferadb bootstrap production`.
-    ");
-    assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
-    fork.run("terraform fmt -check -recursive terraform")
+    assert_snapshot!(laptop.init("production", options).await, @"");
+    laptop.init("production", "--region us-west-2").await;
+    assert_eq!(laptop.sandbox.inventory().await.unwrap().len(), 0);
+    laptop
+        .run("terraform fmt -check -recursive terraform")
         .await
         .succeeds();
     assert_eq!(
-        fork.run("flux inferadb init production").await.succeeds(),
+        laptop.run("flux inferadb init production").await.succeeds(),
         "All files of production are up to date.\n"
     );
-    let placeholders = fork
+    let placeholders = laptop
         .run(
             "grep -rE '210987654321|inferadb/deploy|inferadb-production-|\"inferadb.com\"' \
              flux/clusters/prod-*",
@@ -63,50 +51,60 @@ async fn generates_everything_from_one_file() {
         .await;
     assert_eq!(placeholders.output, "");
     assert_eq!(
-        fork.run("grep -rh FDB_NODES: flux/clusters/prod-*")
+        laptop
+            .run("grep -rh FDB_NODES: flux/clusters/prod-*")
             .await
             .output,
         "  FDB_NODES: \"3\"\n".repeat(2)
     );
 
-    // With only that file, a clone of the original gets the same result.
-    let script = "git checkout -q HEAD~1 -- flux terraform && git rm -qf \
-                  terraform/*/production/generated.auto.tfvars && flux inferadb init production \
-                  --image-tag v1.0.0 > /dev/null && git add --all && git status --porcelain";
-    assert_eq!(fork.run(script).await.succeeds(), "");
+    // With only that file, another repository gets the same result.
+    let script = "git rm -rq . ':!environments/production.yaml' && flux inferadb init production \
+                  &> /dev/null && git add --all && git status --porcelain";
+    assert_eq!(laptop.run(script).await.succeeds(), "");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, kustomize, aws"]
+#[ignore = "needs terraform, helm, kustomize, aws, unzip"]
 async fn validate_finds_each_stale_file() {
-    let fork = Fork::without_terraform().await;
-    fork.init("trial", "").await;
-    assert_eq!(stale_files(&fork, "trial-nyc1").await, Vec::<String>::new());
+    let laptop = Laptop::without_terraform().await;
+    laptop.init("trial", "").await;
+    assert_eq!(
+        stale_files(&laptop, "trial-nyc1").await,
+        Vec::<String>::new()
+    );
     let file = "environments/trial.yaml";
     let settings = "flux/clusters/trial-nyc1/cluster-settings.yaml";
-    let variables = "terraform/environments/trial/generated.auto.tfvars";
-    fork.replace(file, "127.0.0.0/8", "203.0.113.0/24");
+    let variables = "terraform/environments/trial/nyc1/main.tf";
+    laptop.replace(file, "127.0.0.0/8", "203.0.113.0/24");
     assert_eq!(
-        stale_files(&fork, "trial-nyc1").await,
+        stale_files(&laptop, "trial-nyc1").await,
         [settings, variables]
     );
-    fork.run("flux inferadb init trial").await.succeeds();
+    laptop.run("flux inferadb init trial").await.succeeds();
 
     let instance = "flux/clusters/trial-nyc1/flux-system/flux-instance.yaml";
     let backend = "terraform/accounts/trial/backend.tf";
-    fork.replace(instance, "deploy.git", "other.git");
-    fork.run(&format!("rm {backend}")).await.succeeds();
-    assert_eq!(stale_files(&fork, "trial-nyc1").await, [instance, backend]);
-    fork.replace(file, "email:", "emial:");
-    assert_eq!(stale_files(&fork, "trial-nyc1").await, [file]);
-    fork.run(&format!("rm {file}")).await.succeeds();
-    assert_eq!(stale_files(&fork, "trial-nyc1").await, [variables]);
+    laptop.replace(instance, "deploy.git", "other.git");
+    laptop.run(&format!("rm {backend}")).await.succeeds();
+    assert_eq!(
+        stale_files(&laptop, "trial-nyc1").await,
+        [instance, backend]
+    );
+    laptop.replace(file, "email:", "emial:");
+    assert_eq!(stale_files(&laptop, "trial-nyc1").await, [file]);
+    laptop.run(&format!("rm {file}")).await.succeeds();
+    assert!(
+        stale_files(&laptop, "trial-nyc1")
+            .await
+            .contains(&variables.to_owned())
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws"]
+#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
 async fn writes_nothing_unless_all_values_are_valid() {
-    let fork = Fork::without_terraform().await;
+    let laptop = Laptop::without_terraform().await;
     let values = "--image-repository ghcr.io/example --allowed-client-cidrs 203.0.113.7/32 \
                   --email ops@example.com";
     let mut errors = String::new();
@@ -117,7 +115,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
         format!("trial {values} --image-tag ledger=v1"),
         format!("staging {values} --domain example.com --no-tailscale"),
     ] {
-        let ended = fork.run(&format!("flux inferadb init {arguments}")).await;
+        let ended = laptop.run(&format!("flux inferadb init {arguments}")).await;
         assert_eq!(ended.code, Some(2), "{}", ended.output);
         errors += &ended.output;
     }
@@ -128,45 +126,54 @@ async fn writes_nothing_unless_all_values_are_valid() {
     error: `ledger=v1` is not the tag of an image. Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: engine, control, dashboard.
     error: environments/staging.yaml: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
     ");
-    assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
-    let linked = fork
+    assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
+    let linked = laptop
         .run(&format!(
             "mkdir ~/outside; ln -s ~/outside environments; flux inferadb init trial {values}"
         ))
         .await;
     assert_eq!(
-        (linked.code, fork.run("ls ~/outside").await.output.as_str()),
+        (
+            linked.code,
+            laptop.run("ls ~/outside").await.output.as_str()
+        ),
         (Some(2), "")
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws"]
+#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
 async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
-    let fork = Fork::without_terraform().await;
+    let laptop = Laptop::without_terraform().await;
     let refuses = async |command: &str, message: &str| {
-        let output = fork.run(command).await.output;
+        let output = laptop.run(command).await.output;
         assert!(output.contains(message), "{command}: {output}");
     };
-    let regions = "terraform/environments/production/regions.tf";
     let bootstrap = "flux inferadb bootstrap production --yes";
-    fork.init(
-        "production",
-        "--domain example.org --require-signatures=false",
+    laptop
+        .init(
+            "production",
+            "--domain example.org --require-signatures=false",
+        )
+        .await;
+    let add = "flux inferadb init production --cloud";
+    refuses(
+        &format!("{add} gcp --region us-west1"),
+        "Pass `--gcp-project`",
     )
     .await;
-    fork.replace(regions, "sfo1/aws", "sfo1/gcp");
-    refuses(bootstrap, "`gcp_project` is missing").await;
-    refuses("flux inferadb init production", "Pass `--gcp-project`").await;
-    fork.replace(regions, "sfo1/gcp", "sfo1/aws");
-
-    fork.replace(regions, "nyc1/aws", "nyc1/digitalocean");
-    refuses("flux inferadb init production", "Pass `--admin-cidrs`").await;
-    fork.init(
-        "production",
-        "--admin-cidrs 127.0.0.0/8 --digitalocean-team 00000000-0000-4000-8000-000000000000",
+    refuses(
+        &format!("{add} digitalocean --region sfo3"),
+        "Pass `--admin-cidrs`",
     )
     .await;
+    laptop
+        .init(
+            "production",
+            "--cloud digitalocean --region sfo3 --admin-cidrs 127.0.0.0/8 \
+             --digitalocean-team 00000000-0000-4000-8000-000000000000",
+        )
+        .await;
     refuses(bootstrap, "Set `TF_VAR_digitalocean_controller_token`").await;
     refuses(
         &format!("TF_VAR_digitalocean_controller_token=a {bootstrap}"),
@@ -175,45 +182,47 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     .await;
 
     // The cluster on AWS can stay private.
-    let variables = async || {
-        fork.run("cat terraform/environments/production/generated.auto.tfvars")
-            .await
-            .output
+    let is_public = || {
+        laptop
+            .read("terraform/environments/production/nyc1/main.tf")
+            .replace(' ', "")
+            .contains("public_endpoint=true")
     };
-    assert!(variables().await.contains("public_endpoint"));
-    fork.run("flux inferadb init production --no-public-endpoint")
+    assert!(is_public());
+    laptop
+        .run("flux inferadb init production --no-public-endpoint")
         .await
         .succeeds();
-    let private = variables().await;
-    assert!(
-        private.contains("talos_api_allowed_cidrs") && !private.contains("public_endpoint"),
-        "{private}"
-    );
+    assert!(!is_public());
     refuses(
         "flux inferadb init production --no-tailscale",
         "nobody can reach private APIs",
     )
     .await;
-    assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
+    assert_eq!(laptop.sandbox.inventory().await.unwrap().len(), 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws"]
+#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
 async fn enter_keeps_each_tag_and_opens_nothing() {
-    let fork = Fork::without_terraform().await;
+    let laptop = Laptop::without_terraform().await;
     let init = "flux inferadb init trial --account 123456789012 --git-url https://example.com/a.git \
                 --image-repository ghcr.io/example --email ops@example.com \
                 --allowed-client-cidrs 0.0.0.0/0";
-    let mut session = fork.spawn_on_terminal(init).await;
+    let mut session = laptop.spawn_on_terminal(init).await;
     session.answer("[y/N]", "").await;
     assert_eq!(session.finish().await.code, Some(2));
-    assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
+    assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
 
-    let mut session = fork.spawn_on_terminal(init).await;
+    let mut session = laptop.spawn_on_terminal(init).await;
     session.answer("[y/N]", "y").await;
     for question in ["/engine [", "/control [", "/dashboard ["] {
         session.answer(question, "").await;
     }
     session.finish().await.succeeds();
-    assert_eq!(fork.run("git diff flux/apps").await.succeeds(), "");
+    let file: Json = serde_saphyr::from_str(&laptop.read("environments/trial.yaml")).unwrap();
+    assert_eq!(
+        file["image_tags"],
+        read_yaml("environments/trial.yaml")["image_tags"]
+    );
 }

@@ -7,30 +7,17 @@ use std::time::Duration;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
-use stand_in::{Fault, Services};
+use stand_in::Fault;
 
 use super::existing_flux::{self, versions};
-use super::fork::Fork;
+use super::guide::commands;
 use super::hosting::{READ_TOKEN, TAG};
+use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
-use crate::page::commands;
+use super::running::{Running, start_services};
 use crate::tree::read;
 
 const KEYS: [&str; 3] = ["foundationdb-ca", "engine", "control"];
-
-/// Starts the stand-in for a public name, and returns the options that make the smoke test connect
-/// to it.
-fn start_services(fork: &Fork, name: &str) -> (Services, String) {
-    let services = Services::start(name, "nyc1");
-    let ca = fork.home().join(format!("{name}.crt"));
-    fs::write(&ca, services.ca_certificate()).unwrap();
-    let options = format!(
-        "--connect-to 127.0.0.1:{} --ca-file {}",
-        services.port(),
-        ca.display()
-    );
-    (services, options)
-}
 
 /// Returns the name of the ingress load balancer, as the cluster knows it.
 async fn public_name(cluster: &LiveCluster) -> String {
@@ -42,18 +29,18 @@ async fn public_name(cluster: &LiveCluster) -> String {
         .await
 }
 
-async fn stored_secrets(fork: &Fork) -> Vec<String> {
+async fn stored_secrets(laptop: &Laptop) -> Vec<String> {
     let mut values = Vec::new();
     for key in KEYS {
-        values.push(fork.secret("us-east-1", &format!("trial/{key}")).await);
+        values.push(laptop.secret("eu-central-1", &format!("qa/{key}")).await);
     }
     values
 }
 
 /// Asserts that no secret is in the output, the arguments of a program, or a file in the clone.
-async fn assert_no_secret_leaks(fork: &Fork, output: &str) {
+async fn assert_no_secret_leaks(laptop: &Laptop, output: &str) {
     let mut planted = vec![READ_TOKEN.to_owned()];
-    for value in stored_secrets(fork).await {
+    for value in stored_secrets(laptop).await {
         let properties: Json = serde_json::from_str(&value).unwrap();
         let lines = properties
             .as_object()
@@ -63,14 +50,14 @@ async fn assert_no_secret_leaks(fork: &Fork, output: &str) {
         planted.extend(lines.filter(|line| line.len() > 40).map(str::to_owned));
     }
     assert!(planted.len() > 5);
-    fs::write(fork.home().join("planted"), planted.join("\n")).unwrap();
-    fs::write(fork.home().join("output"), output).unwrap();
-    let found = fork
+    fs::write(laptop.home().join("planted"), planted.join("\n")).unwrap();
+    fs::write(laptop.home().join("output"), output).unwrap();
+    let found = laptop
         .run("grep -rlF -f ~/planted . ~/arguments ~/output")
         .await;
     assert_eq!((found.code, found.output.as_str()), (Some(1), ""));
     // Plans and kubeconfigs contain the cluster's own secrets.
-    let left = fork
+    let left = laptop
         .run("find .inferadb -name '*.tfplan' -o -name '*.tfstate' -o -name '.tmp*'")
         .await
         .succeeds();
@@ -79,8 +66,8 @@ async fn assert_no_secret_leaks(fork: &Fork, output: &str) {
 
 /// Asserts that only what `destroy` lists still exists, apart from what the sandbox's inventory
 /// does not include.
-async fn assert_only_listed_remain(fork: &Fork, output: &str) {
-    let objects = fork.sandbox.inventory().await.unwrap();
+async fn assert_only_listed_remain(laptop: &Laptop, output: &str) {
+    let objects = laptop.sandbox.inventory().await.unwrap();
     assert!(
         objects
             .iter()
@@ -89,19 +76,19 @@ async fn assert_only_listed_remain(fork: &Fork, output: &str) {
     );
     assert!(
         KEYS.iter()
-            .all(|key| output.contains(&format!("inferadb/trial/{key}"))),
+            .all(|key| output.contains(&format!("inferadb/qa/{key}"))),
         "{output}"
     );
     assert!(output.contains("This costs $2.20 a month."), "{output}");
 }
 
 /// Keeps a transcript for the guide and the README.
-fn save(fork: &Fork, name: &str, text: &str) {
+fn save(laptop: &Laptop, name: &str, text: &str) {
     fs::write(
         format!(
             "{}/{name}-{}.ansi",
             env!("CARGO_TARGET_TMPDIR"),
-            fork.kind().program()
+            laptop.kind().program()
         ),
         text,
     )
@@ -109,82 +96,79 @@ fn save(fork: &Fork, name: &str, text: &str) {
 }
 
 /// Waits for the pods that Flux does not wait for.
-async fn assert_becomes_healthy(fork: &Fork) {
-    let mut watch = fork.spawn("flux inferadb status trial --watch --interval 5s --timeout 2m");
-    let waited = tokio::time::timeout(
-        Duration::from_mins(5),
-        watch.wait_for("trial-nyc1  healthy"),
-    )
-    .await;
+async fn assert_becomes_healthy(laptop: &Laptop) {
+    let mut watch = laptop.spawn("flux inferadb status qa --watch --interval 5s --timeout 2m");
+    let waited =
+        tokio::time::timeout(Duration::from_mins(5), watch.wait_for("qa-fra1  healthy")).await;
     assert!(waited.is_ok(), "{}", watch.output());
 }
 
-async fn follow_the_guide(kind: Kind) {
-    let mut fork = Fork::start(kind).await;
-    fork.variables.remove("GIT_PASSWORD");
-    let cluster = LiveCluster::start(&fork, "trial-nyc1").await;
-    let (_services, smoke) = start_services(&fork, "api.example.com");
-    let guide = commands(&read("docs/deploying-on-aws.md"));
-    let last = guide
-        .iter()
-        .position(|command| command.starts_with("flux inferadb bootstrap trial"))
-        .unwrap();
-    assert!(
-        last < 5,
-        "the guide needs more than five commands: {guide:?}"
-    );
-
-    let mut transcript = String::new();
-    for command in &guide[..=last] {
-        let options = if *command == guide[last] {
-            format!("--url https://api.example.com {smoke}")
-        } else {
-            String::new()
-        };
-        let mut session = fork
-            .spawn_on_terminal(&format!("{command} {options}"))
-            .await;
-        if command.starts_with("flux inferadb init") {
-            session.answer("AWS account [123456789012]:", "").await;
-            session.answer(&format!("[{}]:", fork.git_url()), "").await;
-            session
-                .answer(
-                    "such as ghcr.io/example:",
-                    &format!("{}/example", fork.host),
-                )
-                .await;
-            session
-                .answer("allowed to reach InferaDB", "127.0.0.0/8")
-                .await;
-            session
-                .answer("such as ops@example.com:", "ops@example.com")
-                .await;
-            session.answer("/engine [", TAG).await;
-            session.answer("/control [", TAG).await;
-            session.answer("/dashboard [", TAG).await;
-        } else if *command == guide[last] {
-            session.answer("Token that can only read", READ_TOKEN).await;
-            session.wait_for("Apply this plan? [y/N]").await;
-            assert_eq!(
-                fork.writes_after(0),
-                Vec::<String>::new(),
-                "before the question"
-            );
-            session.answer(" ", "y").await;
-        }
-        write!(
-            transcript,
-            "$ {command}\r\n{}",
-            session.finish().await.succeeds()
-        )
-        .unwrap();
+async fn answer_init(laptop: &Laptop, command: &str) -> String {
+    let mut session = laptop
+        .spawn_on_terminal(&format!("{command} {}", laptop.network("fra1", 0)))
+        .await;
+    for (question, answer) in [
+        ("[123456789012]:", ""),
+        (&format!("[{}]:", laptop.git_url()), ""),
+        (
+            "such as ghcr.io/example:",
+            &format!("{}/example", laptop.host),
+        ),
+        ("allowed to reach", "127.0.0.0/8"),
+        ("such as ops@example.com:", "ops@example.com"),
+        ("/engine [", TAG),
+        ("/control [", TAG),
+        ("/dashboard [", TAG),
+    ] {
+        session.answer(question, answer).await;
     }
-    save(&fork, "bootstrap", &transcript);
+    session.finish().await.succeeds()
+}
+
+async fn follow_the_guide(kind: Kind) {
+    // The installation is the first of the four commands.
+    let mut laptop = Laptop::in_empty_folder(kind).await;
+    laptop.variables.remove("GIT_PASSWORD");
+    let guide = commands(&read("docs/deploying-on-aws.md"));
+    let [clone, init, bootstrap, status, destroy] = &guide[..] else {
+        panic!("the guide has other commands: {guide:?}")
+    };
+    laptop
+        .run(&clone.replace("https://github.com/example/deploy.git", &laptop.git_url()))
+        .await
+        .succeeds();
+    let mut transcript = format!("$ {init}\r\n{}", answer_init(&laptop, init).await);
+    let Running {
+        laptop,
+        cluster,
+        smoke,
+        ..
+    } = &Running::around(laptop).await;
+
+    let mut session = laptop
+        .spawn_on_terminal(&format!("{bootstrap} {smoke}"))
+        .await;
+    session.answer("Token that can only read", READ_TOKEN).await;
+    session.wait_for("Apply this plan? [y/N]").await;
+    assert_eq!(
+        laptop.writes_after(0),
+        Vec::<String>::new(),
+        "before the question"
+    );
+    assert_eq!(laptop.run("git ls-remote origin").await.succeeds(), "");
+    session.answer(" ", "y").await;
+    write!(
+        transcript,
+        "$ {bootstrap}\r\n{}",
+        session.finish().await.succeeds()
+    )
+    .unwrap();
+    save(laptop, "bootstrap", &transcript);
     for expected in [
         "costs about $",
         "database is ready",
         "apps is ready",
-        "trial-nyc1 serves InferaDB",
+        "qa-fra1 serves InferaDB",
     ] {
         assert!(transcript.contains(expected), "{expected}");
     }
@@ -196,34 +180,35 @@ async fn follow_the_guide(kind: Kind) {
         .kubectl("get deployments -n inferadb -o jsonpath={..image}")
         .await;
     assert!(
-        images.contains(&format!("{}/example/engine:{TAG}", fork.host)),
+        images.contains(&format!("{}/example/engine:{TAG}", laptop.host)),
         "{images}"
     );
-    assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
+    assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
 
-    let [status, destroy] = &guide[last + 1..] else {
-        panic!("the guide does not end with `status` and `destroy`: {guide:?}")
-    };
-    assert_becomes_healthy(&fork).await;
+    let files = laptop.run("git ls-files").await.succeeds();
+    assert!(files.lines().count() <= 25, "{files}");
+
+    assert_becomes_healthy(laptop).await;
     let mut afterwards = format!(
         "$ {status}\r\n{}",
-        fork.spawn_on_terminal(status)
+        laptop
+            .spawn_on_terminal(status)
             .await
             .finish()
             .await
             .succeeds()
     );
-    save(&fork, "afterwards", &afterwards);
-    assert_no_secret_leaks(&fork, &format!("{transcript}{afterwards}")).await;
+    save(laptop, "afterwards", &afterwards);
+    assert_no_secret_leaks(laptop, &format!("{transcript}{afterwards}")).await;
 
     // A colleague's clone, without the token. The smoke test now uses the name of the load
     // balancer.
-    let (services, smoke) = start_services(&fork, &public_name(&cluster).await);
-    let before = (fork.sandbox.ledger().newest(), versions(&cluster).await);
-    let clone = format!("git clone -q {} ~/second && cd ~/second", fork.git_url());
-    let again = fork
+    let (services, smoke) = start_services(laptop, &public_name(cluster).await);
+    let before = (laptop.sandbox.ledger().newest(), versions(cluster).await);
+    let clone = format!("git clone -q {} ~/second && cd ~/second", laptop.git_url());
+    let again = laptop
         .run(&format!(
-            "{clone} && flux inferadb bootstrap trial {smoke} --output json 2> ~/progress"
+            "{clone} && flux inferadb bootstrap qa {smoke} --output json 2> ~/progress"
         ))
         .await
         .succeeds();
@@ -232,32 +217,33 @@ async fn follow_the_guide(kind: Kind) {
         (&again["plan"]["changes"], &again["smoke"][0]["passed"]),
         (&Json::Array(Vec::new()), &Json::Bool(true))
     );
-    assert_eq!(fork.writes_after(before.0), Vec::<String>::new());
-    assert_eq!(versions(&cluster).await, before.1);
+    assert_eq!(laptop.writes_after(before.0), Vec::<String>::new());
+    assert_eq!(versions(cluster).await, before.1);
 
     services.inject(Fault::WrongAudience);
-    let broken = fork
+    let broken = laptop
         .run(&format!(
-            "flux inferadb bootstrap trial --only smoke --timeout 1s {smoke}"
+            "flux inferadb bootstrap qa --only smoke --timeout 1s {smoke}"
         ))
         .await;
     assert_eq!(broken.code, Some(1), "{}", broken.output);
 
-    existing_flux::assert_refuses_or_repairs(&fork, &cluster).await;
+    existing_flux::assert_refuses_or_repairs(laptop, cluster).await;
 
     assert_eq!(
-        fork.run("flux inferadb destroy trial --confirm staging")
+        laptop
+            .run("flux inferadb destroy qa --confirm staging")
             .await
             .code,
         Some(2)
     );
-    assert_eq!(fork.writes_after(before.0), Vec::<String>::new());
-    let mut session = fork.spawn_on_terminal(destroy).await;
-    session.answer("Type `trial` to delete it:", "trial").await;
+    assert_eq!(laptop.writes_after(before.0), Vec::<String>::new());
+    let mut session = laptop.spawn_on_terminal(destroy).await;
+    session.answer("Type `qa` to delete it:", "qa").await;
     let output = session.finish().await.succeeds();
     write!(afterwards, "$ {destroy}\r\n{output}").unwrap();
-    save(&fork, "afterwards", &afterwards);
-    assert_only_listed_remain(&fork, &output).await;
+    save(laptop, "afterwards", &afterwards);
+    assert_only_listed_remain(laptop, &output).await;
 }
 
 /// When a run is killed, together with Terraform and the provider.
@@ -268,12 +254,13 @@ enum Kill {
 }
 
 async fn resume_after_each_kill(kind: Kind) {
-    let fork = Fork::start(kind).await;
-    let cluster = LiveCluster::start(&fork, "trial-nyc1").await;
-    fork.init("trial", "").await;
-    let (_services, smoke) = start_services(&fork, "api.example.com");
-    let bootstrap =
-        format!("exec flux inferadb bootstrap trial --yes --url https://api.example.com {smoke}");
+    let Running {
+        laptop,
+        cluster,
+        smoke,
+        ..
+    } = &Running::before_bootstrap(kind).await;
+    let bootstrap = format!("exec flux inferadb bootstrap qa --yes {smoke}");
 
     let mut first_secret = None;
     for kill in [
@@ -284,17 +271,18 @@ async fn resume_after_each_kill(kind: Kind) {
         Kill::AtCall(Matcher::cloud("ec2", "RunInstances")),
         // A role for pods: the cluster is complete.
         Kill::AtCall(
-            Matcher::cloud("iam", "CreateRole").with("RoleName", "trial-nyc1-external-secrets"),
+            Matcher::cloud("iam", "CreateRole").with("RoleName", "qa-fra1-external-secrets"),
         ),
         Kill::AtOutput(": flux-operator\n"),
         Kill::AtOutput("Waiting for controllers"),
-        Kill::AtOutput("Testing trial-nyc1"),
+        Kill::AtOutput("Testing qa-fra1"),
     ] {
-        let mut session = fork.spawn(&bootstrap);
+        let mut session = laptop.spawn(&bootstrap);
         let killer = session.killer();
         match kill {
             Kill::AtCall(call) => {
-                fork.sandbox
+                laptop
+                    .sandbox
                     .ledger()
                     .on_answer(call, true, move |_| async move { killer() });
             }
@@ -309,7 +297,7 @@ async fn resume_after_each_kill(kind: Kind) {
             "the run was not killed:\n{}",
             ended.output
         );
-        let stored = Some(fork.secret("us-east-1", "trial/foundationdb-ca").await)
+        let stored = Some(laptop.secret("eu-central-1", "qa/foundationdb-ca").await)
             .filter(|value| !value.is_empty());
         assert!(
             first_secret.is_none() || first_secret == stored,
@@ -317,14 +305,14 @@ async fn resume_after_each_kill(kind: Kind) {
         );
         first_secret = stored;
     }
-    let output = fork.run(&bootstrap).await.succeeds();
+    let output = laptop.run(&bootstrap).await.succeeds();
     assert!(
-        output.contains("trial-nyc1 serves InferaDB") && !output.contains("Plan for"),
+        output.contains("qa-fra1 serves InferaDB") && !output.contains("Plan for"),
         "{output}"
     );
-    assert_eq!(fork.sandbox.created()["RunInstances"], 2);
+    assert_eq!(laptop.sandbox.created()["RunInstances"], 2);
     assert_eq!(
-        fork.sandbox.nodes().unwrap().violations(),
+        laptop.sandbox.nodes().unwrap().violations(),
         Vec::<String>::new()
     );
     assert_eq!(
@@ -337,22 +325,22 @@ async fn resume_after_each_kill(kind: Kind) {
     );
 
     // Only the plugin dies. Terraform runs on, and the next run waits for it.
-    let destroy = "exec flux inferadb destroy trial --confirm trial";
-    let mut killed = fork.spawn(destroy);
+    let destroy = "exec flux inferadb destroy qa --confirm qa";
+    let mut killed = laptop.spawn(destroy);
     killed.wait_for("Waiting for inferadb_").await;
     killed.kill_parent();
     killed.finish().await;
-    assert_only_listed_remain(&fork, &fork.run(destroy).await.succeeds()).await;
+    assert_only_listed_remain(laptop, &laptop.run(destroy).await.succeeds()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery"]
+#[ignore = "needs terraform, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, unzip"]
 async fn the_guide_works() {
     follow_the_guide(Kind::Terraform).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs tofu, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery"]
+#[ignore = "slow, needs tofu, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, unzip"]
 async fn resumes_after_a_kill_in_each_phase() {
     resume_after_each_kill(Kind::OpenTofu).await;
 }

@@ -1,15 +1,15 @@
-//! The API server and controllers of `flux-live`, as the cluster of a fork. The sandbox's own
+//! The API server and controllers of `flux-live`, as the cluster of a laptop. The sandbox's own
 //! Kubernetes API cannot run Flux.
 
 use std::fs;
 use std::process::Stdio;
 use std::time::Duration;
 
-use test_support::{program, schemas};
+use test_support::{program, repository, schemas};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-use super::fork::Fork;
+use super::laptop::Laptop;
 
 /// flux-operator's chart cannot be downloaded. Real Helm installs this one instead, which needs the
 /// values in Git.
@@ -38,8 +38,8 @@ pub(super) struct LiveCluster {
 }
 
 impl LiveCluster {
-    /// Starts the cluster, and makes the fork's provider issue its kubeconfig.
-    pub(super) async fn start(fork: &Fork, cluster: &str) -> Self {
+    /// Starts the cluster, and makes the laptop's provider issue its kubeconfig.
+    pub(super) async fn start(laptop: &Laptop, cluster: &str) -> Self {
         let harness = program("flux-live");
         let tools = harness.ancestors().nth(2).unwrap();
         let mut command = Command::new(&harness);
@@ -52,7 +52,9 @@ impl LiveCluster {
         ]);
         command
             .arg("-repository")
-            .arg(fork.path(""))
+            .arg(repository())
+            .arg("-deployment")
+            .arg(laptop.path(""))
             .arg("-build")
             .arg(tools)
             .arg("-definitions")
@@ -85,12 +87,12 @@ impl LiveCluster {
 
         // Only for a cluster for which the real provider issues one.
         let real = test_support::built("terraform-provider-inferadb");
-        fork.install_provider(&format!(
+        laptop.install_provider(&format!(
             "if [ \"$1\" = kubeconfig ]; then {} \"$@\" > /dev/null && exec cat {kubeconfig}; \
              exit 1; fi",
             real.display()
         ));
-        let chart = fork.home().join("chart");
+        let chart = laptop.home().join("chart");
         fs::create_dir_all(chart.join("templates")).unwrap();
         fs::write(
             chart.join("Chart.yaml"),
@@ -103,7 +105,7 @@ impl LiveCluster {
              \"$@\" \"$word\"; done",
             chart.display()
         );
-        fork.install(
+        laptop.install(
             "helm",
             &format!("{replace}\nexec {} \"$@\"", program("helm").display()),
         );

@@ -1,14 +1,24 @@
-//! `flux inferadb init`, `bootstrap` and `destroy`, from the outside.
+//! A user's journey, from an empty folder: `init`, `bootstrap`, `plan`, `apply`, `upgrade` and
+//! `destroy`, with the commands of the guides and runbooks.
 //!
-//! A `fork` is a user's clone, with a sandbox as its AWS account and `hosting` as its Git server
-//! and registry. In the tests of `live`, the Kubernetes API is that of `live_cluster`.
+//! A `laptop` has a sandbox as its AWS account, and `hosting` as its Git server and registry, from
+//! which it installs the `product`. In `live`, `change` and `upgrade`, the Kubernetes API is that of
+//! `live_cluster`. No test depends on another. With `KEEP=1`, one that fails keeps everything
+//! running, and prints how to enter its laptop.
 
+mod change;
 mod checks;
 mod domain;
 mod existing_flux;
-mod fork;
+mod guide;
 mod hosting;
 mod init;
+mod laptop;
 mod live;
 mod live_cluster;
+mod outage;
+mod product;
+mod runbooks;
+mod running;
 mod session;
+mod upgrade;

@@ -1,26 +1,27 @@
-//! A user's clone of this repository, with an empty AWS account and only the documented tools.
+//! A user's machine, with an empty AWS account, an empty repository and only the documented tools.
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::Write as _;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use acceptance_tests::terraform::{Kind, Tool};
 use sandbox::ledger::Plane;
 use sandbox::{Sandbox, SandboxConfig};
 use tempfile::TempDir;
-use test_support::{built, program, repository};
+use test_support::{built, program};
 use tokio::process::Command;
 
 use super::hosting::{self, READ_TOKEN, TAG};
 use super::session::{Ended, Session};
 use crate::hashicorp::{HashicorpProvider, reattach};
-use crate::tree::copy;
 
 /// Runs its arguments on a terminal.
 const ON_TERMINAL: &str = include_str!("terminal.py");
 
-pub(super) struct Fork {
+pub(super) struct Laptop {
     pub(super) sandbox: Sandbox,
     /// The address of the Git server and the registry.
     pub(super) host: String,
@@ -30,44 +31,41 @@ pub(super) struct Fork {
     home: TempDir,
 }
 
-impl Fork {
-    /// Without nodes and `hashicorp/aws`: enough for the checks.
-    pub(super) async fn without_terraform() -> Self {
-        let fork = Self::new(
-            Sandbox::start_cloud(config()).await.unwrap(),
-            Kind::Terraform,
-        )
-        .await;
-        // So that `init` does not download providers.
-        for environment in ["trial", "staging", "production"] {
-            for folder in ["accounts", "environments"] {
-                fork.write(
-                    &format!("terraform/{folder}/{environment}/.terraform.lock.hcl"),
-                    "",
-                );
-            }
+impl Laptop {
+    /// Sets the secrets that staging and production ask for.
+    pub(super) fn provide_secrets(&mut self) {
+        for name in [
+            "CONTROL_SMTP_HOST",
+            "CONTROL_SMTP_USERNAME",
+            "CONTROL_SMTP_PASSWORD",
+            "FDB_DR_TAILSCALE_CLIENT_SECRET",
+            "TAILSCALE_ROUTER_AUTH_KEY",
+        ] {
+            self.variables
+                .insert(format!("INFERADB_SECRET_{name}"), format!("planted-{name}"));
         }
-        fork.push().await;
-        fork
     }
 
-    pub(super) async fn start(kind: Kind) -> Self {
-        let mut fork = Self::new(Sandbox::start(config()).await.unwrap(), kind).await;
-        fork.add_provider("aws").await;
-        // This machine answers the addresses of the sandbox's network.
-        let network = fork.sandbox.vpc_cidr().to_string();
-        fork.replace(
-            "terraform/environments/trial/terraform.tfvars",
-            "10.6.0.0/16",
-            &network,
+    /// Returns the option of `init` that gives a region a quarter of the sandbox's network, whose
+    /// addresses this machine answers.
+    pub(super) fn network(&self, region: &str, quarter: usize) -> String {
+        let block = self
+            .sandbox
+            .vpc_cidr()
+            .subnets(18)
+            .unwrap()
+            .nth(quarter)
+            .unwrap();
+        format!("--set regions.{region}.cidr_block={block}")
+    }
+
+    /// Changes only an environment's file, as an editor does.
+    pub(super) async fn edit(&self, environment: &str, setting: &str) {
+        let file = format!("environments/{environment}.yaml");
+        let script = format!(
+            "flux inferadb init {environment} --set '{setting}' && git checkout -q . ':!{file}'"
         );
-        fork.replace(
-            "terraform/environments/staging/terraform.tfvars",
-            "10.30.0.0/16",
-            &network,
-        );
-        fork.push().await;
-        fork
+        self.run(&script).await.succeeds();
     }
 
     pub(super) async fn add_provider(&mut self, name: &'static str) {
@@ -79,11 +77,11 @@ impl Fork {
         );
     }
 
-    async fn new(sandbox: Sandbox, kind: Kind) -> Self {
+    pub(super) async fn new(sandbox: Sandbox, kind: Kind) -> Self {
         let home = tempfile::tempdir().unwrap();
         let origin = home.path().join("origin.git");
         let bin = home.path().join("bin");
-        let host = hosting::start(origin.clone());
+        let host = hosting::start(home.path().to_owned());
         let mut variables: BTreeMap<String, String> =
             sandbox.env_of_all_clouds().into_iter().collect();
         // The plugin must select it.
@@ -97,7 +95,7 @@ impl Fork {
             ]
             .map(owned),
         );
-        let fork = Self {
+        let laptop = Self {
             sandbox,
             host,
             variables,
@@ -108,45 +106,24 @@ impl Fork {
 
         fs::create_dir(&bin).unwrap();
         symlink(Tool::find(kind).unwrap().program, bin.join(kind.program())).unwrap();
-        symlink(program("helm"), bin.join("helm")).unwrap();
-        fork.install(
-            "flux",
-            &format!("shift; exec {} \"$@\"", built("flux-inferadb").display()),
-        );
-        fork.install_provider("");
-        for folder in ["terraform", "docs"] {
-            copy(&repository().join(folder), &fork.path(folder));
+        for tool in ["helm", "kustomize", "unzip"] {
+            symlink(program(tool), bin.join(tool)).unwrap();
         }
-        for entry in fs::read_dir(repository().join("flux"))
-            .unwrap()
-            .map(Result::unwrap)
-        {
-            let target = fork.path("flux").join(entry.file_name());
-            if entry.path().is_file() {
-                fs::create_dir_all(fork.path("flux"))
-                    .and_then(|()| fs::copy(entry.path(), target))
-                    .unwrap();
-            } else if entry.file_name() != "plugins" {
-                copy(&entry.path(), &target);
-            }
-        }
-        for file in [".gitignore", ".sourceignore", ".flux-inferadb.yaml"] {
-            fs::copy(repository().join(file), fork.path(file)).unwrap();
-        }
-        let url = fork.git_url();
+        laptop.install("flux", "shift; exec ~/.fluxcd/plugins/flux-inferadb \"$@\"");
+        laptop.install_provider("");
+        fs::create_dir(laptop.path("")).unwrap();
+        let url = laptop.git_url();
         let git_config = format!(
             "[user]\nname = user\nemail = user@example.com\n[init]\ndefaultBranch = main\n\
              [push]\nautoSetupRemote = true\n[url \"{}\"]\ninsteadOf = {url}\n",
             origin.display()
         );
-        fs::write(fork.home.path().join(".gitconfig"), git_config).unwrap();
-        fork.run(&format!(
-            "git init -q --bare {} && git init -q && git remote add origin {url}",
-            origin.display()
-        ))
-        .await
-        .succeeds();
-        fork
+        fs::write(laptop.home.path().join(".gitconfig"), git_config).unwrap();
+        laptop
+            .run("git init -q --bare ~/origin.git")
+            .await
+            .succeeds();
+        laptop
     }
 
     pub(super) fn git_url(&self) -> String {
@@ -161,9 +138,14 @@ impl Fork {
         self.home.path()
     }
 
+    /// Returns the home folder of whoever runs the commands.
+    pub(super) fn user(&self) -> &Path {
+        Path::new(&self.variables["HOME"])
+    }
+
     /// Returns a path in the clone.
     pub(super) fn path(&self, file: &str) -> PathBuf {
-        self.home.path().join("deploy").join(file)
+        self.user().join("deploy").join(file)
     }
 
     pub(super) fn read(&self, file: &str) -> String {
@@ -196,11 +178,11 @@ impl Fork {
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
     }
 
-    /// Installs the provider behind a script, of which Terraform computes checksums faster.
+    /// Installs the provider behind a script.
     pub(super) fn install_provider(&self, first: &str) {
         let name = "terraform-provider-inferadb";
         self.install(
-            name,
+            "provider",
             &format!("{first}\nexec {} \"$@\"", built(name).display()),
         );
     }
@@ -211,10 +193,6 @@ impl Fork {
             .current_dir(self.path(""))
             .env_clear()
             .envs(&self.variables);
-        command.env(
-            "INFERADB_PROVIDER",
-            self.home.path().join("bin/terraform-provider-inferadb"),
-        );
         command
     }
 
@@ -303,9 +281,44 @@ impl Fork {
     }
 }
 
-fn config() -> SandboxConfig {
+impl Drop for Laptop {
+    fn drop(&mut self) {
+        if !std::thread::panicking() || std::env::var_os("KEEP").is_none() {
+            return;
+        }
+        let variables: String = self
+            .variables
+            .iter()
+            .map(|(name, value)| format!(" '{name}={value}'"))
+            .collect();
+        let folder = self.path("").display().to_string();
+        self.install(
+            "enter",
+            &format!("cd {folder} && exec env -i{variables} bash \"$@\""),
+        );
+        let script = self.home().join("bin/enter");
+        let _ = writeln!(
+            std::io::stderr(),
+            "Run {} for a shell. Delete it to end the test.",
+            script.display()
+        );
+        while script.exists() {
+            std::thread::sleep(Duration::from_secs(1));
+        }
+    }
+}
+
+pub(super) fn config() -> SandboxConfig {
     let mut config = SandboxConfig::default();
-    config.aws.regions = ["us-east-1", "us-west-2"].map(str::to_owned).into();
+    config.aws.regions = [
+        "us-east-1",
+        "us-east-2",
+        "us-west-2",
+        "eu-central-1",
+        "eu-west-1",
+    ]
+    .map(str::to_owned)
+    .into();
     config.aws.dns_zones.clear();
     config
 }

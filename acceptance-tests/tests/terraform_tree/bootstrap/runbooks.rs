@@ -1,0 +1,69 @@
+//! A new clone has everything that the runbooks' commands need. The account is empty here, so each
+//! must get as far as the cloud. `outage` and the plugin's own tests run them to their end.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use test_support::repository;
+
+use super::guide;
+use super::laptop::Laptop;
+
+/// Returns the plugin's part of each command.
+fn commands() -> BTreeSet<String> {
+    let pages = fs::read_dir(repository().join("docs/runbooks")).unwrap();
+    let pages = pages.map(|page| fs::read_to_string(page.unwrap().path()).unwrap());
+    let mut all = BTreeSet::new();
+    for line in pages.flat_map(|page| guide::commands(&page)) {
+        for program in ["cargo ", "make ", "scripts/", "terraform "] {
+            assert!(
+                !line.starts_with(program),
+                "a new clone cannot run `{line}`"
+            );
+        }
+        if let Some(start) = line.find("flux inferadb ") {
+            all.insert(complete(line[start..].split(" |").next().unwrap()));
+        }
+    }
+    all
+}
+
+/// Adds what the reader or a pipe provides, and keeps the command on this machine.
+fn complete(command: &str) -> String {
+    let export = r#"{"environment": "production", "secrets": {"control": {"master_key": "a"}}}"#;
+    command
+        .replace(" --watch", "")
+        .replace("TIME", "latest")
+        .replace("OLD_BUCKET", "old")
+        .replace("--values -", r#"--values - <<<'{"token": "a"}'"#)
+        .replace("import", &format!("import <<<'{export}'"))
+        .replace("smoke", "smoke --connect-to 127.0.0.1:1")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, helm, kustomize, aws, unzip"]
+async fn each_command_reaches_the_cloud_from_a_new_clone() {
+    let mut laptop = Laptop::without_terraform().await;
+    for (environment, standby) in [("production", ""), ("staging", "--drill")] {
+        let first = format!("--domain {environment}.example.com --require-signatures=false");
+        laptop
+            .init(environment, &format!("--region us-east-1 {first}"))
+            .await;
+        laptop
+            .init(environment, &format!("--region us-west-2 {standby}"))
+            .await;
+    }
+    laptop.hand_to_colleague().await;
+    let commands = commands();
+    assert!(commands.len() > 20);
+    let mut stopped_early = Vec::new();
+    for command in commands {
+        let calls = laptop.sandbox.ledger().newest();
+        let ended = laptop.run(&command).await;
+        if !matches!(ended.code, Some(0 | 1)) && laptop.sandbox.ledger().newest() == calls {
+            stopped_early.push(format!("{command}\n{}", ended.output));
+        }
+    }
+    assert!(stopped_early.is_empty(), "{}", stopped_early.join("\n"));
+    laptop.run("git diff --exit-code").await.succeeds();
+}
