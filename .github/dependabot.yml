@@ -30,7 +30,7 @@ updates:
     directory: /acceptance-tests/sandbox/moto
     schedule: { interval: weekly }
   - package-ecosystem: terraform
-    directories: [/terraform/modules/*, /terraform/environments/*, /terraform/accounts/*]
+    directories: [/terraform/modules/*]
     ignore: [{ dependency-name: "*/inferadb" }] # in no registry
     schedule: { interval: weekly }
   - package-ecosystem: github-actions

@@ -1,1 +1,13 @@
-# `flux inferadb init trial` writes the backend into this file. Without one, the state is a local file.
+# Generated from environments/trial.yaml by `flux inferadb init trial`. Do not edit.
+
+terraform {
+  backend "s3" {
+    bucket              = "inferadb-states-trial-123456789012-us-east-1"
+    key                 = "account/terraform.tfstate"
+    region              = "us-east-1"
+    allowed_account_ids = ["123456789012"]
+    encrypt             = true
+    kms_key_id          = "alias/inferadb-states-trial-123456789012-us-east-1"
+    use_lockfile        = true
+  }
+}

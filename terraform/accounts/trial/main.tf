@@ -1,46 +1,47 @@
-# What an environment needs in its AWS account before its first apply, and what outlives it.
+# Generated from environments/trial.yaml by `flux inferadb init trial`. Do not edit.
 
-provider "aws" {
-  region              = var.provider_region
-  allowed_account_ids = var.allowed_account_ids
+terraform {
+  required_version = ">= 1.11"
 
-  default_tags {
-    tags = {
-      project                    = "inferadb"
-      "inferadb.com/environment" = var.environment
-    }
+  required_providers {
+    aws = { source = "hashicorp/aws", version = "~> 6.40" }
   }
 }
 
-module "state_backend" {
-  source = "../../modules/state-backend"
+provider "aws" {
+  region              = "us-east-1"
+  allowed_account_ids = ["123456789012"]
 
-  bucket = var.state_bucket
-  region = var.provider_region
+  default_tags {
+    tags = { project = "inferadb", "inferadb.com/environment" = "trial" }
+  }
 }
 
-module "zone" {
-  source = "../../modules/dns"
-  count  = var.zone == null ? 0 : 1
+module "account" {
+  source = "../../modules/account"
 
-  zone           = var.zone
-  incident_email = var.incident_email
+  environment       = "trial"
+  shared_account    = false
+  state_regions     = ["us-east-1"]
+  drill_regions     = []
+  bucket_prefix     = "idb-123456789012"
+  delegations       = {}
+  incident_email    = "platform-team@inferadb.com"
+  activate_cost_tag = false
+  budget            = { monthly_limit = 300, emails = ["platform-team@inferadb.com"], urgent_emails = [] }
 }
 
-resource "aws_route53_record" "delegation" {
-  for_each = var.delegations
-
-  zone_id = module.zone[0].zone_id
-  name    = each.key
-  type    = "NS"
-  ttl     = 172800
-  records = each.value
+output "name_servers" {
+  description = "Name servers of the zone."
+  value       = module.account.name_servers
 }
 
-# Budgets can filter by the tag some hours after its activation.
-resource "aws_ce_cost_allocation_tag" "environment" {
-  count = var.activate_cost_tag ? 1 : 0
+output "permissions_boundary" {
+  description = "ARN of the policy that limits the environment's IAM roles."
+  value       = module.account.permissions_boundary
+}
 
-  tag_key = "inferadb.com/environment"
-  status  = "Active"
+output "ci_roles" {
+  description = "ARNs of the roles of CI."
+  value       = module.account.ci_roles
 }

@@ -2,7 +2,6 @@
 
 module "region" {
   source = "../region"
-  count  = var.existing_region == null ? 1 : 0
 
   name                   = var.region.name
   provider_type          = var.region.provider_type
@@ -24,14 +23,7 @@ module "region" {
   ingress_idle_timeout_seconds = var.ingress_idle_timeout_seconds
 }
 
-moved {
-  from = module.region
-  to   = module.region[0]
-}
-
 locals {
-  region = concat(module.region, [var.existing_region])[0]
-
   is_on_aws  = var.region.provider_type == "aws"
   aws_region = local.is_on_aws ? var.region.provider_region : var.region.aws_region
   # Null is the region's own cloud.
@@ -44,7 +36,7 @@ module "cluster" {
 
   name = var.cluster_name
   # Refers to `wait_for` only to create the cluster after it.
-  region_id          = [local.region.id, var.wait_for][0]
+  region_id          = [module.region.id, var.wait_for][0]
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
   image              = var.image
@@ -104,7 +96,7 @@ module "backup" {
 
   name                  = var.backup.name
   bucket_prefix         = var.backup.bucket_prefix
-  region_id             = local.region.id
+  region_id             = module.region.id
   cloud_region          = local.bucket_region
   noncurrent_days       = var.backup.noncurrent_days
   lock_mode             = var.backup.lock_mode
@@ -129,38 +121,4 @@ locals {
   # Nodes that FoundationDB's coordinators need, one each. A majority survives the failure of one node in `double`, of two in
   # `triple`, and of a zone and one more node in `three_data_hall`.
   minimum_database_nodes = { single = 1, double = 3, triple = 5, three_data_hall = 9 }
-
-  # Required in `settings`, so that `cluster_settings` has the same keys in every cluster.
-  setting_names = [
-    "CONTROL_REPLICAS_MAX",
-    "CONTROL_REPLICAS_MIN",
-    "DASHBOARD_REPLICAS",
-    "ENGINE_REPLICAS_MAX",
-    "ENGINE_REPLICAS_MIN",
-    "FDB_BACKUP_RETENTION_DAYS",
-    "FDB_BACKUP_SNAPSHOT_SECONDS",
-    "FDB_VOLUME_SIZE",
-    "SECRET_STORE",
-    "TLS_ISSUER",
-  ]
-}
-
-locals {
-  # Google's instance groups have no limits, so the cluster autoscaler gets those of each zone as flags.
-  autoscaled_zones = {
-    for name, pool in var.worker_pools : name => try(length(pool.zones), length(var.region.zones))
-    if var.region.provider_type == "gcp" && pool.autoscaling != null
-  }
-  # Shortened like `group_name` in provider/clouds/gcp/src/groups/apply.rs.
-  group_prefixes = {
-    for name, full in { for name in keys(var.worker_pools) : name => "${var.environment}-${var.region.name}-${var.cluster_name}-${name}" } :
-    name => length(full) <= 55 ? full : "${substr(full, 0, 46)}-${substr(sha256(full), 0, 8)}"
-  }
-  autoscaling_groups = [
-    for name, zones in local.autoscaled_zones : {
-      name    = "${local.group_prefixes[name]}--"
-      minSize = ceil(var.worker_pools[name].autoscaling.min / zones)
-      maxSize = max(1, ceil(var.worker_pools[name].autoscaling.min / zones), floor(var.worker_pools[name].autoscaling.max / zones))
-    }
-  ]
 }

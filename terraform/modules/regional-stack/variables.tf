@@ -3,12 +3,12 @@
 ################################################################################
 
 variable "environment" {
-  description = "Name of the environment, equal to the provider's `environment`. Used in the bucket's name and in `cluster_settings`."
+  description = "Name of the environment, equal to the provider's `environment`."
   type        = string
 }
 
 variable "region" {
-  description = "Region: the output `region` of a directory in `terraform/regions`. With `aws_region`, a region on another cloud has its backups and snapshots in S3. `backup_replica_region` is the region of the backup replica, or `null` for none."
+  description = "Name, cloud, cloud region and zones of the region. With `aws_region`, a region on another cloud has its backups and snapshots in S3. `backup_replica_region` is the region of the backup replica, or `null` for none."
   type = object({
     name                  = string
     provider_type         = string
@@ -137,21 +137,6 @@ variable "ports" {
   default     = null
 }
 
-variable "existing_region" {
-  description = "Outputs of a module `region` to use instead of creating the region. `network`, `topology`, `single_nat_gateway`, `public_ingress`, `ingress_*`, `region_timeouts` and `ports` then have no effect, and `dns` only sets `cluster_settings`."
-  type = object({
-    id              = string
-    account_id      = string
-    network_id      = string
-    cidr_block      = string
-    subnet_ids      = map(string)
-    nat_addresses   = list(string)
-    ingress_address = string
-    fqdn            = string
-  })
-  default = null
-}
-
 variable "wait_for" {
   description = "Any value that is known once Terraform can reach a private region, such as the ID of a subnet router. The cluster is created after it."
   type        = any
@@ -265,8 +250,9 @@ variable "worker_pools" {
 }
 
 variable "fdb_redundancy_mode" {
-  description = "FoundationDB's redundancy mode: `single`, `double`, `triple` or `three_data_hall`."
+  description = "FoundationDB's redundancy mode: `single`, `double`, `triple` or `three_data_hall`. The module checks that the pool `database` fits it."
   type        = string
+  default     = "single"
 
   validation {
     condition     = contains(["single", "double", "triple", "three_data_hall"], var.fdb_redundancy_mode)
@@ -478,81 +464,6 @@ variable "restore_from" {
 ################################################################################
 # General
 ################################################################################
-
-variable "allowed_client_cidrs" {
-  description = "CIDR blocks of the clients that the gateway admits to all routes but `/healthz`. Defaults to `cidr_block` and `pod_cidr`. It only affects `cluster_settings`."
-  type        = list(string)
-  default     = null
-
-  validation {
-    condition     = var.allowed_client_cidrs == null ? true : length(var.allowed_client_cidrs) > 0 && alltrue([for block in var.allowed_client_cidrs : can(cidrnetmask(block))])
-    error_message = "`allowed_client_cidrs` must contain at least one IPv4 CIDR block, such as `203.0.113.7/32`, and nothing else."
-  }
-}
-
-variable "aws_account_id" {
-  description = "AWS account with the IAM roles for the pods of a region on another cloud. It only affects `cluster_settings`."
-  type        = string
-  default     = ""
-  nullable    = false
-}
-
-variable "image_repository" {
-  description = "Registry and path of the images `engine`, `control` and `dashboard`. It only affects `cluster_settings`."
-  type        = string
-  default     = "ghcr.io/inferadb"
-  nullable    = false
-
-  # Clusters admit every image with this prefix, so a registry alone would admit all of its publishers.
-  validation {
-    condition     = can(regex("^[a-z0-9-]+(\\.[a-z0-9-]+)+(:[0-9]+)?(/[a-z0-9]([a-z0-9._-]*[a-z0-9])?)+$", var.image_repository))
-    error_message = "`image_repository` must be a registry and a path in lowercase, without a slash at the end, such as `ghcr.io/example`."
-  }
-}
-
-variable "active_region" {
-  description = "Name and service CIDR block of the region whose database accepts writes. All other regions are standbys. Defaults to this region. It only affects `cluster_settings`."
-  type        = object({ name = string, service_cidr = string })
-  default     = null
-}
-
-variable "settings" {
-  description = "Settings of the environment for `cluster_settings`, in addition to those that Terraform derives. All names are required."
-  type        = map(string)
-
-  validation {
-    condition     = length(setsubtract(local.setting_names, keys(var.settings))) == 0
-    error_message = "`settings` must contain ${join(", ", [for name in setsubtract(local.setting_names, keys(var.settings)) : "`${name}`"])}."
-  }
-
-  validation {
-    condition     = length(setsubtract(keys(var.settings), local.setting_names)) == 0
-    error_message = "`settings` contains unknown names: ${join(", ", [for name in setsubtract(keys(var.settings), local.setting_names) : "`${name}`"])}. Remove them, or add them to `setting_names` in the module `regional-stack` and to docs/environment-parity.md."
-  }
-
-  validation {
-    condition = alltrue([
-      for name in ["ENGINE", "CONTROL"] :
-      try(tonumber(var.settings["${name}_REPLICAS_MIN"]) >= 1 && tonumber(var.settings["${name}_REPLICAS_MIN"]) <= tonumber(var.settings["${name}_REPLICAS_MAX"]), true)
-    ])
-    error_message = "`…_REPLICAS_MIN` must be at least 1 and at most `…_REPLICAS_MAX`."
-  }
-
-  validation {
-    condition     = (lookup(var.settings, "FDB_BACKUP_SNAPSHOT_SECONDS", "0") == "0") == (var.backup == null)
-    error_message = "`FDB_BACKUP_SNAPSHOT_SECONDS` must be `0` without `backup`, and greater with it."
-  }
-
-  validation {
-    condition     = var.backup == null || try(var.backup.retention_days == null || var.backup.retention_days > tonumber(var.settings["FDB_BACKUP_RETENTION_DAYS"]), true)
-    error_message = "`backup.retention_days` must be greater than `FDB_BACKUP_RETENTION_DAYS`. Otherwise the bucket deletes backups that FoundationDB still needs."
-  }
-
-  validation {
-    condition     = try(var.backup.noncurrent_days >= tonumber(var.settings["FDB_BACKUP_RETENTION_DAYS"]), true)
-    error_message = "`backup.noncurrent_days` must be at least `FDB_BACKUP_RETENTION_DAYS`. Otherwise a pod could destroy backups within their retention."
-  }
-}
 
 variable "credentials_in_state" {
   description = "Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`."

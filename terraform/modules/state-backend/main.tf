@@ -5,6 +5,7 @@
 # versions.
 
 resource "aws_kms_key" "this" {
+  region                  = var.region
   description             = "Terraform state of InferaDB in ${var.bucket}"
   enable_key_rotation     = true
   deletion_window_in_days = 30
@@ -16,11 +17,13 @@ resource "aws_kms_key" "this" {
 }
 
 resource "aws_kms_alias" "this" {
+  region        = var.region
   name          = "alias/${var.bucket}"
   target_key_id = aws_kms_key.this.key_id
 }
 
 resource "aws_s3_bucket" "this" {
+  region        = var.region
   bucket        = var.bucket
   force_destroy = false
   tags          = var.tags
@@ -31,6 +34,7 @@ resource "aws_s3_bucket" "this" {
 }
 
 resource "aws_s3_bucket_versioning" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.bucket
 
   versioning_configuration {
@@ -39,6 +43,7 @@ resource "aws_s3_bucket_versioning" "this" {
 }
 
 resource "aws_s3_bucket_server_side_encryption_configuration" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.bucket
 
   rule {
@@ -52,6 +57,7 @@ resource "aws_s3_bucket_server_side_encryption_configuration" "this" {
 }
 
 resource "aws_s3_bucket_public_access_block" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.bucket
 
   block_public_acls       = true
@@ -61,6 +67,7 @@ resource "aws_s3_bucket_public_access_block" "this" {
 }
 
 resource "aws_s3_bucket_policy" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.bucket
 
   policy = jsonencode({
@@ -79,6 +86,7 @@ resource "aws_s3_bucket_policy" "this" {
 }
 
 resource "aws_s3_bucket_lifecycle_configuration" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.bucket
 
   rule {

@@ -14,7 +14,7 @@ variable "bucket" {
 }
 
 variable "region" {
-  description = "AWS region of the provider, which creates the bucket there. Part of the output `backend`."
+  description = "AWS region of the bucket and its key."
   type        = string
 }
 

@@ -84,7 +84,7 @@ async fn allowed(world: &World, policy: Json, calls: &[&str]) -> Vec<String> {
 /// be allowed.
 fn boundary() -> Json {
     let mut policy = std::fs::read_to_string(
-        repository().join("terraform/accounts/permissions-boundary.json.tftpl"),
+        repository().join("terraform/modules/account/permissions-boundary.json.tftpl"),
     )
     .unwrap();
     for (variable, value) in [

@@ -22,18 +22,6 @@ variables {
     database = { count = 3, taints = ["dedicated=database:NoSchedule"] }
   }
   fdb_redundancy_mode = "double"
-  settings = {
-    CONTROL_REPLICAS_MAX        = "2"
-    CONTROL_REPLICAS_MIN        = "2"
-    DASHBOARD_REPLICAS          = "1"
-    ENGINE_REPLICAS_MAX         = "2"
-    ENGINE_REPLICAS_MIN         = "2"
-    FDB_BACKUP_RETENTION_DAYS   = "30"
-    FDB_BACKUP_SNAPSHOT_SECONDS = "86400"
-    FDB_VOLUME_SIZE             = "64Gi"
-    SECRET_STORE                = "staging"
-    TLS_ISSUER                  = "letsencrypt-staging"
-  }
 }
 
 run "create" {
@@ -46,8 +34,8 @@ run "create" {
     error_message = "Database nodes must be in different zones: ${jsonencode(output.nodes)}"
   }
   assert {
-    condition     = output.cluster_settings["FDB_BACKUP_URL"] == output.backup_url && output.cluster_settings["ENGINE_REPLICAS_MAX"] == "2"
-    error_message = "The settings must contain the backup URL and the configured values: ${jsonencode(output.cluster_settings)}"
+    condition     = strcontains(output.backup_url, "bucket=inferadb-test-nyc1-fdb-backup")
+    error_message = "The backup URL must contain the bucket: ${output.backup_url}"
   }
 }
 

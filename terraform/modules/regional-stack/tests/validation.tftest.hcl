@@ -21,18 +21,6 @@ variables {
     database = { count = 9, taints = ["dedicated=database:NoSchedule"] }
   }
   fdb_redundancy_mode = "three_data_hall"
-  settings = {
-    CONTROL_REPLICAS_MAX        = "2"
-    CONTROL_REPLICAS_MIN        = "2"
-    DASHBOARD_REPLICAS          = "1"
-    ENGINE_REPLICAS_MAX         = "2"
-    ENGINE_REPLICAS_MIN         = "2"
-    FDB_BACKUP_RETENTION_DAYS   = "30"
-    FDB_BACKUP_SNAPSHOT_SECONDS = "86400"
-    FDB_VOLUME_SIZE             = "64Gi"
-    SECRET_STORE                = "staging"
-    TLS_ISSUER                  = "letsencrypt-staging"
-  }
 }
 
 run "refuses_three_data_hall_in_two_zones" {
@@ -106,53 +94,12 @@ run "refuses_pods_and_services_in_the_network" {
   expect_failures = [var.pod_cidr, var.service_cidr]
 }
 
-run "refuses_missing_settings" {
-  command = plan
-  variables {
-    settings = { TLS_ISSUER = "self-signed" }
-  }
-  expect_failures = [var.settings]
-}
-
-run "refuses_backups_without_a_bucket" {
-  command = plan
-  variables {
-    backup = null
-  }
-  expect_failures = [var.settings]
-}
-
-run "refuses_bucket_retention_below_backup_retention" {
-  command = plan
-  variables {
-    backup = { retention_days = 30 }
-  }
-  expect_failures = [var.settings]
-}
-
 run "refuses_existing_network_without_a_subnet_in_each_zone" {
   command = plan
   variables {
     network = { id = "vpc-0123456789abcdef0", subnet_ids = { "us-east-1a" = "subnet-0123456789abcdef0" } }
   }
   expect_failures = [var.network]
-}
-
-run "refuses_an_empty_list_of_clients_and_a_registry_without_a_path" {
-  command = plan
-  variables {
-    allowed_client_cidrs = []
-    image_repository     = "ghcr.io"
-  }
-  expect_failures = [var.allowed_client_cidrs, var.image_repository]
-}
-
-run "refuses_a_client_without_a_prefix_length" {
-  command = plan
-  variables {
-    allowed_client_cidrs = ["203.0.113.7"]
-  }
-  expect_failures = [var.allowed_client_cidrs]
 }
 
 run "refuses_an_id_that_is_too_long_for_google_cloud" {
@@ -167,12 +114,4 @@ run "refuses_an_id_that_is_too_long_for_google_cloud" {
     }
   }
   expect_failures = [var.region]
-}
-
-run "versions_for_less_than_the_retention" {
-  command = plan
-  variables {
-    backup = { noncurrent_days = 29 }
-  }
-  expect_failures = [var.settings]
 }

@@ -10,17 +10,26 @@ provider "inferadb" {
   environment = "example"
 }
 
-module "nyc1" {
-  source = "../../../../regions/nyc1/aws"
+module "patches" {
+  source = "../../../talos-patches"
+
+  profile = "staging"
 }
 
 module "stack" {
   source = "../.."
 
   environment  = "example"
-  region       = module.nyc1.region
   cluster_name = "example-nyc1"
   cidr_block   = var.cidr_block
+
+  region = {
+    name                  = "nyc1"
+    provider_type         = "aws"
+    provider_region       = "us-east-1"
+    zones                 = ["us-east-1a", "us-east-1b", "us-east-1c"]
+    backup_replica_region = "us-west-2"
+  }
 
   dns = {
     zone   = "inferadb.com"
@@ -37,26 +46,11 @@ module "stack" {
   }
   fdb_redundancy_mode = "double"
 
-  control_plane_patches = [
-    file("${path.module}/../../../../talos/patches/since-v1.14/common/no-flannel.yaml"),
-    file("${path.module}/../../../../talos/patches/common/cilium.yaml"),
-  ]
-
-  settings = {
-    CONTROL_REPLICAS_MAX        = "2"
-    CONTROL_REPLICAS_MIN        = "2"
-    DASHBOARD_REPLICAS          = "1"
-    ENGINE_REPLICAS_MAX         = "2"
-    ENGINE_REPLICAS_MIN         = "2"
-    FDB_BACKUP_RETENTION_DAYS   = "30"
-    FDB_BACKUP_SNAPSHOT_SECONDS = "86400"
-    FDB_VOLUME_SIZE             = "64Gi"
-    SECRET_STORE                = "staging"
-    TLS_ISSUER                  = "letsencrypt-staging"
-  }
+  config_patches        = module.patches.all_nodes
+  control_plane_patches = module.patches.control_plane
 }
 
-output "cluster_settings" {
-  description = "Data of the cluster's ConfigMap `cluster-settings`."
-  value       = module.stack.cluster_settings
+output "cluster_id" {
+  description = "ID of the cluster."
+  value       = module.stack.cluster_id
 }

@@ -1,0 +1,92 @@
+//! Where each state is stored.
+
+use serde_json::json;
+
+use super::hcl::Body;
+use crate::environment::Environment;
+use crate::settings::Region;
+
+/// An object in S3. Its bucket follows from the environment's file, so it is known before it exists.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Backend {
+    /// Name of the bucket, as the module `account` creates it.
+    pub bucket: String,
+    /// Key of the state.
+    pub key: String,
+    /// AWS region of the bucket.
+    pub region: String,
+    account: String,
+    is_encrypted_by_opentofu: bool,
+}
+
+/// Returns the backend of the account's root. An environment on Docker has none.
+///
+/// OpenTofu never encrypts this state: it has no secrets, and its root creates the keys.
+pub fn account_backend(environment: &Environment) -> Option<Backend> {
+    let region = environment.settings().state_regions.first()?;
+    Backend::new(environment, region, "account")
+}
+
+/// Returns the backend of a region's root. A region on Docker has a local state.
+pub fn region_backend(environment: &Environment, region: &Region) -> Option<Backend> {
+    // With one key for both, `drill: true` would let the next drill destroy a permanent region.
+    let kind = if region.drill { "drills" } else { "regions" };
+    let folder = format!("{kind}/{}", region.name);
+    Some(Backend {
+        is_encrypted_by_opentofu: environment.settings().state_encryption,
+        ..Backend::new(environment, region.aws_region()?, &folder)?
+    })
+}
+
+impl Backend {
+    fn new(environment: &Environment, region: &str, folder: &str) -> Option<Self> {
+        let account = environment.settings().account.clone()?;
+        Some(Self {
+            bucket: format!("inferadb-states-{}-{account}-{region}", environment.name()),
+            key: format!("{folder}/terraform.tfstate"),
+            region: region.to_owned(),
+            account,
+            is_encrypted_by_opentofu: false,
+        })
+    }
+
+    pub(super) fn to_hcl(&self) -> Body {
+        let s3 = Body::of(&json!({
+            "bucket": self.bucket,
+            "key": self.key,
+            "region": self.region,
+            "allowed_account_ids": [self.account],
+            "encrypt": true,
+            "kms_key_id": self.kms_alias(),
+            "use_lockfile": true,
+        }));
+        let mut terraform = Body::new().block(r#"backend "s3""#, s3);
+        if self.is_encrypted_by_opentofu {
+            terraform = terraform.block("encryption", self.encryption());
+        }
+        Body::new().block("terraform", terraform)
+    }
+
+    fn kms_alias(&self) -> String {
+        format!("alias/{}", self.bucket)
+    }
+
+    /// Encrypted states refer to the labels, so no release may change them.
+    fn encryption(&self) -> Body {
+        let key = Body::of(&json!({
+            "kms_key_id": self.kms_alias(),
+            "region": self.region,
+            "key_spec": "AES_256",
+        }));
+        let keys = Body::new().expression("keys", "key_provider.aws_kms.state");
+        let encrypted = || Body::new().expression("method", "method.aes_gcm.state");
+        // Only for reading. Without it, the setting would lock out an existing state.
+        let fallback = Body::new().expression("method", "method.unencrypted.earlier");
+        Body::new()
+            .block(r#"key_provider "aws_kms" "state""#, key)
+            .block(r#"method "aes_gcm" "state""#, keys)
+            .block(r#"method "unencrypted" "earlier""#, Body::new())
+            .block("state", encrypted().block("fallback", fallback))
+            .block("plan", encrypted())
+    }
+}

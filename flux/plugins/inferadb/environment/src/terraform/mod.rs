@@ -1,0 +1,54 @@
+//! Generates the Terraform roots of an environment: one for its account, and one for each region.
+//!
+//! No root reads the state of another, so each works while the others' AWS regions are down (ADR
+//! 0127). Start with `region`.
+
+mod account;
+mod backend;
+mod hcl;
+mod providers;
+mod region;
+mod stack;
+
+use std::collections::BTreeMap;
+
+pub use self::backend::{Backend, account_backend, region_backend};
+use crate::environment::Environment;
+
+/// The address of the cluster in the root of every region.
+pub const CLUSTER_ADDRESS: &str = "module.stack.module.cluster.inferadb_cluster.this";
+
+/// Name and content of a file without which a plan of only the cluster would also refresh the
+/// subnet routers, and so call IAM.
+pub const REPAIR_OVERRIDE: (&str, &str) = (
+    "repair_override.tf",
+    "module \"stack\" {\n  wait_for = null\n}\n",
+);
+
+/// Returns the files of all roots by path.
+pub fn files(environment: &Environment) -> BTreeMap<String, String> {
+    let mut roots = Vec::new();
+    if let Some(folder) = environment.account_folder() {
+        roots.push((
+            folder,
+            account::root(environment),
+            account_backend(environment),
+        ));
+    }
+    for region in environment.regions() {
+        roots.push((
+            environment.region_folder(region),
+            region::root(environment, region),
+            region_backend(environment, region),
+        ));
+    }
+    let mut files = BTreeMap::new();
+    for (folder, main, backend) in roots {
+        files.insert(format!("{folder}/main.tf"), main.into_text());
+        // In its own file, because the first plan runs before the bucket exists.
+        if let Some(backend) = backend {
+            files.insert(format!("{folder}/backend.tf"), backend.to_hcl().into_text());
+        }
+    }
+    files
+}

@@ -1,0 +1,173 @@
+//! The arguments of the module `regional-stack`: a region's network, cluster and backup store.
+
+use clouds::ProviderType;
+use ipnet::Ipv4Net;
+use serde_json::{Value as Json, json};
+
+use super::hcl::Body;
+use crate::environment::Environment;
+use crate::settings::{Failover, Profile, Region};
+
+/// Adds the arguments to the call.
+pub(super) fn arguments(call: Body, environment: &Environment, region: &Region) -> Body {
+    let settings = environment.settings();
+    let placement = json!({
+        "name": region.name,
+        "provider_type": region.cloud.as_str(),
+        "provider_region": region.region,
+        "zones": region.zones,
+        "aws_region": region.aws_region,
+        "backup_replica_region": region.backup_replica_region,
+    });
+    let identity = json!({
+        "environment": environment.name(),
+        "cluster_name": environment.cluster_name(region),
+        "cidr_block": region.cidr_block,
+        "pod_cidr": region.pod_cidr,
+        "service_cidr": region.service_cidr,
+        "region": placement,
+    });
+    let nodes = json!({
+        "talos_version": environment.talos_version(region),
+        "kubernetes_version": environment.kubernetes_version(region),
+        "fdb_redundancy_mode": environment.redundancy(region),
+        "control_plane": region.control_plane,
+        "worker_pools": region.worker_pools,
+    });
+    let data = json!({
+        "deletion_protection": settings.deletion_protection && !region.drill,
+        "etcd_snapshots": settings.etcd_snapshots,
+    });
+    let call = call
+        .values(&identity)
+        .gap()
+        .values(&network(environment, region))
+        .gap()
+        .values(&nodes)
+        .gap()
+        .expression("config_patches", "module.patches.all_nodes")
+        .expression("control_plane_patches", "module.patches.control_plane")
+        .gap();
+    with_options(call, environment, region)
+        .gap()
+        .values(&data)
+        .expression("backup", &backup(environment))
+}
+
+/// Returns whether the nodes have no public addresses.
+pub(super) fn is_private(environment: &Environment, region: &Region) -> bool {
+    environment.profile().is_full() && matches!(region.cloud, ProviderType::Aws | ProviderType::Gcp)
+}
+
+/// Returns the ARN of the policy that limits the environment's roles.
+pub(super) fn permissions_boundary(environment: &Environment) -> Option<String> {
+    let settings = environment.settings();
+    let account = settings.account.as_ref()?;
+    let own = format!(
+        "arn:aws:iam::{account}:policy/inferadb-{}-boundary",
+        environment.name()
+    );
+    Some(settings.permissions_boundary.clone().unwrap_or(own))
+}
+
+/// The gateway admits and limits clients by their address, so it needs the PROXY protocol.
+fn network(environment: &Environment, region: &Region) -> Json {
+    let settings = environment.settings();
+    match environment.profile() {
+        Profile::Dev => json!({}),
+        Profile::Trial => {
+            let admins = match settings.admin_cidrs.as_slice() {
+                [] => &settings.allowed_client_cidrs,
+                blocks => blocks,
+            };
+            // No health check of Route 53 has to reach the ingress, so its security group can be
+            // as strict as the gateway.
+            json!({
+                "topology": "public",
+                "ingress_proxy_protocol": true,
+                "ingress_allowed_cidrs": settings.allowed_client_cidrs,
+                "kubernetes_api_allowed_cidrs": admins,
+                "talos_api_allowed_cidrs": admins,
+            })
+        }
+        Profile::Staging | Profile::Production => {
+            let is_private = is_private(environment, region);
+            let is_on_aws = region.cloud == ProviderType::Aws;
+            // Connections through the subnet routers come from the network itself.
+            let admins: Vec<&Ipv4Net> = settings
+                .admin_cidrs
+                .iter()
+                .chain([&region.cidr_block])
+                .collect();
+            json!({
+                "topology": is_private.then_some("private"),
+                "single_nat_gateway": is_on_aws.then_some(region.single_nat_gateway),
+                "public_ingress": is_private.then_some(true),
+                "public_endpoint": is_private.then_some(settings.has_public_endpoint()),
+                "ingress_proxy_protocol": true,
+                "kubernetes_api_allowed_cidrs": admins,
+                "talos_api_allowed_cidrs": admins,
+                "dns": dns(environment, region),
+            })
+        }
+    }
+}
+
+/// All regions share one name. Their health decides where it points, so a promotion changes nothing
+/// here.
+fn dns(environment: &Environment, region: &Region) -> Option<Json> {
+    let settings = environment.settings();
+    let has_failover = environment.regions().iter().any(|it| it.failover.is_some());
+    let failover = match (region.drill, has_failover) {
+        (false, _) => region.failover,
+        (true, true) => Some(Failover::Secondary),
+        // A record without failover cannot share its name.
+        (true, false) => return None,
+    };
+    Some(json!({
+        "provider_type": "aws",
+        "zone": settings.domain,
+        "record": settings.dns_record,
+        "failover": failover,
+        "health_check": { "path": "/healthz", "failure_threshold": 3, "request_interval": 10 },
+    }))
+}
+
+fn with_options(mut call: Body, environment: &Environment, region: &Region) -> Body {
+    let mut options = json!(region.options);
+    if environment.profile().is_on_cloud() {
+        // The module `aws-services` gets the user's value, and has the default.
+        options["oidc_issuer_url"] = Json::Null;
+        call = call
+            .expression("cloud_integration", "true")
+            .expression("oidc_issuer_url", "module.services.oidc_issuer_url")
+            .expression("delete_volumes", "var.force_destroy");
+    }
+    if region.cloud == ProviderType::Aws {
+        options["aws"]["permissions_boundary"] = json!(permissions_boundary(environment));
+    }
+    if region.cloud == ProviderType::DigitalOcean {
+        call = call.expression(
+            "digitalocean_controller_token",
+            "var.digitalocean_controller_token",
+        );
+    }
+    call.values(&json!(environment.settings().options))
+        .values(&options)
+}
+
+fn backup(environment: &Environment) -> String {
+    let settings = environment.settings();
+    let Some(backup) = &settings.backup else {
+        return "null".to_owned();
+    };
+    let of_account = json!({
+        "bucket_prefix": settings.bucket_prefix(),
+        "permissions_boundary": permissions_boundary(environment),
+    });
+    Body::of(&json!(backup))
+        .values(&of_account)
+        .expression("force_destroy", "var.force_destroy")
+        .expression("keep_backups", "var.keep_backups")
+        .into_object()
+}

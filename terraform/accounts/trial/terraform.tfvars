@@ -1,3 +1,0 @@
-# A trial has no DNS zone.
-
-environment = "trial"

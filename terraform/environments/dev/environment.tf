@@ -1,4 +1,0 @@
-locals {
-  environment    = "dev"
-  cluster_prefix = "dev"
-}

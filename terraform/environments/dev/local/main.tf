@@ -1,0 +1,79 @@
+# Generated from environments/dev.yaml by `flux inferadb init dev`. Do not edit.
+
+terraform {
+  required_version = ">= 1.11"
+
+  required_providers {
+    inferadb = { source = "unpublished.invalid/inferadb-deploy/inferadb", version = "~> 0.1" }
+  }
+}
+
+provider "inferadb" {
+  environment = "dev"
+
+  docker {}
+}
+
+# tflint-ignore: terraform_unused_declarations
+variable "force_destroy" {
+  description = "Whether a destroy deletes volumes and the content of buckets. Apply it first."
+  type        = bool
+  default     = true
+}
+
+# tflint-ignore: terraform_unused_declarations
+variable "keep_backups" {
+  description = "Whether a destroy keeps buckets that contain backups, even with `force_destroy`."
+  type        = bool
+  default     = false
+}
+
+module "patches" {
+  source = "../../../modules/talos-patches"
+
+  profile   = "dev"
+  directory = "../../../../patches/dev/talos"
+}
+
+module "stack" {
+  source = "../../../modules/regional-stack"
+
+  environment  = "dev"
+  cluster_name = "dev-local"
+  cidr_block   = "10.5.0.0/16"
+  pod_cidr     = "10.105.0.0/16"
+  service_cidr = "10.205.0.0/16"
+  region = {
+    name            = "local"
+    provider_type   = "docker"
+    provider_region = "local"
+    zones           = ["local"]
+  }
+
+  talos_version       = "v1.14.1"
+  kubernetes_version  = "1.36.8"
+  fdb_redundancy_mode = "single"
+  control_plane       = { count = 1, machine_type = "medium" }
+  worker_pools        = { general = { count = 1, machine_type = "medium" } }
+
+  config_patches        = module.patches.all_nodes
+  control_plane_patches = module.patches.control_plane
+
+  deletion_protection = false
+  backup              = null
+}
+
+output "region" {
+  description = "IDs, addresses and nodes."
+  value = {
+    region_id       = module.stack.region_id
+    cluster_id      = module.stack.cluster_id
+    endpoint        = module.stack.endpoint
+    talos_endpoint  = module.stack.talos_endpoint
+    ingress_address = module.stack.ingress_address
+    nat_addresses   = module.stack.nat_addresses
+    fqdn            = module.stack.fqdn
+    backup_url      = module.stack.backup_url
+    nodes           = { for name, node in module.stack.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
+  }
+}

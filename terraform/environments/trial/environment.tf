@@ -1,4 +1,0 @@
-locals {
-  environment    = "trial"
-  cluster_prefix = "trial"
-}

@@ -1,0 +1,140 @@
+# Generated from environments/trial.yaml by `flux inferadb init trial`. Do not edit.
+
+terraform {
+  required_version = ">= 1.11"
+
+  required_providers {
+    inferadb = { source = "unpublished.invalid/inferadb-deploy/inferadb", version = "~> 0.1" }
+    aws      = { source = "hashicorp/aws", version = "~> 6.40" }
+  }
+}
+
+provider "inferadb" {
+  environment         = "trial"
+  allowed_account_ids = ["123456789012"]
+  default_tags        = { project = "inferadb" }
+}
+
+provider "aws" {
+  region              = "us-east-1"
+  allowed_account_ids = ["123456789012"]
+
+  default_tags {
+    tags = { project = "inferadb", "inferadb.com/environment" = "trial" }
+  }
+}
+
+variable "force_destroy" {
+  description = "Whether a destroy deletes volumes and the content of buckets. Apply it first."
+  type        = bool
+  default     = true
+}
+
+# tflint-ignore: terraform_unused_declarations
+variable "keep_backups" {
+  description = "Whether a destroy keeps buckets that contain backups, even with `force_destroy`."
+  type        = bool
+  default     = false
+}
+
+module "patches" {
+  source = "../../../modules/talos-patches"
+
+  profile   = "trial"
+  directory = "../../../../patches/trial/talos"
+}
+
+module "stack" {
+  source = "../../../modules/regional-stack"
+
+  environment  = "trial"
+  cluster_name = "trial-nyc1"
+  cidr_block   = "10.6.0.0/16"
+  pod_cidr     = "10.106.0.0/16"
+  service_cidr = "10.206.0.0/16"
+  region = {
+    name            = "nyc1"
+    provider_type   = "aws"
+    provider_region = "us-east-1"
+    zones           = ["us-east-1a"]
+  }
+
+  topology                     = "public"
+  ingress_proxy_protocol       = true
+  ingress_allowed_cidrs        = ["192.0.2.0/24"]
+  kubernetes_api_allowed_cidrs = ["192.0.2.0/24"]
+  talos_api_allowed_cidrs      = ["192.0.2.0/24"]
+
+  talos_version       = "v1.14.1"
+  kubernetes_version  = "1.36.8"
+  fdb_redundancy_mode = "single"
+  control_plane       = { count = 1, machine_type = "t3.medium" }
+  worker_pools        = { general = { count = 1, machine_type = "t3.xlarge" } }
+
+  config_patches        = module.patches.all_nodes
+  control_plane_patches = module.patches.control_plane
+
+  cloud_integration = true
+  oidc_issuer_url   = module.services.oidc_issuer_url
+  delete_volumes    = var.force_destroy
+  aws = {
+    permissions_boundary = "arn:aws:iam::123456789012:policy/inferadb-trial-boundary"
+  }
+
+  deletion_protection = false
+  backup              = null
+}
+
+module "services" {
+  source = "../../../modules/aws-services"
+
+  environment          = "trial"
+  region               = "nyc1"
+  cluster_name         = "trial-nyc1"
+  provider_type        = "aws"
+  account_id           = "123456789012"
+  aws_region           = "us-east-1"
+  permissions_boundary = "arn:aws:iam::123456789012:policy/inferadb-trial-boundary"
+  autoscaling          = false
+  bucket_prefix        = "idb-123456789012"
+
+  oidc_provider_id = module.stack.oidc_provider_id
+  oidc_documents   = module.stack.oidc_documents
+  backup_bucket    = module.stack.backup_bucket
+  force_destroy    = var.force_destroy
+}
+
+output "region" {
+  description = "IDs, addresses and nodes."
+  value = {
+    region_id       = module.stack.region_id
+    cluster_id      = module.stack.cluster_id
+    endpoint        = module.stack.endpoint
+    talos_endpoint  = module.stack.talos_endpoint
+    ingress_address = module.stack.ingress_address
+    nat_addresses   = module.stack.nat_addresses
+    fqdn            = module.stack.fqdn
+    backup_url      = module.stack.backup_url
+    nodes           = { for name, node in module.stack.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
+  }
+}
+
+output "roles" {
+  description = "ARNs of the IAM roles for pods."
+  value       = module.services.roles
+}
+
+output "oidc_provider_arn" {
+  description = "ARN of the cluster's OIDC provider, for the module `pod-role`."
+  value       = module.services.oidc_provider_arn
+}
+
+output "oidc_issuer_url" {
+  description = "URL of the issuer of service-account tokens."
+  value       = module.stack.oidc_issuer_url
+}
+
+output "cluster_address" {
+  description = "Data of the ConfigMap `cluster-address`: the name of the ingress load balancer."
+  value       = regex("^(?P<DNS_RECORD>[^.]+)\\.(?P<DNS_ZONE>.+)$", lower(module.stack.ingress_address))
+}

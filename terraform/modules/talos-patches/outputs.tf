@@ -1,0 +1,20 @@
+output "all_nodes" {
+  description = "Patches for all nodes, for `config_patches` of the module `regional-stack`."
+  value = concat(
+    [for name in local.all_nodes : file("${local.patches}/${name}")],
+    [for name in local.own : file("${var.directory}/${name}") if dirname(name) == "."],
+  )
+
+  precondition {
+    condition     = length(local.misplaced) == 0
+    error_message = "No node would get the Talos patches ${join(", ", local.misplaced)}. Move them to the top of their directory, or into `control-plane`."
+  }
+}
+
+output "control_plane" {
+  description = "Patches for control-plane nodes, for `control_plane_patches` of the module `regional-stack`."
+  value = concat(
+    [for name in local.control_plane : file("${local.patches}/${name}")],
+    [for name in local.own : file("${var.directory}/${name}") if dirname(name) == "control-plane"],
+  )
+}
