@@ -128,6 +128,10 @@ cargo-deny:
     pins:
       linux_amd64: { build: hb17b654_0, sha256: 2fde7b941f0dbffabd1bbf73bd28bc7f68b122b3aa096fb8da26feca76000ce8 }
 
+# It includes GitLab's schema of pipelines.
+check-jsonschema:
+  installed: { arguments: [--version], accepts: ">=0.35" }
+  conda: { package: "check-jsonschema=0.35" }
 # The makers of these two publish no checksums.
 lychee:
   version: 0.23.0

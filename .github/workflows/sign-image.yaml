@@ -22,7 +22,8 @@ jobs:
       # Any repository on GitHub can call a public workflow. GitHub's variables describe the caller.
       - name: Check the caller
         env:
-          WORKFLOW: ${{ job.workflow_ref }} # OWNER/REPOSITORY/PATH@REF of this file
+          # OWNER/REPOSITORY/PATH@REF of this file. Through JSON, because actionlint 1.7 does not know the property.
+          WORKFLOW: ${{ fromJSON(toJSON(job)).workflow_ref }}
         run: |
           fail() { echo "::error::$1"; exit 1; }
           [[ $GITHUB_REPOSITORY =~ ^"${WORKFLOW%%/*}"/(control|dashboard|engine)$ ]] || fail "$GITHUB_REPOSITORY does not build an image of InferaDB."
@@ -41,7 +42,7 @@ jobs:
       # Fails if the caller names a tag or a commit of this workflow, which clusters do not trust.
       - name: Verify
         env:
-          WORKFLOW: ${{ job.workflow_ref }}
+          WORKFLOW: ${{ fromJSON(toJSON(job)).workflow_ref }}
         run: >-
           cosign verify "ghcr.io/${GITHUB_REPOSITORY,,}@$DIGEST"
           --certificate-oidc-issuer https://token.actions.githubusercontent.com

@@ -1,0 +1,193 @@
+//! Generates the CI jobs of an environment, for GitHub or GitLab: `docs/ci.md`.
+//!
+//! Each environment has its own files, so that its upgrade changes nothing of another.
+
+mod template;
+
+use std::collections::BTreeMap;
+
+use clouds::ProviderType;
+use semver::Version;
+
+use self::template::Placeholders;
+use crate::environment::Environment;
+use crate::settings::{Ci, CiProvider, PinnedRelease};
+
+const INSTALLER: &str = include_str!("templates/install.sh.tmpl");
+const SIGN_IMAGE: &str = ".github/workflows/sign-image.yaml";
+const HOSTED_RUNNER: &str = "ubuntu-24.04";
+
+/// Returns the files by path. There are none without the key `ci`.
+pub fn files(environment: &Environment) -> BTreeMap<String, String> {
+    let settings = environment.settings();
+    let name = environment.name();
+    let (Some(ci), Some(account), Some(aws_region)) = (
+        &settings.ci,
+        &settings.account,
+        settings.state_regions.first(),
+    ) else {
+        return BTreeMap::new();
+    };
+    let installer = format!(".{}/scripts/inferadb-{name}.sh", ci.provider.as_str());
+    let placeholders = Placeholders::default()
+        .with("ENVIRONMENT", name)
+        .with("TOOL", ci.tool.as_str())
+        .with("AWS_REGION", aws_region)
+        .with(
+            "ROLE_PREFIX",
+            &format!("arn:aws:iam::{account}:role/inferadb-{name}-ci"),
+        )
+        .with("INSTALLER", &installer)
+        .with("RELEASES", &install_releases(environment));
+    let script = placeholders.fill(INSTALLER);
+    let mut files = match ci.provider {
+        CiProvider::GitHub => github(environment, ci, placeholders),
+        CiProvider::GitLab => gitlab(environment, ci, placeholders),
+    };
+    files.insert(installer, script);
+    files
+}
+
+/// Returns the pinned releases. The last is the one whose plugin generates the environment.
+fn releases(environment: &Environment) -> Vec<&PinnedRelease> {
+    let of_regions = environment
+        .regions()
+        .iter()
+        .filter_map(|region| region.release.as_ref());
+    let mut releases: Vec<&PinnedRelease> = std::iter::once(&environment.settings().release)
+        .chain(of_regions)
+        .filter_map(|release| release.pinned())
+        .collect();
+    releases.sort_by_key(|release| Version::parse(&release.version).ok());
+    releases.dedup();
+    releases
+}
+
+fn install_releases(environment: &Environment) -> String {
+    let command = |release: &PinnedRelease| match &release.downloads {
+        Some(url) => {
+            let url = url.trim_end_matches('/');
+            format!(
+                "release {} {url}/v{}/install.sh",
+                release.name(),
+                release.version
+            )
+        }
+        None => format!("release {}", release.name()),
+    };
+    let mut commands: Vec<String> = releases(environment).into_iter().map(command).collect();
+    if environment.settings().release.pinned().is_none() {
+        commands
+            .push(r#"ln -sf "$(realpath -e ~/.fluxcd/plugins/flux-inferadb)" "$bin""#.to_owned());
+    }
+    commands.join("\n")
+}
+
+/// Returns the runner for pull requests that nobody has reviewed. They stay off the runner that
+/// reaches the clusters, unless only that one has the programs.
+fn offline_runner<'a>(environment: &Environment, ci: &'a Ci) -> Option<&'a str> {
+    let is_published = environment.settings().release.pinned().is_some()
+        && releases(environment)
+            .iter()
+            .all(|release| release.downloads.is_some());
+    ci.runner.as_deref().filter(|_| !is_published)
+}
+
+fn has_drill(environment: &Environment) -> bool {
+    environment.regions().iter().any(|region| region.drill)
+}
+
+fn github(
+    environment: &Environment,
+    ci: &Ci,
+    placeholders: Placeholders,
+) -> BTreeMap<String, String> {
+    let settings = environment.settings();
+    let name = environment.name();
+    // As an expression, because actionlint refuses labels that it does not know.
+    let runs_on = |runner: Option<&str>| match runner {
+        Some(label) => format!("${{{{ '{label}' }}}}"),
+        None => HOSTED_RUNNER.to_owned(),
+    };
+    let mut login = include_str!("templates/github-aws.yaml.tmpl").to_owned();
+    if settings.gcp_project.is_some() {
+        login += include_str!("templates/github-gcp.yaml.tmpl");
+    }
+    if settings.has_tailscale() {
+        login += include_str!("templates/github-tailscale.yaml.tmpl");
+    }
+    let secrets = if environment.uses_cloud(ProviderType::DigitalOcean) {
+        include_str!("templates/github-digitalocean.yaml.tmpl")
+    } else {
+        ""
+    };
+    let mut workflow = vec![include_str!("templates/github.yaml.tmpl")];
+    let mut triggers = "";
+    if ci.deploy {
+        workflow.push(include_str!("templates/github-deploy.yaml.tmpl"));
+        triggers = include_str!("templates/github-triggers.yaml.tmpl");
+    }
+    let placeholders = placeholders
+        .with("TRIGGERS", triggers)
+        .with("RUNNER", &runs_on(ci.runner.as_deref()))
+        .with("OFFLINE_RUNNER", &runs_on(offline_runner(environment, ci)))
+        .with(
+            "PROTECTION",
+            include_str!("templates/github-protection.yaml.tmpl"),
+        )
+        .with("LOGIN", &login)
+        .with("SECRETS", secrets);
+
+    let mut files = BTreeMap::from([(
+        format!(".github/workflows/inferadb-{name}.yaml"),
+        placeholders.fill(&workflow.join("\n")),
+    )]);
+    if ci.deploy && has_drill(environment) {
+        files.insert(
+            format!(".github/workflows/drill-{name}.yaml"),
+            placeholders.fill(include_str!("templates/github-drill.yaml.tmpl")),
+        );
+    }
+    // A repository with a local release has the original.
+    let signs = settings
+        .image_signer
+        .as_ref()
+        .is_some_and(|signer| signer.contains(SIGN_IMAGE));
+    if signs && settings.release.pinned().is_some() {
+        let workflow = include_str!("../../../../../../.github/workflows/sign-image.yaml");
+        files.insert(SIGN_IMAGE.to_owned(), workflow.to_owned());
+    }
+    files
+}
+
+fn gitlab(
+    environment: &Environment,
+    ci: &Ci,
+    placeholders: Placeholders,
+) -> BTreeMap<String, String> {
+    let tags = |runner: Option<&str>| {
+        runner
+            .map(|tag| format!("tags: [\"{tag}\"]"))
+            .unwrap_or_default()
+    };
+    let placeholders = placeholders
+        .with("TAGS", &tags(ci.runner.as_deref()))
+        .with("OFFLINE_TAGS", &tags(offline_runner(environment, ci)));
+    let mut jobs = vec![include_str!("templates/gitlab.yaml.tmpl")];
+    if ci.deploy {
+        jobs.push(include_str!("templates/gitlab-deploy.yaml.tmpl"));
+    }
+    if ci.deploy && has_drill(environment) {
+        jobs.push(include_str!("templates/gitlab-drill.yaml.tmpl"));
+    }
+    BTreeMap::from([
+        (
+            ".gitlab-ci.yml".to_owned(),
+            include_str!("templates/gitlab-root.yaml.tmpl").to_owned(),
+        ),
+        (
+            format!(".gitlab/ci/inferadb-{}.yaml", environment.name()),
+            placeholders.fill(&jobs.join("\n")),
+        ),
+    ])
+}
