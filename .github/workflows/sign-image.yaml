@@ -26,6 +26,7 @@ jobs:
           WORKFLOW: ${{ fromJSON(toJSON(job)).workflow_ref }}
         run: |
           fail() { echo "::error::$1"; exit 1; }
+          # The repositories whose images are signed. Add those of your own apps.
           [[ $GITHUB_REPOSITORY =~ ^"${WORKFLOW%%/*}"/(control|dashboard|engine)$ ]] || fail "$GITHUB_REPOSITORY does not build an image of InferaDB."
           [[ $GITHUB_EVENT_NAME =~ ^(push|release|workflow_dispatch)$ ]] || fail "Images from the event $GITHUB_EVENT_NAME are not signed."
           [[ $GITHUB_REF =~ ^refs/(heads/main$|tags/v) ]] || fail "Only images from main and from version tags are signed."

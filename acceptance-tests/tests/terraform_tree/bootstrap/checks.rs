@@ -85,7 +85,7 @@ async fn credentials_account_and_quota() {
     - aws/us-east-1: "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances" is 4, but must be 10: 0 in use, 6 new, 4 for a spare node
     Change the nodes in the environment's file or request more at https://console.aws.amazon.com/servicequotas [2]
     "#);
-    laptop.init("trial", "--account 999999999999").await;
+    laptop.init("trial", "--force --account 999999999999").await;
     assert_snapshot!(refusal(&laptop, TRIAL).await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");
     assert_snapshot!(refusal(&laptop, "flux inferadb destroy trial --confirm trial").await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");
 }

@@ -6,7 +6,7 @@ resources:
   - healthy.yaml
 patches:
   - target:
-      name: (allow-)?fdb-operator.*|foundationdb(-ca)?
+      name: (allow-)?fdb-operator.*|foundationdb(-ca)?|image-volume-signatures
     patch: |
       $patch: delete
       apiVersion: v1

@@ -33,7 +33,7 @@ impl Environment {
         let schema_file = format!("environments/{}", self.settings().release.schema_file(name));
         let mut files = vec![
             self.file_with(applied_file(name), self.records.applied_text()),
-            self.file_with(roles_file(name), self.records.roles_text()),
+            self.file_with(roles_file(name), self.records.roles.text()),
             self.file_with(schema_file, format!("{:#}\n", schema())),
         ];
         files.extend(self.with_headers(texts)?);
@@ -44,6 +44,24 @@ impl Environment {
     /// a merge would give the old release the settings of the new one.
     fn awaits_apply(&self, region: &Region) -> bool {
         self.applied_release(region) != self.release(region)
+    }
+
+    /// Returns a warning for each cluster whose folder waits for `apply`.
+    pub fn pending_warnings(&self) -> Vec<String> {
+        let warning = |region| {
+            format!(
+                "{} still follows release {}, so its files are neither updated nor checked. Changes \
+                 reach it with `flux inferadb apply {}`, or after an `upgrade` back to that release",
+                self.cluster_name(region),
+                self.applied_release(region),
+                self.name()
+            )
+        };
+        self.regions()
+            .iter()
+            .filter(|region| self.awaits_apply(region))
+            .map(warning)
+            .collect()
     }
 
     /// Returns the files that were generated once, but no longer are.
@@ -83,10 +101,11 @@ impl Environment {
 
     /// Brings the generated files up to date, and returns the paths that it wrote or deleted.
     pub fn write(&self, root: &Path) -> Result<Vec<String>> {
+        self.check_fixed_keys()?;
         self.write_with(root, Vec::new())
     }
 
-    /// Like `write`, with further files. Nothing is written if generating fails.
+    /// Also writes further files, and lets all keys change. Nothing is written if generating fails.
     pub(crate) fn write_with(
         &self,
         root: &Path,
@@ -110,21 +129,6 @@ impl Environment {
             .map(|file| file.path)
             .chain(obsolete)
             .collect())
-    }
-
-    /// Returns the files that make a region the active one, and all others standbys. Nothing else
-    /// changes in them, and no release is needed: a failover must work without the network.
-    pub fn with_active_region(&self, name: &str) -> Result<Vec<GeneratedFile>> {
-        let mut next = self.clone();
-        next.records.roles.held_images = self.held_images(self.region(name)?);
-        name.clone_into(&mut next.records.roles.active_region);
-        let mut files = Vec::new();
-        for region in self.regions() {
-            let (path, content) = flux::settings_with_role(&next, region)?;
-            files.push(self.file_with(path, content));
-        }
-        files.push(self.file_with(roles_file(self.name()), next.records.roles_text()));
-        Ok(files)
     }
 
     /// Returns the files that move a region's cluster to the release that it should run.

@@ -29,6 +29,19 @@ pub(crate) struct Roles {
     pub(crate) held_images: Vec<String>,
 }
 
+impl Roles {
+    pub(crate) fn text(&self) -> String {
+        let mut text = "# The region whose database accepts writes. Only `flux inferadb failover` changes it.\n".to_owned();
+        text += &yaml_edit::entry("active_region", &json!(self.active_region), 0);
+        if !self.held_images.is_empty() {
+            text +=
+                "# It verified these images as a standby, and starts them without the registry.\n";
+            text += &yaml_edit::entry("held_images", &json!(self.held_images), 0);
+        }
+        text
+    }
+}
+
 impl Records {
     /// Reads both files. In a new environment, the first region is active. A new region starts
     /// with the release that it should run.
@@ -63,17 +76,6 @@ impl Records {
             );
         }
         Ok(Self { roles, applied })
-    }
-
-    pub(crate) fn roles_text(&self) -> String {
-        let mut text = "# The region whose database accepts writes. Only `flux inferadb failover` changes it.\n".to_owned();
-        text += &yaml_edit::entry("active_region", &json!(self.roles.active_region), 0);
-        if !self.roles.held_images.is_empty() {
-            text +=
-                "# It verified these images as a standby, and starts them without the registry.\n";
-            text += &yaml_edit::entry("held_images", &json!(self.roles.held_images), 0);
-        }
-        text
     }
 
     pub(crate) fn applied_text(&self) -> String {

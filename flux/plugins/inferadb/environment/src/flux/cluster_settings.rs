@@ -1,12 +1,14 @@
 //! The ConfigMap `cluster-settings`, whose keys are the variables of the GitOps tree.
 
 use clouds::ProviderType;
+use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
 use super::sources::registry_address;
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
+use crate::generated_file::with_header;
 use crate::settings::{Profile, Region, Settings};
 use crate::yaml_edit;
 
@@ -33,7 +35,7 @@ const NO_SIGNER: &str = "nobody";
 /// Keys with their values. Null becomes an empty string, and a list becomes JSON.
 type Values = Vec<(&'static str, Json)>;
 
-pub(super) fn text(environment: &Environment, region: &Region) -> Result<String> {
+pub(crate) fn settings_text(environment: &Environment, region: &Region) -> Result<String> {
     let settings = environment.settings();
     let values = [
         vec![("CLUSTER_NAME", json!(environment.cluster_name(region)))],
@@ -49,35 +51,35 @@ pub(super) fn text(environment: &Environment, region: &Region) -> Result<String>
     Ok(START.to_owned() + &lines.collect::<String>())
 }
 
-/// Returns the path and the existing text of a cluster's settings, with the role that it should have.
-pub(crate) fn settings_with_role(
-    environment: &Environment,
-    region: &Region,
-) -> Result<(String, String)> {
-    let path = format!("{}/{FILE}", environment.cluster_folder(region));
-    let values = role(environment, region)?;
-    let replace = |old: &str| match values
-        .iter()
-        .find(|(key, _)| old.starts_with(&format!("  {key}:")))
-    {
-        Some((key, value)) => line(key, value),
-        None => old.to_owned(),
+/// Returns the path and the data of the settings that an environment's clusters have now.
+pub(crate) fn existing_settings(tree: &Tree, environment: &str) -> Result<Vec<(String, Json)>> {
+    let mut clusters = Vec::new();
+    for (path, owner) in with_header(tree) {
+        if owner == environment && path.ends_with(FILE) {
+            let file = yaml_edit::parse(path, &tree.text(path)?)?.to_json();
+            clusters.push((path.to_owned(), file["data"].clone()));
+        }
+    }
+    Ok(clusters)
+}
+
+/// Replaces some values in the text of a cluster's settings.
+pub(crate) fn replace_settings(path: &str, text: &str, values: &[(&str, Json)]) -> Result<String> {
+    let replace = |old: &str| {
+        let new = values
+            .iter()
+            .find(|(key, _)| old.starts_with(&format!("  {key}:")));
+        new.map_or_else(|| old.to_owned(), |(key, value)| line(key, value))
     };
-    let text: String = environment
-        .tree
-        .text(&path)?
-        .split_inclusive('\n')
-        .map(replace)
-        .collect();
-    let data = &yaml_edit::parse(&path, &text)?.to_json()["data"];
+    let text: String = text.split_inclusive('\n').map(replace).collect();
+    let data = &yaml_edit::parse(path, &text)?.to_json()["data"];
     match values
         .iter()
         .find(|(key, value)| data[key] != as_text(value))
     {
-        None => Ok((path, text)),
+        None => Ok(text),
         Some((key, _)) => Err(EnvironmentError::Usage(format!(
-            "{path}: cannot set `{key}`. Run `flux inferadb init {}` to restore the file.",
-            environment.name()
+            "{path}: cannot set `{key}`. Run `flux inferadb init` to restore the file."
         ))),
     }
 }

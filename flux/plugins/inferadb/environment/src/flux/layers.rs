@@ -114,8 +114,8 @@ fn object_patches(environment: &Environment) -> Result<BTreeMap<&'static str, Ve
             .or_default()
             .push(thanos_endpoints(environment));
     }
-    // There is no signer to compare with, and there may be no image to check.
-    if !settings.inferadb && settings.image_signer.is_none() {
+    // There is no signer to compare with, or no image to check.
+    if !settings.inferadb && (settings.image_signer.is_none() || settings.apps.is_none()) {
         let target = json!({"kind": "ImageValidatingPolicy"});
         patches
             .entry("configs")

@@ -13,7 +13,7 @@ use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::settings::Region;
 
-pub(crate) use cluster_settings::settings_with_role;
+pub(crate) use cluster_settings::{existing_settings, replace_settings, settings_text};
 
 /// Returns the texts of a cluster's files by their paths.
 pub(crate) fn files(
@@ -29,10 +29,7 @@ pub(crate) fn files(
         )));
     }
     let mut files = vec![
-        (
-            cluster_settings::FILE,
-            cluster_settings::text(environment, region)?,
-        ),
+        (cluster_settings::FILE, settings_text(environment, region)?),
         (
             "flux-system/flux-instance.yaml",
             sources::instance(environment, region, &tree)?,

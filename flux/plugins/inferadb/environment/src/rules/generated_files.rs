@@ -6,6 +6,7 @@ use inferadb_fleet::builder::Applier;
 use inferadb_fleet::checks::{Checker, Violation};
 use inferadb_fleet::repository::location::Location;
 use inferadb_fleet::repository::tree::Tree;
+use inferadb_terminal::output::print_warning;
 
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
@@ -49,6 +50,7 @@ pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
             Ok(Some(release)) => {
                 let reason =
                     format!("only the plugin of release {release} can check the files of {name}");
+                print_warning(&reason);
                 for (cluster, _, settings) in members {
                     checker.not_checked("generated", cluster, settings, &reason);
                 }
@@ -119,6 +121,9 @@ fn problems(tree: &Tree, name: &str) -> Result<Vec<(Location, String)>> {
             .collect());
     }
     let environment = Environment::from_tree(tree, name)?;
+    for warning in environment.pending_warnings() {
+        print_warning(&warning);
+    }
     let files = environment.generated_files()?;
     let init = format!("`flux inferadb init {name}`");
     let mut problems = Vec::new();

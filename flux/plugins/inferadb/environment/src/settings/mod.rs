@@ -31,3 +31,4 @@ pub use workload::{Apps, Database, ImageTags, Redundancy, ReplicaRange, Replicas
 
 pub(crate) use checks::{check_name, check_region_name, missing_keys, overlap};
 pub(crate) use parse::{check_value, parse};
+pub(crate) use region::dns_address;

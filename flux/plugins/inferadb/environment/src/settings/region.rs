@@ -128,9 +128,9 @@ impl Region {
         }
     }
 
-    /// Returns the address of its DNS Service. Talos gives it the tenth of `service_cidr`.
+    /// Returns the address of its DNS Service.
     pub fn dns_address(&self) -> Ipv4Addr {
-        Ipv4Addr::from_bits(self.service_cidr.network().to_bits().saturating_add(10))
+        dns_address(self.service_cidr)
     }
 
     /// Returns the number of nodes that run FoundationDB.
@@ -149,6 +149,11 @@ impl Region {
             ("service_cidr", self.service_cidr),
         ]
     }
+}
+
+/// Talos gives the DNS Service the tenth address.
+pub(crate) fn dns_address(services: Ipv4Net) -> Ipv4Addr {
+    Ipv4Addr::from_bits(services.network().to_bits().saturating_add(10))
 }
 
 fn cloud_names() -> Vec<&'static str> {

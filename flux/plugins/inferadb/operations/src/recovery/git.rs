@@ -41,7 +41,7 @@ impl Branch {
                 .edit(move |tree| {
                     write_changed(
                         tree,
-                        Environment::open(tree, &environment)?.with_active_region(&region)?,
+                        Environment::with_active_region(tree, &environment, &region)?,
                     )
                 })
                 .await

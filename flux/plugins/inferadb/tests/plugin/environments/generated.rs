@@ -98,3 +98,59 @@ fn a_new_repository_of_each_profile_is_valid() {
         User::with(profile).validates();
     }
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn keys_that_clusters_depend_on_only_change_by_force() {
+    let user = User::with("production");
+    user.init("qa --region eu-west-1");
+    for (options, key) in [
+        ("--no-inferadb", "inferadb"),
+        ("--size small", "database.redundancy"),
+        ("--account 999999999999", "account"),
+        ("--set profile=staging", "profile"),
+        ("--set cluster_prefix=prod", "cluster_prefix"),
+        ("--set bucket_prefix=other", "bucket_prefix"),
+        ("--set state_regions=[eu-west-1]", "state_regions"),
+        ("--set regions.fra1.pod_cidr=10.9.0.0/16", "pod_cidr"),
+        (
+            "--set regions.fra1.service_cidr=10.9.0.0/16",
+            "service_cidr",
+        ),
+        (
+            "--set regions.dub1.failover=null --set regions.dub1.drill=true",
+            "drill",
+        ),
+    ] {
+        user.refuses(&format!("qa --yes {options}"), &format!(" `{key}` "));
+    }
+    user.repo
+        .write(FILE, &user.read(FILE).replace("eu-west-1", "eu-west-2"));
+    user.refuses("qa", "a change of `region` in dub1");
+    // `upgrade` writes the files in this way.
+    let error = user.environment().write(user.repo.path()).unwrap_err();
+    assert!(error.to_string().contains("`--force`"), "{error}");
+    user.init("qa --force");
+    assert_eq!(user.settings("qa-dub1")["AWS_REGION"], "eu-west-2");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn init_accepts_the_url_that_gitlab_shows_and_says_what_ci_needs() {
+    let user = User::with("trial");
+    let ran = user.run("init qa --no-lock --ci gitlab --git-url git@gitlab.com:acme/infra.git");
+    assert_eq!(
+        user.yaml(FILE)["git_url"],
+        "ssh://git@gitlab.com/acme/infra.git"
+    );
+    assert!(
+        ran.err.contains("`ci.runner`") && !ran.err.contains("`include`"),
+        "{ran:?}"
+    );
+    user.repo.write(".gitlab-ci.yml", "stages: [test]\n");
+    let ran = user.run("init qa --no-lock --set ci.deploy=true");
+    assert!(
+        ran.err.contains("protect the repository") && ran.err.contains("`include`"),
+        "{ran:?}"
+    );
+}

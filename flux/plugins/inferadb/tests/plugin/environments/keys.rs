@@ -20,7 +20,12 @@ fn each_key_reaches_an_object() {
         .iter()
         .map(|(key, case)| format!(" --set {key}={}", case[0]))
         .collect();
-    user.init(&format!("qa{options}"));
+    user.init(&format!("qa --force{options}"));
+    user.edit(
+        "apps/qa/kustomization.yaml",
+        "resources: []",
+        "configMapGenerator: [{name: app, namespace: shop}]",
+    );
     user.validates();
     let after = user.objects("qa-fra1");
     let mut ignored = cases();

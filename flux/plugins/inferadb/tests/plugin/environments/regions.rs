@@ -108,9 +108,7 @@ fn only_a_failover_changes_roles() {
     let user = User::with("production");
     user.init("qa --region eu-west-1");
     // This process can reach neither the release nor the user's cache.
-    for file in user.environment().with_active_region("dub1").unwrap() {
-        file.write(user.repo.path()).unwrap();
-    }
+    user.fail_over("dub1");
     assert_eq!(user.settings("qa-dub1")["DATABASE_ROLE"], "active");
     assert_eq!(user.settings("qa-fra1")["DATABASE_ROLE"], "standby");
     assert_eq!(user.settings("qa-fra1")["ACTIVE_REGION_DNS"], "10.220.0.10");

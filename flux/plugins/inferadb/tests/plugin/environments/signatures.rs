@@ -14,10 +14,34 @@ fn only_what_a_region_held_as_a_standby_is_exempt() {
     assert_eq!(user.settings("qa-fra1")["SIGNATURE_ACTION"], "Deny");
     assert_eq!([held("fra1"), held("dub1")], [json!(""), json!(both)]);
 
-    for file in user.environment().with_active_region("dub1").unwrap() {
-        file.write(user.repo.path()).unwrap();
-    }
+    user.fail_over("dub1");
     assert_eq!([held("fra1"), held("dub1")], [both, both]);
     user.init("qa --image-tag engine=v2");
     assert_eq!(held("dub1"), "ghcr.io/acme/control:v1");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_failover_ignores_pending_tags_and_typos() {
+    let user = User::with("production");
+    user.init("qa --region eu-west-1 --image-tag v1");
+    user.product.commit();
+    let ran = user.run(&format!(
+        "init qa --no-lock --image-tag v2 --set release={}",
+        user.release()
+    ));
+    assert!(
+        ran.code == 0 && ran.err.contains("qa-dub1 still follows release"),
+        "{ran:?}"
+    );
+    user.edit("environments/qa.yaml", "\nemail:", "\nemial:");
+    user.fail_over("dub1");
+    let verified = ["ghcr.io/acme/engine:v1", "ghcr.io/acme/control:v1"];
+    assert_eq!(
+        user.yaml("environments/qa.roles.yaml")["held_images"],
+        json!(verified)
+    );
+    for cluster in ["qa-dub1", "qa-fra1"] {
+        assert_eq!(user.settings(cluster)["HELD_IMAGES"], verified.join(","));
+    }
 }

@@ -139,6 +139,13 @@ impl User {
         Objects(serde_saphyr::from_multiple(&text).unwrap())
     }
 
+    /// Changes the files as `failover` does.
+    pub(super) fn fail_over(&self, region: &str) {
+        for file in Environment::with_active_region(self.repo.path(), "qa", region).unwrap() {
+            file.write(self.repo.path()).unwrap();
+        }
+    }
+
     pub(super) fn environment(&self) -> Environment {
         Environment::open(self.repo.path(), "qa").unwrap()
     }

@@ -109,6 +109,10 @@ pub struct InitArgs {
     /// Set any key of the file to a value in YAML; can be repeated. `null` removes the key
     #[arg(long, value_name = "KEY.KEY=VALUE")]
     set: Vec<String>,
+    /// Also change keys that existing clusters depend on, such as the account or a CIDR block. Use
+    /// it only if no cluster runs from the environment's files
+    #[arg(long)]
+    pub(super) force: bool,
     /// Write no lock files, so that neither Terraform nor its providers are needed
     #[arg(long)]
     pub(super) no_lock: bool,
@@ -204,7 +208,7 @@ impl InitArgs {
             ("gcp_project", json!(self.gcp_project)),
             ("gcp_billing_account", json!(self.gcp_billing_account)),
             ("digitalocean_team", json!(self.digitalocean_team)),
-            ("git_url", json!(self.git_url)),
+            ("git_url", json!(self.git_url.as_deref().map(with_scheme))),
             ("image_repository", json!(self.image_repository)),
             ("private_registry", json!(self.private_registry)),
             ("image_signer", json!(self.image_signer)),
@@ -221,6 +225,14 @@ impl InitArgs {
             ("tailscale", json!(self.no_tailscale.then_some(false))),
         ];
         values.into_iter()
+    }
+}
+
+/// Converts `git@HOST:PATH`, which Git hosts show but Flux does not accept.
+fn with_scheme(url: &str) -> String {
+    match url.split_once(':') {
+        Some((host, path)) if host.contains('@') => format!("ssh://{host}/{path}"),
+        _ => url.to_owned(),
     }
 }
 

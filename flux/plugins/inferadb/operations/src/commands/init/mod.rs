@@ -31,8 +31,12 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     questions::complete(&root, args, &mut draft).await?;
     args.choose_ci(&mut draft).await?;
 
+    let is_forced = args.force;
     let (draft, environment, obsolete) = blocking(move || {
         let environment = draft.environment()?;
+        if !is_forced {
+            environment.check_fixed_keys()?;
+        }
         let obsolete = environment.obsolete_files()?;
         Ok((draft, environment, obsolete))
     })
@@ -40,8 +44,15 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     confirm_exposure(&environment, &previous, &draft, args.yes).await?;
     confirm_deletions(&environment, &obsolete, args.yes).await?;
 
+    let ci = draft.get("ci").clone();
     let folder = root.clone();
     let mut changed = blocking(move || Ok(draft.save(&folder)?)).await?;
+    for warning in environment.pending_warnings() {
+        print_warning(&warning);
+    }
+    if *previous.get("ci") != ci {
+        explain_ci(&environment);
+    }
     check_gitlab_include(&root, &changed).await;
     if environment.profile().is_on_cloud() && !args.no_lock {
         let deployment = Deployment::open(root, environment.name()).await?;
@@ -148,12 +159,35 @@ async fn confirm_deletions(
     Ok(())
 }
 
+fn explain_ci(environment: &Environment) {
+    let settings = environment.settings();
+    let Some(ci) = &settings.ci else { return };
+    if ci.deploy {
+        print_warning(
+            "every branch can assume CI's roles until you protect the repository: docs/ci.md",
+        );
+    } else {
+        print_note("CI only validates and compares. To let it plan and apply, see docs/ci.md.");
+    }
+    let is_published = settings
+        .release
+        .pinned()
+        .is_some_and(|release| release.downloads.is_some());
+    if !is_published && ci.runner.is_none() {
+        print_warning(
+            "CI cannot download an unpublished release. Set `ci.runner` to a runner that has it, \
+             or pass `--ci none`",
+        );
+    }
+}
+
 /// An existing `.gitlab-ci.yml` stays as it is, so the new jobs might never run.
 async fn check_gitlab_include(root: &Path, changed: &[String]) {
     let folder = ".gitlab/ci/";
     if let Some(jobs) = changed.iter().find(|path| path.starts_with(folder))
         && let Ok(pipeline) = tokio::fs::read_to_string(root.join(".gitlab-ci.yml")).await
-        && !pipeline.contains(&format!("{folder}inferadb-"))
+        && !pipeline.contains(&format!("{folder}*"))
+        && !pipeline.contains(jobs)
     {
         print_note(&format!(
             "add `{jobs}` to `include` in your .gitlab-ci.yml."

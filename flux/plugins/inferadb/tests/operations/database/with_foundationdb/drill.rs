@@ -8,7 +8,7 @@ fn prepare(world: &World) {
     let workspace = &world.fork.workspace;
     staging::create(workspace);
     workspace
-        .run("init staging --set bucket_prefix=missing")
+        .run("init staging --force --set bucket_prefix=missing")
         .exits(0);
     world
         .run("drill staging --dry-run")
