@@ -81,8 +81,8 @@ pub(super) fn name_of(region: &str) -> String {
     let Some((area, rest)) = region.split_once('-') else {
         return region.to_owned();
     };
-    let directions = ["north", "south", "east", "west", "central"];
-    let rest = directions.iter().fold(rest.replace('-', ""), |rest, word| {
+    let words = ["north", "south", "east", "west", "central", "gov"];
+    let rest = words.iter().fold(rest.replace('-', ""), |rest, word| {
         rest.replace(word, &word[..1])
     });
     format!("{area:.2}{rest}")

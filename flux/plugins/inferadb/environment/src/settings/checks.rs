@@ -252,14 +252,14 @@ fn check_placement(name: &str, settings: &Settings, region: &Region) -> Checked 
         "the backups would be lost with the region. Set `backup_replica_region` to another AWS \
          region.",
     )?;
-    let is_in_china = |name: &str| name.starts_with("cn-");
-    let home = settings.state_regions.first().map(|name| is_in_china(name));
+    let partition = |name: &str| ["cn-", "eusc-", "us-gov-"].map(|start| name.starts_with(start));
+    let home = settings.state_regions.first().map(|name| partition(name));
     require(
         region
             .aws_region()
             .into_iter()
             .chain(replica)
-            .all(|name| Some(is_in_china(name)) == home),
+            .all(|name| Some(partition(name)) == home),
         &at("region"),
         "an account cannot use regions in different AWS partitions. Choose another region.",
     )?;

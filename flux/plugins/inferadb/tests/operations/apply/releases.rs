@@ -2,7 +2,7 @@
 
 use super::production::Production;
 
-/// Somebody else pushes just before the first commit for a release.
+/// Someone else pushes just before the first commit for a release.
 const RACE: &str = r"#!/bin/sh -e
 read _ new _ old || exit 0
 [ $new != $old ] || exit 0
