@@ -63,7 +63,7 @@ jobs:
           service_account: ${{ vars.GCP_SERVICE_ACCOUNT }}
       # It fails while the region of another drill exists, which the last step must not delete.
       - id: check
-        run: flux-inferadb drill --dry-run
+        run: flux-inferadb drill staging --dry-run
         env:
           GIT_PASSWORD: ${{ secrets.GIT_PASSWORD }}
           GIT_PRIVATE_KEY: ${{ secrets.GIT_PRIVATE_KEY }}
@@ -72,7 +72,7 @@ jobs:
           SPACES_ACCESS_KEY_ID: ${{ secrets.SPACES_ACCESS_KEY_ID }}
           SPACES_SECRET_ACCESS_KEY: ${{ secrets.SPACES_SECRET_ACCESS_KEY }}
           TF_VAR_digitalocean_controller_token: ${{ secrets.DIGITALOCEAN_CONTROLLER_TOKEN }}
-      - run: flux-inferadb drill --yes | tee >(sed 's/^/    /' >>"$GITHUB_STEP_SUMMARY")
+      - run: flux-inferadb drill staging --yes | tee >(sed 's/^/    /' >>"$GITHUB_STEP_SUMMARY")
         shell: bash # with pipefail
         timeout-minutes: 170 # leaves time to clean up
         env:
@@ -84,7 +84,7 @@ jobs:
           SPACES_SECRET_ACCESS_KEY: ${{ secrets.SPACES_SECRET_ACCESS_KEY }}
           TF_VAR_digitalocean_controller_token: ${{ secrets.DIGITALOCEAN_CONTROLLER_TOKEN }}
       - if: (failure() || cancelled()) && steps.check.outcome == 'success'
-        run: flux-inferadb drill --clean-up --yes
+        run: flux-inferadb drill staging --clean-up --yes
         env:
           DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_TOKEN }}
           SPACES_ACCESS_KEY_ID: ${{ secrets.SPACES_ACCESS_KEY_ID }}

@@ -210,10 +210,10 @@ fn the_drill_cleans_up_only_after_its_own_checks() {
     let workflow = crate::tree::yaml(".github/workflows/dr-drill.yaml");
     let steps = workflow["jobs"]["drill"]["steps"].as_array().unwrap();
     let step = |command: &str| steps.iter().find(|step| step["run"] == command).unwrap();
-    let id = step("flux-inferadb drill --dry-run")["id"]
+    let id = step("flux-inferadb drill staging --dry-run")["id"]
         .as_str()
         .unwrap();
-    let condition = step("flux-inferadb drill --clean-up --yes")["if"]
+    let condition = step("flux-inferadb drill staging --clean-up --yes")["if"]
         .as_str()
         .unwrap();
     assert!(

@@ -3,11 +3,10 @@
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::workspace::Install;
 use regex::Regex;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
-use crate::fixtures;
 use crate::page::commands;
-use crate::tree::{Tree, directories, files, read};
+use crate::tree::{Tree, directories, read};
 
 const ACCOUNT: &str = "accounts/staging";
 const OTHER_ACCOUNT: &str = "accounts/production";
@@ -19,7 +18,7 @@ async fn fail_and_recover(tree: &Tree) {
     // The other resources would only add waiting.
     tree.apply(
         ACCOUNT,
-        &["-target=module.state_backend.aws_s3_bucket.this"],
+        &["-target=module.account.module.state_backend[\"us-east-1\"].aws_s3_bucket.this"],
     )
     .await
     .fails()
@@ -34,7 +33,8 @@ async fn fail_and_recover(tree: &Tree) {
     let untaint = documented
         .iter()
         .find(|command| command.starts_with("terraform untaint "))
-        .expect("the README has no remedy");
+        .expect("the README has no remedy")
+        .replace('\'', "");
     tree.run(ACCOUNT, &untaint.split(' ').skip(1).collect::<Vec<_>>())
         .await
         .succeeds();
@@ -47,9 +47,9 @@ async fn assert_protected(tree: &Tree) {
         .fails()
         .says(&["prevent_destroy", "cannot be destroyed"]);
     for kept in [
-        "module.state_backend.aws_kms_key.this",
-        "module.state_backend.aws_s3_bucket.this",
-        "module.zone[0].aws_route53_zone.this",
+        "module.account.module.state_backend[\"us-east-1\"].aws_kms_key.this",
+        "module.account.module.state_backend[\"us-east-1\"].aws_s3_bucket.this",
+        "module.account.module.zone[0].aws_route53_zone.this",
     ] {
         tree.destroy(ACCOUNT, &[&format!("-target={kept}")])
             .await
@@ -59,73 +59,65 @@ async fn assert_protected(tree: &Tree) {
 }
 
 async fn assert_refuses_another_environment(tree: &Tree) {
-    tree.get(OTHER_ACCOUNT).await;
-    let bucket = "-var=state_bucket=inferadb-other-states";
-    tree.plan(OTHER_ACCOUNT, &[bucket]).await.fails().says(&[
+    tree.adopt("production").await;
+    tree.plan(OTHER_ACCOUNT, &[]).await.fails().says(&[
         "already has another environment",
         "the IAM role inferadb-",
         "shared_account",
     ]);
-    tree.plan(
-        OTHER_ACCOUNT,
-        &[bucket, "-var=shared_account=true", "-var=zone=example.org"],
-    )
-    .await
-    .has_changes();
+    tree.configure("production", &json!({ "shared_account": true }));
+    tree.plan(OTHER_ACCOUNT, &[]).await.has_changes();
+}
+
+/// Its last state may be all that is left of a region.
+async fn assert_keeps_the_bucket_of_a_removed_region(tree: &Tree) {
+    tree.configure(
+        "staging",
+        &json!({ "regions.sfo1": null, "state_regions": ["us-east-1"] }),
+    );
+    tree.plan(ACCOUNT, &[])
+        .await
+        .fails()
+        .says(&["cannot be destroyed", "us-west-2"]);
+    tree.configure(
+        "staging",
+        &json!({ "state_regions": ["us-east-1", "us-west-2"] }),
+    );
+    tree.plan(ACCOUNT, &[]).await.is_empty_plan();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs terraform, aws, terraform-provider-aws"]
 async fn create_protect_and_destroy() {
     let tree = Tree::with_aws(Kind::Terraform, Install::Nothing).await;
-    let values = "state_bucket = \"inferadb-test-states\"\nzone = \"example.com\"\n\
-                  activate_cost_tag = true\n\
-                  delegations = { \"dev.example.com\" = [\"ns-1.awsdns-00.com\"] }\n";
-    std::fs::write(
-        tree.path()
-            .join("terraform")
-            .join(ACCOUNT)
-            .join(fixtures::FILE),
-        values,
-    )
-    .unwrap();
+    let values = json!({
+        "domain": "example.com",
+        "activate_cost_tag": true,
+        "delegations": { "dev.example.com": ["ns-1.awsdns-00.com"] },
+    });
+    tree.adopt("staging").await;
+    tree.configure("staging", &values);
     tree.use_cost_tag().await;
-    tree.get(ACCOUNT).await;
     fail_and_recover(&tree).await;
     tree.apply(ACCOUNT, &[]).await.succeeds();
     assert_eq!(tree.cost_tag_status().await, "Active");
+    assert_eq!(tree.count("budget").await, 1);
     assert_refuses_another_environment(&tree).await;
     assert_protected(&tree).await;
     tree.plan(ACCOUNT, &[]).await.is_empty_plan();
+    assert_keeps_the_bucket_of_a_removed_region(&tree).await;
     tree.allow_destroy();
     tree.destroy(ACCOUNT, &[]).await.succeeds();
     tree.assert_empty().await;
 }
 
-#[test]
-fn accounts_only_differ_in_their_values() {
-    for account in directories("terraform/accounts") {
-        let directory = format!("terraform/accounts/{account}");
-        let first = format!("terraform/{ACCOUNT}");
-        assert_eq!(files(&directory), files(&first));
-        for file in files(&directory)
-            .iter()
-            .filter(|file| !file.ends_with(".tfvars"))
-        {
-            assert_eq!(
-                read(&format!("{directory}/{file}")),
-                read(&format!("{first}/{file}")),
-                "{directory}/{file}"
-            );
-        }
-    }
-}
-
 /// A role can only use what both its policy and its boundary allow.
 #[test]
 fn the_boundary_allows_the_actions_of_every_role() {
-    let boundary: Json =
-        serde_json::from_str(&read("terraform/accounts/permissions-boundary.json.tftpl")).unwrap();
+    let boundary: Json = serde_json::from_str(&read(
+        "terraform/modules/account/permissions-boundary.json.tftpl",
+    ))
+    .unwrap();
     let has = |effect: &str, action: &str| {
         let statements = boundary["Statement"].as_array().unwrap().iter();
         let mut statements = statements.filter(|it| {
@@ -146,8 +138,8 @@ fn the_boundary_allows_the_actions_of_every_role() {
     };
     let modules = directories("terraform/modules")
         .into_iter()
-        // Its policy is that of a bucket in another account.
-        .filter(|module| module != "fdb-backup-replica")
+        // CI's roles have no boundary, and the other policy is that of a bucket in another account.
+        .filter(|module| module != "ci-roles" && module != "fdb-backup-replica")
         .map(|module| format!("terraform/modules/{module}/main.tf"));
     let provider = [
         "integration/control-plane-policy.json",

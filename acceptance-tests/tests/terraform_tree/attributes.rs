@@ -8,8 +8,9 @@ use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
+use crate::keys::schema_keys;
 use crate::layers::{Layer, Path};
-use crate::tree::{directories, read};
+use crate::tree::read;
 
 const OMISSIONS: &str = "acceptance-tests/tests/terraform_tree/omissions.yaml";
 
@@ -62,10 +63,7 @@ fn arguments(schema: &Json) -> Vec<Path> {
 fn gaps(schemas: &Json) -> BTreeSet<(String, String)> {
     assert_eq!(schemas.as_object().unwrap().len(), RESOURCES.len());
     let stack = Layer::read("modules/regional-stack");
-    let environments: Vec<_> = directories("terraform/environments")
-        .into_iter()
-        .map(|name| (Layer::read(&format!("environments/{name}")), name))
-        .collect();
+    let keys = schema_keys();
     let mut gaps = BTreeSet::new();
     for (resource, module_name, call) in RESOURCES {
         let module = Layer::read(&format!("modules/{module_name}"));
@@ -80,16 +78,9 @@ fn gaps(schemas: &Json) -> BTreeSet<(String, String)> {
                 add("regional-stack");
                 continue;
             };
-            for (environment, name) in &environments {
-                // Some environments create their regions themselves.
-                let input = if environment.call(call).is_some() {
-                    environment.input_for(call, &in_module)
-                } else {
-                    environment.input_for("stack", &in_stack)
-                };
-                if input.is_none() {
-                    add(name);
-                }
+            let key = in_stack.join(".");
+            if !keys.contains(&key) && !keys.contains(&format!("regions.{key}")) {
+                add("environment");
             }
         }
     }

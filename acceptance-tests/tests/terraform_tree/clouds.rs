@@ -1,97 +1,49 @@
 //! Follows `docs/choosing-clouds.md`: production with a region on Google Cloud, and staging on
 //! DigitalOcean.
 
-use std::fs;
 use std::net::TcpListener;
 
 use acceptance_tests::terraform::Kind;
-use inferadb_environment::{Environment, Values};
+use clouds::ProviderType;
 use sandbox::digitalocean::Contract;
 use serde_json::{Value as Json, json};
-use test_support::repository;
 
 use crate::environments::{
-    PRODUCTION, STAGING, assert_failover, delete_etcd_snapshots, enable_etcd_snapshots,
+    DRILL, NYC1, SFO1, STAGING, assert_failover, delete_etcd_snapshots, enable_etcd_snapshots,
     ingress_address, pool_sizes, start, wait_for_dns,
 };
 use crate::roles::{
     assert_backup_agents_get_a_session, assert_limited_permissions, assert_reads_the_other_replica,
     of_type,
 };
-use crate::tree::{Tree, copy, read};
-use crate::{fixtures, settings};
+use crate::settings;
+use crate::tree::{Tree, read};
 
-/// Changes the source of a region's module, and writes what `flux inferadb init` generates, apart
-/// from the backend.
 async fn choose_cloud(
     tree: &Tree,
-    directory: &str,
-    [region, cloud]: [&str; 2],
-    option: (&str, Json),
+    [environment, region]: [&str; 2],
+    cloud: ProviderType,
+    (key, value): (&str, Json),
 ) {
     TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
-    let source = |cloud: &str| format!("source = \"../../regions/{region}/{cloud}\"");
-    let page = read("docs/choosing-clouds.md");
-    assert!(
-        page.contains(&source(cloud))
-            && page.contains(&format!("--{} ", option.0.replace('_', "-")))
+    assert!(read("docs/choosing-clouds.md").contains(&format!("--{} ", key.replace('_', "-"))));
+    tree.configure(
+        environment,
+        &json!({ key: value, "deletion_protection": false }),
     );
-    tree.replace(
-        &format!("terraform/{directory}/regions.tf"),
-        &[(&source("aws"), &source(cloud))],
-    );
-
-    copy(
-        &repository().join("flux/clusters"),
-        &tree.path().join("flux/clusters"),
-    );
-    let (name, zone) = fixtures::ZONES
-        .into_iter()
-        .find(|(name, _)| directory.ends_with(name))
-        .unwrap();
-    let environment = Environment::open(&tree.path(), name).unwrap();
-    let mut values = Values::default();
-    for (key, value) in [
-        ("account", json!("123456789012")),
-        ("email", json!("team@example.com")),
-        option,
-    ] {
-        values.set(&environment, key, value).unwrap();
-    }
-    for file in environment
-        .generated_files(&values)
-        .unwrap()
-        .iter()
-        .filter(|file| !file.path.ends_with("/backend.tf"))
-    {
-        file.write(&tree.path()).unwrap();
-    }
-    let formatted = tree.run(directory, &["fmt", "-check", "-no-color"]).await;
-    assert_eq!(formatted.code, Some(0), "{}", formatted.stdout);
-    let own = fixtures::values(zone) + "deletion_protection = false\n";
-    fs::write(
-        tree.path()
-            .join("terraform")
-            .join(directory)
-            .join("sandbox.auto.tfvars"),
-        own,
-    )
-    .unwrap();
-    tree.get(directory).await;
+    tree.move_region(environment, region, cloud);
+    tree.adopt(environment).await;
 }
 
 /// Asserts that Flux has the settings of a region on another cloud, and that its pods can use AWS.
 /// Returns its resources.
-async fn assert_uses_aws(tree: &Tree, directory: &str, region: &str) -> Vec<Json> {
-    let output = &tree.output(directory, "cluster_settings").await[region];
-    let resources = tree.resources(directory, region).await;
-    settings::assert_same(
-        output,
-        settings::read(&tree.path(), output["CLUSTER_NAME"].as_str().unwrap()),
-    );
+async fn assert_uses_aws(tree: &Tree, directory: &str, cluster: &str) -> Vec<Json> {
+    let output = &json!(settings::read(&tree.path(), cluster));
+    let resources = tree.resources(directory).await;
+    settings::assert_describe(&tree.path(), &resources);
     assert_limited_permissions(&resources);
     assert_backup_agents_get_a_session(tree, &resources, output).await;
-    let roles = &tree.output(directory, "roles").await[region];
+    let roles = &tree.output(directory, "roles").await;
     for workload in [
         "ebs-csi-driver",
         "cluster-autoscaler",
@@ -108,27 +60,32 @@ async fn assert_uses_aws(tree: &Tree, directory: &str, region: &str) -> Vec<Json
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow, needs terraform, aws, terraform-provider-aws, gcp, terraform-provider-google, aws-cli, jq, root, machinery"]
 async fn production_on_aws_and_google() {
-    let mut tree = start(Kind::Terraform).await;
+    let mut tree = start(Kind::Terraform, "production").await;
     tree.add_provider("google", Kind::Terraform).await;
     choose_cloud(
         &tree,
-        PRODUCTION,
-        ["sfo1", "gcp"],
+        ["production", "sfo1"],
+        ProviderType::Gcp,
         ("gcp_project", json!("inferadb-sandbox")),
     )
     .await;
     enable_etcd_snapshots(&tree).await;
-    tree.apply(PRODUCTION, &[]).await.succeeds();
+    for root in [NYC1, SFO1] {
+        tree.apply(root, &[]).await.succeeds();
+    }
 
-    let regions = tree.output(PRODUCTION, "regions").await;
+    let regions = json!({
+        "nyc1": tree.output(NYC1, "region").await,
+        "sfo1": tree.output(SFO1, "region").await,
+    });
     assert_eq!(
         regions["nyc1"]["region_id"],
         "production/aws/us-east-1/nyc1"
     );
     assert_eq!(regions["sfo1"]["region_id"], "production/gcp/us-west1/sfo1");
     assert_eq!(pool_sizes(&regions["sfo1"]), pool_sizes(&regions["nyc1"]));
-    let nyc1 = tree.resources(PRODUCTION, "nyc1").await;
-    let sfo1 = assert_uses_aws(&tree, PRODUCTION, "sfo1").await;
+    let nyc1 = tree.resources(NYC1).await;
+    let sfo1 = assert_uses_aws(&tree, SFO1, "prod-sfo1").await;
     assert_reads_the_other_replica(&nyc1, &sfo1);
     assert_reads_the_other_replica(&sfo1, &nyc1);
     let cluster = of_type(&sfo1, "inferadb_cluster").next().unwrap();
@@ -152,15 +109,19 @@ async fn production_on_aws_and_google() {
         networks["items"][0]["mtu"].as_u64().unwrap() >= 1340 + 50 + 95,
         "{networks}"
     );
-    let router = json!("module.gcp_tailscale.google_compute_instance.this");
+    let router = json!("module.routers.google_compute_instance.this");
     assert!(
         cluster["depends_on"].as_array().unwrap().contains(&router),
         "the cluster does not wait for the routers"
     );
-    tree.plan(PRODUCTION, &[]).await.is_empty_plan();
+    for root in [NYC1, SFO1] {
+        tree.plan(root, &[]).await.is_empty_plan();
+    }
 
-    assert_failover(&tree, &regions).await;
-    tree.destroy(PRODUCTION, &[]).await.succeeds();
+    assert_failover(&tree).await;
+    for root in [NYC1, SFO1] {
+        tree.destroy(root, &[]).await.succeeds();
+    }
     delete_etcd_snapshots(&tree).await;
     tree.assert_empty().await;
     assert_eq!(tree.sandbox.gcp().violations(), Vec::<String>::new());
@@ -170,7 +131,7 @@ async fn production_on_aws_and_google() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow, needs terraform, aws, terraform-provider-aws, aws-cli, jq, root, machinery, schemas"]
 async fn staging_on_digitalocean() {
-    let mut tree = start(Kind::Terraform).await;
+    let mut tree = start(Kind::Terraform, "staging").await;
     let contract = Contract::read(&test_support::schemas()).unwrap();
     let contract = tree.sandbox.digitalocean().check_against(contract);
     tree.set("TF_VAR_digitalocean_controller_token", "dop_v1_controller");
@@ -182,22 +143,22 @@ async fn staging_on_digitalocean() {
         .take();
     choose_cloud(
         &tree,
-        STAGING,
-        ["nyc1", "digitalocean"],
+        ["staging", "nyc1"],
+        ProviderType::DigitalOcean,
         ("digitalocean_team", team),
     )
     .await;
     let applied = tree.apply(STAGING, &[]).await.succeeds();
     assert!(!applied.stdout.contains("dop_v1_controller"));
 
-    let region = &tree.output(STAGING, "regions").await["nyc1"];
+    let region = &tree.output(STAGING, "region").await;
     assert_eq!(region["region_id"], "staging/digitalocean/nyc1/nyc1");
     assert_eq!(
         json!(pool_sizes(region)),
         json!({ "control-plane": 3, "database": 3, "general": 2, "stateless": 2 })
     );
     wait_for_dns(&tree, "api.staging.inferadb.com", ingress_address(region)).await;
-    assert_uses_aws(&tree, STAGING, "nyc1").await;
+    assert_uses_aws(&tree, STAGING, "staging-nyc1").await;
     tree.plan(STAGING, &[]).await.is_empty_plan();
 
     // Whoever replaces the keys can assume every role, so the next plan must restore them.
@@ -206,18 +167,12 @@ async fn staging_on_digitalocean() {
         "boto3.client('s3').put_object(Bucket='{bucket}', Key='openid/v1/jwks', Body=b'x')"
     ))
     .await;
-    let drill = tree
-        .plan(STAGING, &["-var-file=drill.tfvars"])
-        .await
-        .has_changes();
-    let others: Vec<_> = drill
-        .planned()
-        .into_iter()
-        .filter(|(address, _)| !address.contains("sfo1"))
-        .collect();
+    tree.plan(DRILL, &[]).await.has_changes();
+    let plan = tree.plan(STAGING, &[]).await.has_changes();
+    let changes: Vec<_> = plan.planned().into_iter().collect();
     assert!(
-        matches!(others.as_slice(), [(address, _)] if address.contains("jwks")),
-        "{others:?}"
+        matches!(changes.as_slice(), [(address, _)] if address.contains("jwks")),
+        "{changes:?}"
     );
 
     tree.destroy(STAGING, &[]).await.succeeds();

@@ -3,11 +3,14 @@
 
 use std::fmt::Write as _;
 
-use clouds::ProviderType;
-use inferadb_environment::{self as environment, Backups, CostItem, Environment, Pool, Values};
+use inferadb_environment::{
+    self as environment, Backups, CostItem, Draft, Environment, Pool, Size,
+};
+use serde_json::json;
 use test_support::repository;
 
 use crate::generated::assert_up_to_date;
+use crate::roots::{move_region, set_all};
 use crate::tree::read;
 
 const PAGE: &str = "docs/cost-estimation.md";
@@ -20,6 +23,7 @@ struct Estimate {
     costs: environment::Estimate,
     regions: f64,
     budget: f64,
+    nat_gateways: f64,
     vcpus: f64,
     spot_vcpus: f64,
 }
@@ -32,13 +36,15 @@ impl Estimate {
 
 fn estimate(column: &str) -> Estimate {
     let mut words = column.split(' ');
-    let environment = Environment::open(repository(), words.next().unwrap()).unwrap();
-    let mut values = Values::default();
-    if let Some(size) = words.next() {
-        values.set(&environment, "size", size.into()).unwrap();
+    let mut draft = Draft::open(repository(), words.next().unwrap())
+        .unwrap()
+        .unwrap();
+    if words.next() == Some("small") {
+        draft.set_size(Size::Small).unwrap();
     }
-    let clouds = vec![ProviderType::Aws; environment.regions().len()];
-    let costs = environment.estimate_on(&values, &clouds).unwrap();
+    let environment = draft.environment().unwrap();
+    let region = &environment.regions()[0];
+    let costs = environment.estimate().unwrap();
     let prices = environment.prices().unwrap();
     assert_eq!(
         costs.unpriced,
@@ -52,15 +58,22 @@ fn estimate(column: &str) -> Estimate {
                 .unwrap()
         };
         environment
-            .pools(&values, ProviderType::Aws)
+            .pools(region)
             .iter()
             .map(|pool| nodes(pool) * of_node(pool))
             .sum()
     };
     Estimate {
         costs,
-        regions: environment.regions().iter().map(|_| 1.0).sum(),
-        budget: environment.size(&values).monthly_limit.unwrap(),
+        regions: environment.permanent_regions().map(|_| 1.0).sum(),
+        budget: environment
+            .settings()
+            .costs
+            .as_ref()
+            .unwrap()
+            .monthly_limit
+            .into(),
+        nat_gateways: environment.nat_gateways(region),
         vcpus: vcpus(|pool| pool.on_demand[1]),
         spot_vcpus: vcpus(|pool| pool.spot[1]),
     }
@@ -130,23 +143,31 @@ fn limits_table(estimates: &[Estimate]) -> String {
         row("vCPUs of Spot Instances in each region, at most", |it| {
             it.spot_vcpus
         }),
-        row("Elastic IP addresses in each region", |it| {
-            it.costs.nat_gateways
-        }),
+        row("Elastic IP addresses in each region", |it| it.nat_gateways),
     ]
     .concat()
 }
 
 fn clouds_table() -> String {
+    let accounts = json!({
+        "admin_cidrs": ["203.0.113.7/32"],
+        "public_endpoint": false,
+        "digitalocean_team": "5df3e300-4a17-4e24-8b7c-20ca6c9fc25b",
+        "gcp_project": "example",
+    });
     let mut table = "| environment | clouds of its regions | instances, $ | total, $ |\n| --- | \
                      --- | --- | --- |\n"
         .to_owned();
-    for (name, first) in [("staging", None), ("production", Some("aws"))] {
-        let environment = Environment::open(repository(), name).unwrap();
+    for (name, first, region) in [
+        ("staging", None, "nyc1"),
+        ("production", Some("aws"), "sfo1"),
+    ] {
         for cloud in ["aws", "gcp", "digitalocean"] {
             let clouds: Vec<&str> = first.into_iter().chain([cloud]).collect();
-            let types: Vec<ProviderType> = clouds.iter().map(|it| it.parse().unwrap()).collect();
-            let costs = environment.estimate_on(&Values::default(), &types).unwrap();
+            let mut draft = Draft::open(repository(), name).unwrap().unwrap();
+            set_all(&mut draft, &accounts);
+            move_region(&mut draft, region, cloud.parse().unwrap());
+            let costs = draft.environment().unwrap().estimate().unwrap();
             assert_eq!(
                 costs.unpriced,
                 Vec::<String>::new(),

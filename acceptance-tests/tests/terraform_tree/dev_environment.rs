@@ -8,15 +8,18 @@ use std::time::{Duration, Instant};
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
+use inferadb_environment::Draft;
 use sandbox::cli_config::ADDRESS;
 use sandbox::docker_engine::DockerEngine;
 use sandbox::ledger::Ledger;
+use serde_json::{Value as Json, json};
 use test_support::repository;
 
+use crate::roots::set_all;
 use crate::settings;
 use crate::tree::{TreeCopy, copy};
 
-const DEV: &str = "environments/dev";
+const DEV: &str = "environments/dev/local";
 
 fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| {
@@ -79,6 +82,16 @@ fn free_ports() -> [u16; 2] {
     listeners.map(|listener| listener.local_addr().unwrap().port())
 }
 
+/// Returns the keys for simulated nodes behind free ports.
+fn simulated_region() -> Json {
+    let [http, https] = free_ports();
+    json!({
+        "regions.local.image": variable("INFERADB_TEST_TALOS_IMAGE"),
+        "regions.local.load_balancer_image": variable("INFERADB_TEST_PROXY_IMAGE"),
+        "regions.local.ports": { "80": http, "443": https },
+    })
+}
+
 /// Opens the engine for nodes that are simulated, and so need no control groups.
 fn open_engine() -> DockerEngine {
     let socket = variable("INFERADB_TEST_DOCKER_HOST");
@@ -96,17 +109,7 @@ fn open_engine() -> DockerEngine {
 async fn creates_and_destroys_the_environment() {
     let _turn = take_turn();
     let engine = open_engine();
-    let environment = vec![
-        ("DOCKER_HOST".to_owned(), engine.host()),
-        (
-            "TF_VAR_talos_image".to_owned(),
-            variable("INFERADB_TEST_TALOS_IMAGE"),
-        ),
-        (
-            "TF_VAR_load_balancer_image".to_owned(),
-            variable("INFERADB_TEST_PROXY_IMAGE"),
-        ),
-    ];
+    let environment = vec![("DOCKER_HOST".to_owned(), engine.host())];
     let tree = TreeCopy::new(
         Workspace::new(
             Tool::find(Kind::Terraform).unwrap(),
@@ -115,20 +118,12 @@ async fn creates_and_destroys_the_environment() {
         )
         .unwrap(),
     );
-    let [http, https] = free_ports();
-    let default_region = "cidr_block = \"10.5.0.0/16\"";
-    let with_free_ports =
-        format!("{default_region}, ports = {{ \"80\" = {http}, \"443\" = {https} }}");
-    tree.replace(
-        &format!("terraform/{DEV}/terraform.tfvars"),
-        &[(default_region, &with_free_ports)],
-    );
+    tree.configure("dev", &simulated_region());
     tree.get(DEV).await;
     assert_eq!(existing_objects(), Vec::<String>::new());
 
     tree.apply(DEV, &[]).await.succeeds();
-    let regions = tree.output(DEV, "regions").await;
-    let local = &regions["local"];
+    let local = tree.output(DEV, "region").await;
     assert_eq!(local["cluster_id"], "dev/docker/local/local/dev-local");
     assert!(
         local["endpoint"]
@@ -142,10 +137,7 @@ async fn creates_and_destroys_the_environment() {
         2,
         "a control-plane node and a worker"
     );
-    assert_eq!(
-        tree.output(DEV, "cluster_settings").await["local"],
-        serde_json::json!(settings::committed("dev-local"))
-    );
+    settings::assert_describe(&tree.path(), &tree.resources(DEV).await);
     tree.plan(DEV, &[]).await.is_empty_plan();
 
     let again = tree.apply(DEV, &[]).await.succeeds();
@@ -167,35 +159,25 @@ fn runs_the_documented_commands() {
     let home = tempfile::tempdir().unwrap();
     let here = home.path().join("deploy");
     let plugins = home.path().join(".fluxcd/plugins");
-    for folder in ["terraform", "scripts", "flux/clusters"] {
+    for folder in [
+        "environments",
+        "terraform",
+        "scripts",
+        "flux/clusters",
+        "flux/components",
+    ] {
         copy(&repository().join(folder), &here.join(folder));
     }
-    fs::create_dir(here.join("environments"))
-        .and_then(|()| fs::create_dir_all(&plugins))
-        .unwrap();
-    for file in [
-        "environments/dev.yaml",
-        "terraform/environments/dev/generated.auto.tfvars",
-    ] {
-        fs::copy(repository().join(file), here.join(file)).unwrap();
-    }
+    fs::create_dir_all(&plugins).unwrap();
     std::os::unix::fs::symlink(
         test_support::built("flux-inferadb"),
         plugins.join("flux-inferadb"),
     )
     .unwrap();
     let engine = open_engine();
-    let [http, https] = free_ports();
-    let values = here.join(format!("terraform/{DEV}/terraform.tfvars"));
-    let network = "cidr_block = \"10.5.0.0/16\"";
-    let with_ports = format!("{network}, ports = {{ \"80\" = {http}, \"443\" = {https} }}");
-    fs::write(
-        &values,
-        fs::read_to_string(&values)
-            .unwrap()
-            .replace(network, &with_ports),
-    )
-    .unwrap();
+    let mut draft = Draft::open(&here, "dev").unwrap().unwrap();
+    set_all(&mut draft, &simulated_region());
+    draft.save(&here).unwrap();
     // The lock file names an earlier version.
     let lock = format!(
         "provider \"{ADDRESS}\" {{\n  version = \"0.0.9\"\n  hashes = [\"h1:other\"]\n}}\n"
@@ -223,11 +205,6 @@ fn runs_the_documented_commands() {
                 ),
             )
             .env("DOCKER_HOST", engine.host())
-            .env("TF_VAR_talos_image", variable("INFERADB_TEST_TALOS_IMAGE"))
-            .env(
-                "TF_VAR_load_balancer_image",
-                variable("INFERADB_TEST_PROXY_IMAGE"),
-            )
             .output()
             .unwrap();
         let output = String::from_utf8_lossy(&result.stdout).into_owned();

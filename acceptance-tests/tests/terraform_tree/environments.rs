@@ -2,7 +2,6 @@
 //! so that this machine answers them.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 use std::time::Duration;
 
@@ -18,8 +17,10 @@ use crate::roles::{
 use crate::settings;
 use crate::tree::{Tree, read};
 
-pub(crate) const PRODUCTION: &str = "environments/production";
-pub(crate) const STAGING: &str = "environments/staging";
+pub(crate) const NYC1: &str = "environments/production/nyc1";
+pub(crate) const SFO1: &str = "environments/production/sfo1";
+pub(crate) const STAGING: &str = "environments/staging/nyc1";
+pub(crate) const DRILL: &str = "environments/staging/sfo1";
 const SNAPSHOTS: &str = "inferadb-production-etcd-snapshots";
 
 /// Counts the nodes of a region by pool.
@@ -43,29 +44,10 @@ fn sizes(control_plane: usize, general: usize, database: usize) -> BTreeMap<Stri
     .into()
 }
 
-async fn assert_committed_settings(tree: &Tree, environment: &str, region: &str, cluster: &str) {
-    settings::assert_same(
-        &tree.output(environment, "cluster_settings").await[region],
-        settings::committed(cluster),
-    );
-}
-
-/// Copies the tree, with networks of production and staging that this machine answers.
-pub(crate) async fn start(kind: Kind) -> Tree {
+/// Copies the tree, with networks of an environment that this machine answers.
+pub(crate) async fn start(kind: Kind, environment: &str) -> Tree {
     let tree = Tree::with_aws(kind, Install::Override).await;
-    let [first, second] = tree.cidr_blocks();
-    tree.replace(
-        &format!("terraform/{PRODUCTION}/terraform.tfvars"),
-        &[("10.10.0.0/16", &first), ("10.20.0.0/16", &second)],
-    );
-    tree.replace(
-        &format!("terraform/{STAGING}/terraform.tfvars"),
-        &[("10.30.0.0/16", &first)],
-    );
-    tree.replace(
-        &format!("terraform/{STAGING}/drill.tfvars"),
-        &[("10.40.0.0/16", &second)],
-    );
+    tree.adopt(environment).await;
     tree
 }
 
@@ -97,10 +79,10 @@ pub(crate) async fn wait_for_dns(tree: &Tree, name: &str, address: Ipv4Addr) {
 }
 
 /// Stops the primary's workers and starts them again. DNS must switch to the secondary and back.
-pub(crate) async fn assert_failover(tree: &Tree, regions: &Json) {
+pub(crate) async fn assert_failover(tree: &Tree) {
     let name = "api.inferadb.com";
-    let primary = &regions["nyc1"];
-    let secondary = &regions["sfo1"];
+    let primary = &tree.output(NYC1, "region").await;
+    let secondary = &tree.output(SFO1, "region").await;
     let nodes = tree.sandbox.nodes().unwrap();
     wait_for_dns(tree, name, ingress_address(primary)).await;
     let workers = workers(tree, "prod-nyc1").await;
@@ -117,14 +99,17 @@ pub(crate) async fn assert_failover(tree: &Tree, regions: &Json) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow, needs terraform, aws, terraform-provider-aws, machinery"]
 async fn create_and_destroy_production() {
-    let tree = start(Kind::Terraform).await;
-    tree.get(PRODUCTION).await;
+    let tree = start(Kind::Terraform, "production").await;
     enable_etcd_snapshots(&tree).await;
-    tree.apply(PRODUCTION, &[]).await.succeeds();
+    for root in [NYC1, SFO1] {
+        tree.apply(root, &[]).await.succeeds();
+    }
 
-    let regions = tree.output(PRODUCTION, "regions").await;
-    for (name, provider_region) in [("nyc1", "us-east-1"), ("sfo1", "us-west-2")] {
-        let region = &regions[name];
+    for (name, provider_region, root, other) in [
+        ("nyc1", "us-east-1", NYC1, SFO1),
+        ("sfo1", "us-west-2", SFO1, NYC1),
+    ] {
+        let region = &tree.output(root, "region").await;
         assert_eq!(
             region["region_id"],
             json!(format!("production/aws/{provider_region}/{name}"))
@@ -149,30 +134,20 @@ async fn create_and_destroy_production() {
                 "{zone}"
             );
         }
-        let resources = tree.resources(PRODUCTION, name).await;
+        let resources = tree.resources(root).await;
+        settings::assert_describe(&tree.path(), &resources);
         assert_private(&resources);
         assert_documented_roles(&resources, &format!("production-{name}"));
         assert_limited_permissions(&resources);
-        assert_reads_the_other_replica(
-            &resources,
-            &tree
-                .resources(PRODUCTION, if name == "nyc1" { "sfo1" } else { "nyc1" })
-                .await,
-        );
+        assert_reads_the_other_replica(&resources, &tree.resources(other).await);
         assert_controllers_find_the_spot_pool(&tree, &resources, &format!("prod-{name}")).await;
     }
-    assert_committed_settings(&tree, PRODUCTION, "nyc1", "prod-nyc1").await;
-    assert_committed_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1").await;
-    let arns = tree.output(PRODUCTION, "oidc_provider_arn").await;
-    let urls = tree.output(PRODUCTION, "oidc_issuer_url").await;
-    let (_, issuer) = arns["sfo1"]
-        .as_str()
-        .unwrap()
-        .split_once(":oidc-provider/")
-        .unwrap();
-    assert_eq!(urls["sfo1"], format!("https://{issuer}"));
+    let arn = tree.output(SFO1, "oidc_provider_arn").await;
+    let url = tree.output(SFO1, "oidc_issuer_url").await;
+    let (_, issuer) = arn.as_str().unwrap().split_once(":oidc-provider/").unwrap();
+    assert_eq!(url, format!("https://{issuer}"));
     assert_eq!(
-        tree.output(PRODUCTION, "observability_buckets").await["sfo1"]["loki"],
+        tree.output(SFO1, "observability_buckets").await["loki"],
         "inferadb-production-sfo1-loki"
     );
     assert_eq!(
@@ -183,22 +158,24 @@ async fn create_and_destroy_production() {
     let buckets = "backups, their replica, OIDC documents, logs, traces and metrics for each \
                    region, and etcd snapshots";
     assert_eq!(tree.count("bucket").await, 13, "{buckets}");
-    assert_eq!(tree.count("budget").await, 1);
     assert_eq!(tree.count("nat-gateway").await, 6, "one in each zone");
-    tree.plan(PRODUCTION, &[]).await.is_empty_plan();
-
-    tree.destroy(PRODUCTION, &[])
-        .await
-        .fails()
-        .says(&["deletion_protection"]);
+    for root in [NYC1, SFO1] {
+        tree.plan(root, &[]).await.is_empty_plan();
+        tree.destroy(root, &[])
+            .await
+            .fails()
+            .says(&["deletion_protection"]);
+    }
     assert_eq!(
         tree.count("instance").await,
         40,
         "protected nodes, and their subnet routers"
     );
-    let unprotect = ["-var=deletion_protection=false"];
-    tree.apply(PRODUCTION, &unprotect).await.succeeds();
-    tree.destroy(PRODUCTION, &unprotect).await.succeeds();
+    tree.configure("production", &json!({ "deletion_protection": false }));
+    for root in [SFO1, NYC1] {
+        tree.apply(root, &[]).await.succeeds();
+        tree.destroy(root, &[]).await.succeeds();
+    }
     delete_etcd_snapshots(&tree).await;
     tree.assert_empty().await;
 }
@@ -218,16 +195,8 @@ pub(crate) async fn enable_etcd_snapshots(tree: &Tree) {
     ))
     .await;
     let key = "arn:aws:kms:us-east-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab";
-    let values =
-        format!("etcd_snapshots = {{ bucket = \"{SNAPSHOTS}\", kms_key_arn = \"{key}\" }}\n");
-    fs::write(
-        tree.path()
-            .join("terraform")
-            .join(PRODUCTION)
-            .join("snapshots.auto.tfvars"),
-        values,
-    )
-    .unwrap();
+    let snapshots = json!({ "bucket": SNAPSHOTS, "kms_key_arn": key });
+    tree.configure("production", &json!({ "etcd_snapshots": snapshots }));
 }
 
 /// Returns the Helm values of a controller in the GitOps tree, with the settings of a cluster.
@@ -235,7 +204,7 @@ fn chart_values(controller: &str, cluster: &str) -> Json {
     let mut release = read(&format!(
         "flux/clouds/aws/controllers/{controller}/helmrelease.yaml"
     ));
-    for (name, value) in settings::committed(cluster) {
+    for (name, value) in settings::read(test_support::repository(), cluster) {
         release = release.replace(&format!("${{{name}}}"), &value);
     }
     serde_saphyr::from_str::<Json>(&release).unwrap()["spec"]["values"].take()
@@ -331,7 +300,7 @@ fn assert_private(resources: &[Json]) {
                 .any(|id| *id == router["values"]["subnet_id"])
     });
     assert_eq!(relays.count(), 2, "other regions cannot reach the relays");
-    let is_router = json!("module.tailscale.aws_instance.this");
+    let is_router = json!("module.routers.aws_instance.this");
     assert!(
         cluster["depends_on"]
             .as_array()
@@ -343,98 +312,59 @@ fn assert_private(resources: &[Json]) {
 
 /// Adds staging's second region and removes it again. The first region must not change.
 async fn drill_in_staging(kind: Kind) {
-    let tree = start(kind).await;
-    tree.get(STAGING).await;
+    let tree = start(kind, "staging").await;
     tree.apply(STAGING, &[]).await.succeeds();
-    let before = tree.output(STAGING, "regions").await;
-    assert_eq!(pool_sizes(&before["nyc1"]), sizes(3, 2, 3));
+    assert_eq!(
+        pool_sizes(&tree.output(STAGING, "region").await),
+        sizes(3, 2, 3)
+    );
     assert_eq!(tree.count("nat-gateway").await, 1);
-    let resources = tree.resources(STAGING, "nyc1").await;
+    let resources = tree.resources(STAGING).await;
     assert_private(&resources);
-    assert_backup_agents_get_a_session(
-        &tree,
-        &resources,
-        &tree.output(STAGING, "cluster_settings").await["nyc1"],
-    )
-    .await;
-    assert_committed_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
-    tree.plan(STAGING, &[]).await.is_empty_plan();
+    settings::assert_describe(&tree.path(), &resources);
+    let of_cluster = json!(settings::read(&tree.path(), "staging-nyc1"));
+    assert_backup_agents_get_a_session(&tree, &resources, &of_cluster).await;
 
-    let started = tree
-        .apply(STAGING, &["-var-file=drill.tfvars"])
-        .await
-        .succeeds();
-    let only_creates = started
-        .planned()
-        .iter()
-        .all(|(address, action)| address.contains("sfo1") && action == "create");
-    assert!(only_creates, "{}", started.report());
-    let during = tree.output(STAGING, "regions").await;
-    assert_eq!(during["nyc1"], before["nyc1"]);
-    assert_eq!(pool_sizes(&during["sfo1"]), sizes(3, 2, 3));
+    tree.apply(DRILL, &[]).await.succeeds();
+    tree.plan(STAGING, &[]).await.is_empty_plan();
+    assert_eq!(
+        pool_sizes(&tree.output(DRILL, "region").await),
+        sizes(3, 2, 3)
+    );
     assert_eq!(
         workers(&tree, "staging-sfo1").await.len(),
         7,
         "including two Spot Instances"
     );
-    assert_committed_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
-    assert_committed_settings(&tree, STAGING, "sfo1", "staging-sfo1").await;
+    settings::assert_describe(&tree.path(), &tree.resources(DRILL).await);
     assert_eq!(
         tree.count("record").await,
         2,
         "a primary and a secondary record"
     );
-    let promoted = tree
-        .apply(
-            STAGING,
-            &["-var-file=drill.tfvars", "-var=active_region=sfo1"],
-        )
-        .await
-        .succeeds();
-    assert!(
-        promoted.planned().is_empty(),
-        "a promotion must change no resource: {}",
-        promoted.report()
-    );
-    let settings = tree.output(STAGING, "cluster_settings").await;
-    assert_eq!(
-        [
-            &settings["nyc1"]["DATABASE_ROLE"],
-            &settings["sfo1"]["DATABASE_ROLE"]
-        ],
-        ["standby", "active"]
-    );
-    assert_eq!(settings["nyc1"]["ACTIVE_REGION_DNS"], "10.240.0.10");
     tree.boto3(
         "boto3.client('s3').put_object(Bucket='inferadb-staging-sfo1-fdb-backup', Key='backup', \
          Body=b'x')",
     )
     .await;
 
-    let ended = tree.apply(STAGING, &[]).await.succeeds();
-    let only_deletes = ended
-        .planned()
-        .iter()
-        .all(|(address, action)| address.contains("sfo1") && action == "delete");
-    assert!(only_deletes, "{}", ended.report());
-    assert_eq!(tree.output(STAGING, "regions").await, before);
+    tree.destroy(DRILL, &[]).await.succeeds();
     tree.plan(STAGING, &[]).await.is_empty_plan();
     tree.destroy(STAGING, &[]).await.succeeds();
     tree.assert_empty().await;
 }
 
 /// The documented policies refuse to create a role without it.
-fn assert_roles_have_the_boundary(plan: &Json, environment: &str) {
+fn assert_roles_have_the_boundary(resources: &[Json], environment: &str) {
     let expected = format!("arn:aws:iam::123456789012:policy/inferadb-{environment}-boundary");
-    let changes = plan["resource_changes"].as_array().unwrap();
     for (kind, pointer) in [
         ("aws_iam_role", "/permissions_boundary"),
         ("inferadb_cluster", "/aws/permissions_boundary"),
         ("inferadb_fdb_backup", "/replica/aws/permissions_boundary"),
     ] {
-        assert!(of_type(changes, kind).count() >= 2, "{kind}");
-        for resource in of_type(changes, kind) {
-            let after = &resource["change"]["after"];
+        assert!(of_type(resources, kind).next().is_some(), "{kind}");
+        for resource in of_type(resources, kind) {
+            let after = &resource["values"];
             assert_eq!(
                 after.pointer(pointer).and_then(Json::as_str),
                 Some(expected.as_str()),
@@ -446,42 +376,27 @@ fn assert_roles_have_the_boundary(plan: &Json, environment: &str) {
 }
 
 /// Asserts that an environment has a plan, and that its settings are those of its clusters.
-async fn assert_planned_settings(environment: &str, options: &[&str], prefix: &str) {
-    let tree = start(Kind::Terraform).await;
-    tree.get(environment).await;
-    tree.plan(environment, &[options, &["-out=plan"]].concat())
-        .await
-        .has_changes();
-    let plan: Json = serde_json::from_str(
-        &tree
-            .run(environment, &["show", "-json", "plan"])
-            .await
-            .succeeds()
-            .stdout,
-    )
-    .unwrap();
-    assert_roles_have_the_boundary(&plan, environment.trim_start_matches("environments/"));
+async fn assert_planned_settings(environment: &str) {
+    let tree = start(Kind::Terraform, environment).await;
     for region in ["nyc1", "sfo1"] {
-        let change = &plan["output_changes"]["cluster_settings"];
-        let committed = settings::committed(&format!("{prefix}-{region}"));
-        settings::assert_planned(
-            &change["after"][region],
-            &change["after_unknown"][region],
-            committed,
-        );
+        let resources = tree
+            .planned_resources(&format!("environments/{environment}/{region}"))
+            .await;
+        assert_roles_have_the_boundary(&resources, environment);
+        settings::assert_describe(&tree.path(), &resources);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs terraform, aws, terraform-provider-aws, machinery"]
 async fn production_plans_the_committed_settings() {
-    assert_planned_settings(PRODUCTION, &[], "prod").await;
+    assert_planned_settings("production").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs terraform, aws, terraform-provider-aws, machinery"]
 async fn staging_plans_the_committed_settings() {
-    assert_planned_settings(STAGING, &["-var-file=drill.tfvars"], "staging").await;
+    assert_planned_settings("staging").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -501,11 +416,14 @@ async fn staging_with_opentofu() {
 #[ignore = "slow, needs terraform, aws, terraform-provider-aws, root, machinery"]
 async fn production_fails_over() {
     TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
-    let tree = start(Kind::Terraform).await;
-    tree.get(PRODUCTION).await;
+    let tree = start(Kind::Terraform, "production").await;
     // The other modules would only add minutes of waiting.
     let clusters = ["-target=module.stack"];
-    tree.apply(PRODUCTION, &clusters).await.succeeds();
-    assert_failover(&tree, &tree.output(PRODUCTION, "regions").await).await;
-    tree.plan(PRODUCTION, &clusters).await.is_empty_plan();
+    for root in [NYC1, SFO1] {
+        tree.apply(root, &clusters).await.succeeds();
+    }
+    assert_failover(&tree).await;
+    for root in [NYC1, SFO1] {
+        tree.plan(root, &clusters).await.is_empty_plan();
+    }
 }

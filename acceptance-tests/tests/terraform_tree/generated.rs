@@ -72,17 +72,9 @@ fn cilium_patch_contains_no_secrets() {
 fn configuration_uses_the_preferred_versions() {
     let [talos, kubernetes, cilium] = ["talos", "kubernetes", "cilium"].map(preferred_version);
     for environment in ["dev", "trial", "staging", "production"] {
-        let values = read(&format!(
-            "terraform/environments/{environment}/terraform.tfvars"
-        ));
-        assert!(
-            values.contains(&format!("talos_version      = \"{talos}\"")),
-            "{environment}"
-        );
-        assert!(
-            values.contains(&format!("kubernetes_version = \"{kubernetes}\"")),
-            "{environment}"
-        );
+        let file = read_yaml(&format!("environments/{environment}.yaml"));
+        assert_eq!(file["talos_version"], talos, "{environment}");
+        assert_eq!(file["kubernetes_version"], kubernetes, "{environment}");
     }
     for module in ["talos-cluster", "regional-stack"] {
         let variables = read(&format!("terraform/modules/{module}/variables.tf"));

@@ -14,7 +14,7 @@ pub(crate) type Path = Vec<String>;
 
 static REFERENCE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b(var|local)\.(\w+)").unwrap());
 
-/// A module or an environment.
+/// A module.
 pub(crate) struct Layer {
     body: Body,
     locals: BTreeMap<String, String>,
@@ -58,7 +58,7 @@ impl Layer {
         }
     }
 
-    pub(crate) fn call(&self, label: &str) -> Option<&Block> {
+    fn call(&self, label: &str) -> Option<&Block> {
         self.body
             .get_blocks("resource")
             .chain(self.body.get_blocks("module"))

@@ -136,15 +136,16 @@ suite!(
     INFERADB_MODULES,
     #[ignore = "needs terraform, machinery, aws"],
     #[ignore = "slow, needs terraform, machinery, aws"],
-    fdb_backup, region, regional_stack, talos_cluster
+    fdb_backup, region, regional_stack, talos_cluster, talos_patches
 );
 
 suite!(
     AWS_MODULES,
     #[ignore = "needs terraform, aws, terraform-provider-aws"],
     #[ignore = "slow, needs terraform, aws, terraform-provider-aws"],
-    cost_alerts, dns, fdb_backup_replica, node_termination_queue, observability_storage,
-    oidc_provider, pod_role, state_backend, tailscale_subnet_router, workload_roles
+    account, aws_services, ci_roles, cost_alerts, dns, fdb_backup_replica, node_termination_queue,
+    observability_storage, oidc_provider, pod_role, state_backend, tailscale_subnet_router,
+    workload_roles
 );
 
 /// OpenTofu has its own implementation of the command `test`.
@@ -183,8 +184,7 @@ fn modules_have_the_same_files() {
     for module in directories("terraform/modules") {
         let directory = format!("terraform/modules/{module}");
         let mut own = files(&directory);
-        // User data of the subnet routers.
-        own.retain(|file| file != "start.sh.tftpl");
+        own.retain(|file| file.rsplit('.').next() != Some("tftpl"));
         assert_eq!(
             own,
             [
@@ -218,7 +218,7 @@ fn aws_constraints(directory: &str) -> Vec<(String, String)> {
         .collect();
     for file in files(directory)
         .iter()
-        .filter(|file| *file == "versions.tf")
+        .filter(|file| ["main.tf", "versions.tf"].contains(&file.as_str()))
         .map(|file| format!("{directory}/{file}"))
     {
         if let Some((_, rest)) = read(&file).split_once("\"hashicorp/aws\"") {

@@ -12,7 +12,7 @@ use talos::version::{KubernetesVersion, TalosVersion};
 use test_support::machinery::Machinery;
 
 use crate::page::{table, without_backticks};
-use crate::tree::{directories, files, read, read_yaml};
+use crate::tree::{TreeCopy, directories, files, read, read_yaml};
 
 const ENVIRONMENTS: [&str; 4] = ["dev", "trial", "staging", "production"];
 
@@ -104,7 +104,7 @@ fn documented_patches() -> Vec<DocumentedPatch> {
     };
     let rows = table(
         &read("terraform/talos/README.md"),
-        &["patch", "nodes", "environments"],
+        &["patch", "nodes", "profiles"],
     );
     rows.into_iter()
         .map(|row| DocumentedPatch {
@@ -311,32 +311,27 @@ fn patches_of_an_environment_can_be_combined() {
     }
 }
 
-#[test]
-fn environments_use_the_documented_patches() {
-    for environment in ENVIRONMENTS {
-        let main = read(&format!("terraform/environments/{environment}/main.tf"))
-            .replace("${local.environment}", environment);
-        let main = main.replace("local.region_values[", "var.regions[");
-        let (all_nodes, control_plane) = main.split_once("control_plane_patches").unwrap();
-        for patch in documented_patches() {
-            let expected = patch.applies_to(environment);
-            let path = patch
-                .path
-                .replace(SINCE, "${var.regions[each.key].talos_patches}/");
-            let uses_patch =
-                |text: &str| text.contains(&format!("file(\"${{local.patches}}/{path}\")"));
-            assert_eq!(
-                uses_patch(all_nodes),
-                expected && patch.nodes == "all",
-                "{environment}: {}",
-                patch.path
-            );
-            assert_eq!(
-                uses_patch(control_plane),
-                expected && patch.nodes == "control plane",
-                "{environment}: {}",
-                patch.path
-            );
+#[tokio::test]
+#[ignore = "needs terraform"]
+async fn profiles_use_the_documented_patches() {
+    let tree = TreeCopy::offline();
+    let module = "modules/talos-patches";
+    for profile in ENVIRONMENTS {
+        for (contract, variant) in [(13, UNTIL), (14, SINCE)] {
+            let variant = format!("-var=variant={}", variant.trim_end_matches('/'));
+            tree.apply(module, &[&format!("-var=profile={profile}"), &variant])
+                .await
+                .succeeds();
+            for (output, nodes) in [("all_nodes", "all"), ("control_plane", "control plane")] {
+                let actual: BTreeSet<String> =
+                    serde_json::from_value(tree.output(module, output).await).unwrap();
+                let expected: BTreeSet<String> = documented_patches()
+                    .iter()
+                    .filter(|patch| patch.nodes == nodes && patch.applies_to(profile))
+                    .map(|patch| patch.text(contract))
+                    .collect();
+                assert_eq!(actual, expected, "{profile}, {variant}");
+            }
         }
     }
 }

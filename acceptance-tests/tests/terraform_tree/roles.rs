@@ -295,7 +295,7 @@ pub(crate) async fn assert_backup_agents_get_a_session(
         .expect("the sidecar has exited");
     process.kill().await.unwrap();
     let credentials: Json = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-    let account = &credentials["accounts"]["@127.0.0.1"];
+    let account = &credentials["accounts"][format!("@s3.{}.amazonaws.com", setting("AWS_REGION"))];
     assert!(
         account["api_key"]
             .as_str()

@@ -1,141 +1,73 @@
-//! Compares the output `cluster_settings` with the committed
-//! `flux/clusters/*/cluster-settings.yaml`.
+//! Compares `flux/clusters/*/cluster-settings.yaml` with Terraform's resources. The plugin derives
+//! the settings without asking Terraform, so nothing else keeps the two equal.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
 use serde_json::Value as Json;
-use test_support::repository;
 
-type Settings = BTreeMap<String, String>;
+use crate::roles::of_type;
 
-/// Reads the settings of a cluster in the repository or in a copy of it, without those that only
-/// `init` writes.
-pub(crate) fn read(root: &Path, cluster: &str) -> Settings {
-    let text =
-        fs::read_to_string(root.join(format!("flux/clusters/{cluster}/cluster-settings.yaml")))
-            .unwrap();
-    let mut settings: Settings =
-        serde_json::from_value(serde_saphyr::from_str::<Json>(&text).unwrap()["data"].take())
-            .unwrap();
-    settings.retain(|key, _| key != "REGISTRY_ACCESS" && !key.starts_with("SIGNATURE_"));
-    settings
+/// Reads the settings of a cluster in the repository or in a copy of it.
+pub(crate) fn read(root: &Path, cluster: &str) -> BTreeMap<String, String> {
+    let path = root.join(format!("flux/clusters/{cluster}/cluster-settings.yaml"));
+    let mut file: Json = serde_saphyr::from_str(&fs::read_to_string(path).unwrap()).unwrap();
+    serde_json::from_value(file["data"].take()).unwrap()
 }
 
-/// Reads the settings of a cluster in the repository.
-pub(crate) fn committed(cluster: &str) -> Settings {
-    read(repository(), cluster)
-}
-
-/// Asserts that the output for a region in the sandbox has these settings, apart from the values of
-/// an account.
+/// Asserts that the settings of a region's cluster describe its planned or existing resources.
 #[track_caller]
-pub(crate) fn assert_same(output: &Json, expected: Settings) {
-    assert_eq!(without_account(on_aws(output)), without_account(expected));
-}
-
-/// Asserts the same of a first plan. The values in `unknown` need an existing region, but their
-/// keys are compared.
-#[track_caller]
-pub(crate) fn assert_planned(known: &Json, unknown: &Json, expected: Settings) {
-    let mut planned: Settings = serde_json::from_value(known.clone()).unwrap();
-    let committed_bucket = &expected["FDB_BACKUP_BUCKET"];
-    let bucket = planned
-        .get("FDB_BACKUP_BUCKET")
-        .unwrap_or(committed_bucket)
-        .clone();
-    for key in unknown.as_object().unwrap().keys() {
-        assert!(
-            ["ACCOUNT_ID", "FDB_BACKUP_BUCKET", "FDB_BACKUP_URL"].contains(&key.as_str()),
-            "{key} is unknown in the plan"
-        );
-        planned.insert(
-            key.clone(),
-            expected
-                .get(key)
-                .map(|value| value.replace(committed_bucket, &bucket))
-                .unwrap_or_default(),
-        );
+pub(crate) fn assert_describe(root: &Path, resources: &[Json]) {
+    let values = |kind| of_type(resources, kind).next().map(|it| &it["values"]);
+    let cluster = values("inferadb_cluster").unwrap();
+    let region = values("inferadb_region").unwrap();
+    let settings = read(root, cluster["name"].as_str().unwrap());
+    let mut expected = vec![
+        ("CLUSTER_NAME", &cluster["name"]),
+        ("ENVIRONMENT", &cluster["environment"]),
+        ("POD_CIDR", &cluster["pod_cidr"]),
+        ("PROVIDER_REGION", &region["provider_region"]),
+        ("PROVIDER_TYPE", &region["provider_type"]),
+        ("REGION", &region["name"]),
+    ];
+    if region["dns"].is_object() {
+        expected.push(("DNS_ZONE", &region["dns"]["zone"]));
+        expected.push(("DNS_RECORD", &region["dns"]["record"]));
     }
-    assert_eq!(without_account(planned), without_account(expected));
-}
-
-/// Converts settings from the sandbox to those on AWS: the sandbox's S3 has another host and no
-/// TLS.
-fn on_aws(output: &Json) -> Settings {
-    let mut settings: Settings = serde_json::from_value(output.clone()).unwrap();
-    let Some(url) = settings["FDB_BACKUP_URL"].strip_prefix("blobstore://@") else {
-        return settings;
-    };
-    let path = url
-        .split_once('/')
-        .unwrap()
-        .1
-        .replace("secure_connection=0", "secure_connection=1");
-    let url = format!(
-        "blobstore://@s3.{}.amazonaws.com/{path}",
-        settings["AWS_REGION"]
-    );
-    settings.insert("FDB_BACKUP_URL".to_owned(), url);
-    settings
-}
-
-/// Removes what a fork changes: the account, the clients, the zone, the images and the prefix of
-/// buckets. Keeps all keys.
-fn without_account(mut settings: Settings) -> Settings {
-    let bucket = settings["FDB_BACKUP_BUCKET"].clone();
-    let start = bucket
-        .rfind(&format!(
-            "-{}-{}-",
-            settings["ENVIRONMENT"], settings["REGION"]
-        ))
-        .unwrap_or_default();
-    for (key, value) in &mut settings {
-        *value = if [
-            "ACCOUNT_ID",
-            "ALLOWED_CLIENT_CIDRS",
-            "DNS_ZONE",
-            "IMAGE_REPOSITORY",
-        ]
-        .contains(&key.as_str())
-        {
-            String::new()
-        } else {
-            value.replace(&bucket, &bucket[start..])
-        };
+    expected.extend(values("aws_s3_bucket").map(|bucket| ("AWS_REGION", &bucket["region"])));
+    for (key, value) in expected {
+        assert_eq!(settings[key], *value, "{key}");
     }
-    settings
-}
 
-#[test]
-fn only_ignores_the_values_of_an_account() {
-    let original = committed("prod-nyc1");
-    let mut fork = original.clone();
-    for value in fork.values_mut() {
-        *value = value.replace(
-            &original["FDB_BACKUP_BUCKET"],
-            "acme-production-nyc1-fdb-backup",
-        );
-    }
-    fork.extend(
-        [("ACCOUNT_ID", "999999999999"), ("DNS_ZONE", "example.org")]
-            .map(|(key, value)| (key.to_owned(), value.to_owned())),
+    let nodes = cluster["nodes"].as_object().unwrap().values();
+    let database_nodes = nodes.filter(|node| node["pool"] == "database").count();
+    assert_eq!(settings["FDB_NODES"], database_nodes.max(1).to_string());
+    let backup = values("inferadb_fdb_backup").unwrap_or(&Json::Null);
+    assert_eq!(
+        settings["FDB_BACKUP_BUCKET"],
+        backup["name"].as_str().unwrap_or_default()
     );
     assert_eq!(
-        without_account(fork.clone()),
-        without_account(original.clone())
+        settings["FDB_BACKUP_REPLICATED"],
+        backup["replica"].is_object().to_string()
     );
-
-    for key in ["POD_CIDR", "FDB_BACKUP_URL", "FDB_BACKUP_BUCKET"] {
-        let mut changed = fork.clone();
-        changed.get_mut(key).unwrap().push('0');
-        assert_ne!(
-            without_account(changed),
-            without_account(original.clone()),
-            "{key}"
+    // A first plan does not know it.
+    if let Some(url) = backup["url"].as_str() {
+        assert_eq!(
+            settings["FDB_BACKUP_URL"],
+            on_aws(url, &settings["AWS_REGION"])
         );
     }
-    fork.remove("ACCOUNT_ID");
-    assert_ne!(without_account(fork), without_account(original));
+}
+
+/// The sandbox's S3 has another host, and no TLS.
+fn on_aws(url: &str, aws_region: &str) -> String {
+    let (_, path) = url
+        .strip_prefix("blobstore://@")
+        .unwrap()
+        .split_once('/')
+        .unwrap();
+    let path = path.replace("secure_connection=0", "secure_connection=1");
+    format!("blobstore://@s3.{aws_region}.amazonaws.com/{path}")
 }

@@ -13,40 +13,34 @@ use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
 use test_support::repository;
 
-use crate::fixtures;
 use crate::hashicorp::{HashicorpProvider, reattach};
 
 /// Time limit of a command. `hashicorp/aws` waits for minutes until AWS is consistent, and the
 /// machine may be busy.
 const LIMIT: Duration = Duration::from_mins(20);
 
-/// A copy of the repository's `terraform/`, with [`fixtures`] instead of the user's values.
+/// A copy of the repository's `terraform/` with local states, and of what it is generated from.
 pub(crate) struct TreeCopy {
     workspace: Workspace,
 }
 
 impl TreeCopy {
     pub(crate) fn new(workspace: Workspace) -> Self {
-        copy(
-            &repository().join("terraform"),
-            &workspace.path().join("terraform"),
-        );
-        for (environment, zone) in fixtures::ZONES {
-            let directory = workspace
-                .path()
-                .join("terraform/environments")
-                .join(environment);
-            fs::write(directory.join(fixtures::FILE), fixtures::values(zone)).unwrap();
+        for folder in [
+            "environments",
+            "flux/clusters",
+            "flux/components",
+            "terraform",
+        ] {
+            copy(&repository().join(folder), &workspace.path().join(folder));
         }
-        fs::write(
-            workspace
-                .path()
-                .join("terraform/environments/trial")
-                .join(fixtures::FILE),
-            fixtures::TRIAL,
-        )
-        .unwrap();
         Self { workspace }
+    }
+
+    /// Returns a copy for commands that need no provider.
+    pub(crate) fn offline() -> Self {
+        let tool = Tool::find(Kind::Terraform).unwrap();
+        Self::new(Workspace::new(tool, Install::Nothing, Vec::new()).unwrap())
     }
 
     pub(crate) fn path(&self) -> PathBuf {
@@ -58,14 +52,9 @@ impl TreeCopy {
         self.workspace.set(name, value);
     }
 
-    /// Replaces texts in a file. Each must occur.
-    pub(crate) fn replace(&self, file: &str, replacements: &[(&str, &str)]) {
+    pub(crate) fn write(&self, file: &str, text: &str) {
         let path = self.path().join(file);
-        let mut text = fs::read_to_string(&path).unwrap();
-        for (old, new) in replacements {
-            assert!(text.contains(old), "`{file}` has no `{old}`");
-            text = text.replace(old, new);
-        }
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
 
@@ -137,6 +126,16 @@ impl TreeCopy {
         .await
     }
 
+    /// Returns the resources of a first plan, in the form of [`Self::resources`].
+    pub(crate) async fn planned_resources(&self, directory: &str) -> Vec<Json> {
+        self.plan(directory, &["-out=plan"]).await.has_changes();
+        let shown = self
+            .run(directory, &["show", "-json", "plan"])
+            .await
+            .succeeds();
+        resources_in(&serde_json::from_str::<Json>(&shown.stdout).unwrap()["planned_values"])
+    }
+
     pub(crate) async fn destroy(&self, directory: &str, options: &[&str]) -> Outcome {
         self.run(
             directory,
@@ -150,31 +149,28 @@ impl TreeCopy {
         serde_json::from_str(&outcome.stdout).unwrap_or_else(|_| panic!("{}", outcome.report()))
     }
 
-    /// Returns the resources in the state that belong to a region, as `terraform show -json` prints
-    /// them.
-    pub(crate) async fn resources(&self, directory: &str, region: &str) -> Vec<Json> {
+    /// Returns the resources in the state as `terraform show -json` prints them.
+    pub(crate) async fn resources(&self, directory: &str) -> Vec<Json> {
         let state: Json =
             serde_json::from_str(&self.run(directory, &["show", "-json"]).await.stdout).unwrap();
-        let mut modules = vec![&state["values"]["root_module"]];
-        let mut resources = Vec::new();
-        while let Some(module) = modules.pop() {
-            modules.extend(module["child_modules"].as_array().into_iter().flatten());
-            resources.extend(
-                module["resources"]
-                    .as_array()
-                    .into_iter()
-                    .flatten()
-                    .cloned(),
-            );
-        }
-        resources.retain(|resource| {
-            resource["address"]
-                .as_str()
-                .unwrap()
-                .contains(&format!("[\"{region}\"]"))
-        });
-        resources
+        resources_in(&state["values"])
     }
+}
+
+fn resources_in(values: &Json) -> Vec<Json> {
+    let mut modules = vec![&values["root_module"]];
+    let mut resources = Vec::new();
+    while let Some(module) = modules.pop() {
+        modules.extend(module["child_modules"].as_array().into_iter().flatten());
+        resources.extend(
+            module["resources"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .cloned(),
+        );
+    }
+    resources
 }
 
 /// A copy of the tree, and a sandbox for its resources.
@@ -187,11 +183,21 @@ pub(crate) struct Tree {
 impl Tree {
     pub(crate) async fn start(kind: Kind, install: Install) -> Self {
         let mut config = SandboxConfig::default();
-        config.aws.regions = ["us-east-1", "us-west-2", "eu-west-2"]
+        config.aws.regions = [
+            "us-east-1",
+            "us-west-2",
+            "eu-central-1",
+            "eu-west-1",
+            "eu-west-2",
+        ]
+        .map(str::to_owned)
+        .into();
+        config.aws.dns_zones = ["inferadb.com", "staging.inferadb.com"]
             .map(str::to_owned)
             .into();
-        config.aws.dns_zones = fixtures::ZONES.map(|(_, zone)| zone.to_owned()).into();
         let sandbox = Sandbox::start(config).await.unwrap();
+        let github = "https://token.actions.githubusercontent.com/.well-known/openid-configuration";
+        sandbox.publish_page(github, "{}");
         let workspace = Workspace::new(
             Tool::find(kind).unwrap(),
             install,

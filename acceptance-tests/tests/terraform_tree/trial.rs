@@ -9,21 +9,13 @@ use crate::roles::of_type;
 use crate::settings;
 use crate::tree::Tree;
 
-const TRIAL: &str = "environments/trial";
+const TRIAL: &str = "environments/trial/nyc1";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs terraform, aws, terraform-provider-aws, machinery"]
 async fn creates_two_nodes_that_only_the_user_reaches() {
     let tree = Tree::with_aws(Kind::Terraform, Install::Override).await;
-    tree.replace(
-        &format!("terraform/{TRIAL}/terraform.tfvars"),
-        &[("10.6.0.0/16", &tree.cidr_blocks()[0])],
-    );
-    tree.get(TRIAL).await;
-    tree.plan(TRIAL, &["-var=allowed_client_cidrs=[]"])
-        .await
-        .fails()
-        .says(&["Add your own address"]);
+    tree.adopt("trial").await;
     tree.apply(TRIAL, &[]).await.succeeds();
 
     for (kind, count) in [
@@ -31,11 +23,10 @@ async fn creates_two_nodes_that_only_the_user_reaches() {
         ("nat-gateway", 0),
         ("record", 0),
         ("auto-scaling-group", 0),
-        ("budget", 1),
     ] {
         assert_eq!(tree.count(kind).await, count, "{kind}");
     }
-    let resources = tree.resources(TRIAL, "nyc1").await;
+    let resources = tree.resources(TRIAL).await;
     let [region, cluster] = ["inferadb_region", "inferadb_cluster"]
         .map(|kind| &of_type(&resources, kind).next().unwrap()["values"]);
     let user = json!(["127.0.0.0/8"]);
@@ -59,10 +50,10 @@ async fn creates_two_nodes_that_only_the_user_reaches() {
         ["trial-nyc1-ebs-csi-driver", "trial-nyc1-external-secrets"]
     );
 
-    let output = &tree.output(TRIAL, "cluster_settings").await["nyc1"];
-    settings::assert_same(output, settings::committed("trial-nyc1"));
+    settings::assert_describe(&tree.path(), &resources);
+    let output = settings::read(&tree.path(), "trial-nyc1");
     assert_eq!(output["ALLOWED_CLIENT_CIDRS"], user.to_string());
-    let address = &tree.output(TRIAL, "cluster_address").await["nyc1"];
+    let address = &tree.output(TRIAL, "cluster_address").await;
     assert_eq!(
         ["DNS_RECORD", "DNS_ZONE"]
             .map(|key| address[key].as_str().unwrap())

@@ -212,8 +212,15 @@ pub(crate) fn on_tags<'p>(method: &Method, path: &'p str) -> Option<(&'static st
 const PERMISSIONS: &[(&str, &str)] = &[
     ("CompleteMultipartUpload", "s3:PutObject"),
     ("CreateMultipartUpload", "s3:PutObject"),
+    ("DeleteBucketEncryption", "s3:PutEncryptionConfiguration"),
+    ("DeleteBucketLifecycle", "s3:PutLifecycleConfiguration"),
     ("DeleteBucketReplication", "s3:PutReplicationConfiguration"),
     ("DeleteObjects", "s3:DeleteObject"),
+    ("DeletePublicAccessBlock", "s3:PutBucketPublicAccessBlock"),
+    (
+        "GetBucketAccelerateConfiguration",
+        "s3:GetAccelerateConfiguration",
+    ),
     ("GetBucketEncryption", "s3:GetEncryptionConfiguration"),
     (
         "GetBucketLifecycleConfiguration",
@@ -226,6 +233,7 @@ const PERMISSIONS: &[(&str, &str)] = &[
     ),
     ("GetPublicAccessBlock", "s3:GetBucketPublicAccessBlock"),
     ("HeadBucket", "s3:ListBucket"),
+    ("HeadObject", "s3:GetObject"),
     ("ListBuckets", "s3:ListAllMyBuckets"),
     ("ListMultipartUploads", "s3:ListBucketMultipartUploads"),
     ("ListObjectVersions", "s3:ListBucketVersions"),

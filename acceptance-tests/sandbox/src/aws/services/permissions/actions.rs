@@ -131,6 +131,9 @@ pub(super) fn required(request: &Request, account: &str) -> Vec<Permission> {
         }
         Service::S3 => s3(request, account),
         Service::Route53 => vec![Permission::new(format!("route53:{action}"))],
+        Service::Budgets if action.starts_with("Describe") => {
+            vec![Permission::new("budgets:ViewBudget")]
+        }
         Service::Budgets | Service::CostExplorer | Service::Ssm | Service::Other => {
             vec![Permission::new(format!(
                 "{}:{action}",

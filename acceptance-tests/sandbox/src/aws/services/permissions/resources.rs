@@ -54,6 +54,9 @@ pub(super) async fn resolve(
             Service::Elbv2 => of_load_balancers(cloud, caller, request, &permission).await,
             Service::AutoScaling => of_groups(cloud, caller, request, &permission),
             Service::Route53 => of_zones(request, &permission),
+            Service::Ssm | Service::Other => named_in_json(caller, request, &permission)
+                .into_iter()
+                .collect(),
             _ => Vec::new(),
         };
         if on_resources.is_empty() {
@@ -157,8 +160,10 @@ async fn in_ec2(
             ));
         }
     }
-    if !request.parameters.structures("TagSpecification").is_empty() {
-        all.push(permission.clone()); // the new resource
+    for new in request.parameters.structures("TagSpecification") {
+        let kind = new.get("ResourceType").unwrap_or_default();
+        let resource = format!("arn:aws:ec2:{}:{}:{kind}/*", caller.region, caller.account);
+        all.push(on(permission, resource, &Tags::new()));
     }
     all
 }
@@ -269,6 +274,27 @@ fn of_zones(request: &Request, permission: &Permission) -> Vec<Permission> {
     })
     .into_iter()
     .collect()
+}
+
+/// Finds the queue, rule or public parameter of a request.
+fn named_in_json(
+    caller: Caller<'_>,
+    request: &Request,
+    permission: &Permission,
+) -> Option<Permission> {
+    let body: serde_json::Value = serde_json::from_slice(&request.body).ok()?;
+    let keys = ["Name", "QueueName", "QueueUrl", "ResourceARN", "Rule"];
+    let path = keys.iter().find_map(|key| body[key].as_str())?;
+    let name = path.rsplit('/').next()?;
+    let region = caller.region;
+    let account = caller.account;
+    let resource = match request.service_name.as_str() {
+        "events" => format!("arn:aws:events:{region}:{account}:rule/{name}"),
+        "sqs" => format!("arn:aws:sqs:{region}:{account}:{name}"),
+        "ssm" => format!("arn:aws:ssm:{region}::parameter{path}"),
+        _ => return None,
+    };
+    Some(on(permission, resource, &Tags::new()))
 }
 
 fn in_s3(request: &Request, permission: &Permission) -> Vec<Permission> {
