@@ -213,7 +213,7 @@ fn runs_the_documented_commands() {
     };
     assert!(run(down).contains("Nothing of dev remains."));
     run(up);
-    assert!(run(up).contains("No changes for dev-local"));
+    assert!(run(up).contains("The resources of dev-local are up to date"));
     assert_eq!(run(kubectl), "ok");
     assert!(run(down).contains("Nothing of dev remains."));
     assert_eq!(existing_objects(), Vec::<String>::new());
