@@ -125,7 +125,7 @@ pub(super) const SUITES: &[Suite] = &[
     Suite {
         name: "bootstrap",
         tier: Tier::Ci,
-        description: "a complete `bootstrap` with real Flux",
+        description: "`bootstrap`, `plan`, `apply` and `upgrade` with real Flux",
         content: Content::RustTests,
     },
     Suite {

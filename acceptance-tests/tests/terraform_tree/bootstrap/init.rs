@@ -32,7 +32,31 @@ async fn generates_everything_from_one_file() {
     let options = "--require-signatures=false \
                    --domain example.org --size small --no-tailscale --admin-cidrs \
                    198.51.100.0/24,203.0.113.7/32";
-    assert_snapshot!(laptop.init("production", options).await, @"");
+    assert_snapshot!(laptop.init("production", options).await, @r"
+    ► Locking the providers of terraform/accounts/production
+    ► Locking the providers of terraform/environments/production/nyc1
+      wrote environments/production.yaml
+      wrote environments/production.applied.yaml
+      wrote environments/production.roles.yaml
+      wrote environments/production.schema.json
+      wrote flux/clusters/prod-nyc1/cluster-settings.yaml
+      wrote flux/clusters/prod-nyc1/flux-system/flux-instance.yaml
+      wrote flux/clusters/prod-nyc1/kustomization.yaml
+      wrote flux/clusters/prod-nyc1/layers/kustomization.yaml
+      wrote flux/clusters/prod-nyc1/layers/layers.yaml
+      wrote flux/clusters/prod-nyc1/release.yaml
+      wrote terraform/accounts/production/backend.tf
+      wrote terraform/accounts/production/main.tf
+      wrote terraform/environments/production/nyc1/backend.tf
+      wrote terraform/environments/production/nyc1/main.tf
+      wrote .flux-inferadb.yaml
+      wrote .gitignore
+      wrote flux/bootstrap.yaml
+      wrote terraform/accounts/production/.terraform.lock.hcl
+      wrote terraform/environments/production/nyc1/.terraform.lock.hcl
+
+    Review environments/production.yaml. Then run `flux inferadb bootstrap production --push`.
+    ");
     laptop.init("production", "--region us-west-2").await;
     assert_eq!(laptop.sandbox.inventory().await.unwrap().len(), 0);
     laptop
@@ -89,7 +113,8 @@ async fn validate_finds_each_stale_file() {
     laptop.run(&format!("rm {backend}")).await.succeeds();
     assert_eq!(
         stale_files(&laptop, "trial-nyc1").await,
-        [instance, backend]
+        [file, instance],
+        "a missing file is reported at its source"
     );
     laptop.replace(file, "email:", "emial:");
     assert_eq!(stale_files(&laptop, "trial-nyc1").await, [file]);
@@ -120,11 +145,11 @@ async fn writes_nothing_unless_all_values_are_valid() {
         errors += &ended.output;
     }
     assert_snapshot!(errors, @r"
-    error: `image_repository` is not set. Registry and path that contain the images engine, control and dashboard. Pass `--image-repository`.
-    error: trial has no setting `domain`. Use one of: account, git_url, image_repository, private_registry, image_signer, image_signer_issuer, require_signatures, allowed_client_cidrs, email, admin_cidrs, permissions_boundary, shared_account, activate_cost_tag.
+    error: `image_repository` is not set. Registry and path of your images, such as engine, control and dashboard. Pass `--image-repository`.
+    error: `domain` only has an effect in the profiles staging and production. Remove it.
     error: `git_url` is invalid. URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443. Use a value such as `https://github.com/example/deploy.git`.
-    error: `ledger=v1` is not the tag of an image. Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: engine, control, dashboard.
-    error: environments/staging.yaml: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
+    error: unknown key `image_tags.ledger`. Use one of: engine, control, dashboard.
+    error: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
     ");
     assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
     let linked = laptop
@@ -209,17 +234,15 @@ async fn enter_keeps_each_tag_and_opens_nothing() {
     let init = "flux inferadb init trial --account 123456789012 --git-url https://example.com/a.git \
                 --image-repository ghcr.io/example --email ops@example.com \
                 --allowed-client-cidrs 0.0.0.0/0";
-    let mut session = laptop.spawn_on_terminal(init).await;
-    session.answer("[y/N]", "").await;
-    assert_eq!(session.finish().await.code, Some(2));
-    assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
-
-    let mut session = laptop.spawn_on_terminal(init).await;
-    session.answer("[y/N]", "y").await;
-    for question in ["/engine [", "/control [", "/dashboard ["] {
-        session.answer(question, "").await;
+    for (approval, code) in [("", 2), ("y", 0)] {
+        assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
+        let mut session = laptop.spawn_on_terminal(init).await;
+        for question in ["/engine [", "/control [", "/dashboard ["] {
+            session.answer(question, "").await;
+        }
+        session.answer("[y/N]", approval).await;
+        assert_eq!(session.finish().await.code, Some(code));
     }
-    session.finish().await.succeeds();
     let file: Json = serde_saphyr::from_str(&laptop.read("environments/trial.yaml")).unwrap();
     assert_eq!(
         file["image_tags"],

@@ -60,7 +60,10 @@ impl Deployment {
                     .display();
                 let _step = Step::start(format!("Locking the providers of {folder}"));
                 terraform.init(false).await?;
-                written.push(format!("{folder}/.terraform.lock.hcl"));
+                // Providers that a developer overrides are not locked.
+                if terraform.is_locked().await? {
+                    written.push(format!("{folder}/.terraform.lock.hcl"));
+                }
             }
         }
         Ok(written)

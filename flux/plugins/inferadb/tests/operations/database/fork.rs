@@ -38,7 +38,9 @@ impl Fork {
         let mut init =
             format!("init {environment} --account 111111111111 --set bucket_prefix=test");
         if regions == 3 {
-            init += " --region eu-west-2 --region-name lon1 --set regions.lon1.service_cidr=10.230.0.0/16";
+            init += " --region eu-west-2 --region-name lon1 --set regions.lon1.pod_cidr=10.130.0.0/16 \
+                     --set regions.lon1.service_cidr=10.230.0.0/16 \
+                     --set regions.lon1.backup_replica_region=us-east-1";
         }
         workspace.run(&init).exits(0);
         workspace.shell("git add --all && git commit -qm Fork && git push -q origin main");

@@ -31,11 +31,17 @@ fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
     assert_eq!(world.fork.log(), "Fail over production to sfo1\nFork");
     let added =
         workspace.shell("git -C home/fork.git show main | sed -n 's/^+ *\\([A-Za-z#]\\)/\\1/p'");
+    let setting = |name: &str| world.fork.clusters[SFO1].setting(name);
+    let images = [("engine", "ENGINE_TAG"), ("control", "CONTROL_TAG")]
+        .map(|(name, tag)| format!("{}/{name}:{}", setting("IMAGE_REPOSITORY"), setting(tag)));
     let dns = r#"ACTIVE_REGION_DNS: "10.220.0.10""#;
     let expected = [
         "active_region: sfo1",
+        "# It verified these images as a standby, and starts them without the registry.",
+        &format!("held_images: [{}]", images.join(", ")),
         r#"DATABASE_ROLE: "standby""#,
         dns,
+        &format!(r#"HELD_IMAGES: "{}""#, images.join(",")),
         r#"DATABASE_ROLE: "active""#,
         dns,
     ];
