@@ -1,76 +1,74 @@
-//! Which region of an environment is the active one.
+//! What a failover changes in Git. It needs no release, and only one key of the user's file, so
+//! that neither an outage nor a typo can block it.
 
-use inferadb_fleet::error::Error;
-use ipnet::Ipv4Net;
-use serde_json::{Map, Value as Json};
+use std::path::Path;
 
-use crate::{Environment, EnvironmentError, GeneratedFile, variables};
+use inferadb_fleet::repository::tree::Tree;
+use serde_json::{Value as Json, json};
+
+use crate::environment::{Environment, file_of};
+use crate::error::{EnvironmentError, Result};
+use crate::generated_file::GeneratedFile;
+use crate::records::{Roles, roles_file};
+use crate::settings::dns_address;
+use crate::{flux, yaml_edit};
 
 impl Environment {
-    /// Returns the variable `drill_regions` in `drill.tfvars`, which only staging has.
-    pub fn drill_regions(&self) -> Result<Map<String, Json>, EnvironmentError> {
-        let path = format!("{}/drill.tfvars", self.terraform_folder());
-        let values = if self.tree.has_file(&path) {
-            variables::read(&self.tree, &path)?
-        } else {
-            Map::new()
-        };
-        Ok(values
-            .get("drill_regions")
-            .and_then(Json::as_object)
-            .cloned()
-            .unwrap_or_default())
-    }
-
-    /// Returns the address of a region's DNS Service. Talos gives it the tenth of the service CIDR
-    /// block.
-    pub fn dns_address(&self, region: &str) -> Result<String, EnvironmentError> {
-        let values = self
-            .regions()
-            .remove(region)
-            .or(self.drill_regions()?.remove(region));
-        let address = values.and_then(|values| {
-            values["service_cidr"]
-                .as_str()?
-                .parse::<Ipv4Net>()
-                .ok()?
-                .hosts()
-                .nth(9)
-        });
-        let missing = || {
-            format!(
-                "`{region}` has no `service_cidr`. Add it to `regions` in `{}/terraform.tfvars`.",
-                self.terraform_folder()
-            )
-        };
-        Ok(address.ok_or_else(|| Error::Usage(missing()))?.to_string())
-    }
-
     /// Returns the files that make a region the active one, and all others standbys.
-    pub fn with_active_region(&self, region: &str) -> Result<Vec<GeneratedFile>, EnvironmentError> {
-        let address = self.dns_address(region)?;
+    pub fn with_active_region(root: &Path, name: &str, region: &str) -> Result<Vec<GeneratedFile>> {
+        let tree = Tree::from_folder(root)?;
+        let file = file_of(name);
+        let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+        let services = values["regions"][region]["service_cidr"]
+            .as_str()
+            .and_then(|block| block.parse().ok());
+        let clusters = flux::existing_settings(&tree, name)?;
+        let active = clusters
+            .iter()
+            .find(|(_, settings)| settings["REGION"] == region);
+        let (Some(services), Some((_, active))) = (services, active) else {
+            return Err(EnvironmentError::Usage(format!(
+                "`{region}` needs a `service_cidr` in `{file}`, and a folder in `flux/clusters`. \
+                 Restore them."
+            )));
+        };
+        // The user's file can have newer tags, which no standby has verified yet.
+        let held = active["HELD_IMAGES"].as_str().unwrap_or_default();
         let mut files = Vec::new();
-        for (folder, settings) in self.clusters()? {
-            let role = if settings["REGION"] == region {
-                "active"
+        for (path, settings) in &clusters {
+            let (role, held) = if settings["REGION"] == region {
+                ("active", held.to_owned())
             } else {
-                "standby"
+                ("standby", images_to_hold(settings))
             };
-            let changes = [
-                ("/data/DATABASE_ROLE", role),
-                ("/data/ACTIVE_REGION_DNS", &address),
+            let values = [
+                ("DATABASE_ROLE", json!(role)),
+                ("ACTIVE_REGION_DNS", json!(dns_address(services))),
+                ("HELD_IMAGES", json!(held)),
             ];
-            files.push(self.edit(
-                format!("{folder}/cluster-settings.yaml"),
-                changes.map(|(key, it)| (key.to_owned(), it.to_owned())),
-            )?);
+            let text = flux::replace_settings(path, &tree.text(path)?, &values)?;
+            files.push(GeneratedFile::new(&tree, path.clone(), text));
         }
-        // The variable's default is right until the roles change.
-        if files.iter().any(|file| file.stale_line.is_some()) {
-            let path = format!("{}/terraform.tfvars", self.terraform_folder());
-            let content = variables::with_string(&self.tree, &path, "active_region", region)?;
-            files.push(self.file_with(path, content));
-        }
+        let roles = Roles {
+            active_region: region.to_owned(),
+            held_images: held.split_terminator(',').map(str::to_owned).collect(),
+        };
+        files.push(GeneratedFile::new(&tree, roles_file(name), roles.text()));
         Ok(files)
     }
+}
+
+/// Returns `HELD_IMAGES` for a cluster that becomes a standby.
+fn images_to_hold(settings: &Json) -> String {
+    let image = |(service, key): (&str, &str)| {
+        let repository = settings["IMAGE_REPOSITORY"].as_str()?;
+        let tag = settings[key].as_str()?;
+        (settings["SIGNATURE_ACTION"] == "Deny").then(|| format!("{repository}/{service}:{tag}"))
+    };
+    let services = [("engine", "ENGINE_TAG"), ("control", "CONTROL_TAG")];
+    services
+        .into_iter()
+        .filter_map(image)
+        .collect::<Vec<_>>()
+        .join(",")
 }

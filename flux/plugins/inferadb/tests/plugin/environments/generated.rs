@@ -1,0 +1,156 @@
+//! No file has two owners, and `validate` finds each generated file that is not as it should be.
+
+use super::user::User;
+
+const FILE: &str = "environments/qa.yaml";
+
+#[test]
+#[ignore = "needs kustomize"]
+fn init_keeps_what_the_user_wrote() {
+    let user = User::new();
+    user.repo.write(".gitignore", "!kubeconfig.md\n");
+    user.repo.write(".flux-inferadb.yaml", "strict: false\n");
+    let command = format!("qa {} --region eu-central-1", user.answers("staging"));
+    user.init(&command);
+    assert!(user.files().len() <= 25, "{:#?}", user.files().keys());
+    assert!(user.read(".gitignore").contains("*.tfstate\n"));
+    assert!(user.read(".gitignore").ends_with("\n!kubeconfig.md\n"));
+    assert_eq!(user.read(".flux-inferadb.yaml"), "strict: false\n");
+
+    user.edit(FILE, "dashboard: 1", "dashboard: 1 # ask Kim");
+    let before = user.read(FILE);
+    assert_eq!(user.init(&command), "All files of qa are up to date.\n");
+    user.init("qa --set replicas.dashboard=3");
+    assert_eq!(user.read(FILE), before.replace("1 # ask", "3 # ask"));
+
+    user.repo
+        .write("terraform/environments/qa/dub1/main.tf", "# mine\n");
+    user.refuses("qa --region eu-west-1", "was not generated");
+    user.refuses(
+        &format!(
+            "other {} --region eu-central-1 --set cluster_prefix=qa",
+            user.answers("trial")
+        ),
+        "belongs to the environment qa",
+    );
+    user.refuses("qa --set domain=", "needs a key and a value");
+    user.refuses("qa --profile production", "has another profile");
+    user.refuses("q", "Use one of: qa.");
+    user.refuses("../qa --profile dev", "not a valid name");
+    user.edit(FILE, "\nemail:", "\nemial:");
+    user.refuses("qa", "unknown key `emial`");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn init_follows_no_link() {
+    let user = User::new();
+    let outside = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink(outside.path(), user.repo.path().join("terraform")).unwrap();
+    user.refuses(&format!("qa {}", user.answers("dev")), "link");
+    assert_eq!(outside.path().read_dir().unwrap().count(), 0);
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn validate_reports_stale_missing_and_obsolete_files() {
+    let user = User::with("trial");
+    user.repo
+        .write(".flux-inferadb.yaml", "vars: [flux/bootstrap.yaml]\n");
+    let reports = |expected: &[(&str, &str)]| {
+        let ran = user.run("validate --releases never");
+        assert_eq!(ran.code, 1, "{ran:?}");
+        for (file, message) in expected {
+            let is_finding = |line: &str| line.starts_with(file) && line.contains(message);
+            assert!(ran.out.lines().any(is_finding), "{file}: {}", ran.out);
+        }
+    };
+    user.edit(FILE, "volume_size: 8Gi", "volume_size: 9Gi");
+    user.edit(FILE, "provider: github", "provider: gitlab");
+    user.edit(
+        "terraform/environments/qa/fra1/main.tf",
+        "t3.xlarge",
+        "t3.large",
+    );
+    user.repo.remove("terraform/accounts/qa/backend.tf");
+    reports(&[
+        (
+            "flux/clusters/qa-fra1/cluster-settings.yaml",
+            "does not match",
+        ),
+        ("terraform/environments/qa/fra1/main.tf", "does not match"),
+        (FILE, "`terraform/accounts/qa/backend.tf` is missing"),
+        (".github/workflows/inferadb-qa.yaml", "no longer needs"),
+    ]);
+    user.init("qa");
+    user.succeeds("validate --releases never");
+
+    user.edit(FILE, "\n", "\nsize: small\n");
+    reports(&[("environments/qa.yaml:2:", "unknown key `size`")]);
+    user.repo.remove(FILE);
+    reports(&[("terraform/accounts/qa/main.tf", "which does not exist")]);
+}
+
+#[test]
+#[ignore = "needs kustomize, charts, schemas"]
+fn a_new_repository_of_each_profile_is_valid() {
+    for profile in ["dev", "trial", "staging", "production"] {
+        User::with(profile).validates();
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn keys_that_clusters_depend_on_only_change_by_force() {
+    let user = User::with("production");
+    user.init("qa --region eu-west-1");
+    for (options, key) in [
+        ("--no-inferadb", "inferadb"),
+        ("--size small", "database.redundancy"),
+        ("--account 999999999999", "account"),
+        ("--set profile=staging", "profile"),
+        ("--set cluster_prefix=prod", "cluster_prefix"),
+        ("--set bucket_prefix=other", "bucket_prefix"),
+        ("--set state_regions=[eu-west-1]", "state_regions"),
+        ("--set regions.fra1.pod_cidr=10.9.0.0/16", "pod_cidr"),
+        (
+            "--set regions.fra1.service_cidr=10.9.0.0/16",
+            "service_cidr",
+        ),
+        (
+            "--set regions.dub1.failover=null --set regions.dub1.drill=true",
+            "drill",
+        ),
+    ] {
+        user.refuses(&format!("qa --yes {options}"), &format!(" `{key}` "));
+    }
+    user.repo
+        .write(FILE, &user.read(FILE).replace("eu-west-1", "eu-west-2"));
+    user.refuses("qa", "a change of `region` in dub1");
+    // `upgrade` writes the files in this way.
+    let error = user.environment().write(user.repo.path()).unwrap_err();
+    assert!(error.to_string().contains("`--force`"), "{error}");
+    user.init("qa --force");
+    assert_eq!(user.settings("qa-dub1")["AWS_REGION"], "eu-west-2");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn init_accepts_the_url_that_gitlab_shows_and_says_what_ci_needs() {
+    let user = User::with("trial");
+    let ran = user.run("init qa --no-lock --ci gitlab --git-url git@gitlab.com:acme/infra.git");
+    assert_eq!(
+        user.yaml(FILE)["git_url"],
+        "ssh://git@gitlab.com/acme/infra.git"
+    );
+    assert!(
+        ran.err.contains("`ci.runner`") && !ran.err.contains("`include`"),
+        "{ran:?}"
+    );
+    user.repo.write(".gitlab-ci.yml", "stages: [test]\n");
+    let ran = user.run("init qa --no-lock --set ci.deploy=true");
+    assert!(
+        ran.err.contains("protect the repository") && ran.err.contains("`include`"),
+        "{ran:?}"
+    );
+}
