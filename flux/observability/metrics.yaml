@@ -8,13 +8,25 @@ envoy:
   source: envoyproxy/envoy, source/common/config/well_known_names.cc and source/common/upstream/host_utility.cc
   scraped_by: PodMonitor envoy-gateway-system/envoy-public
   counters:
-    envoy_cluster_endpoint_rq_error: [envoy_cluster_name, envoy_endpoint_address]
+    envoy_cluster_endpoint_rq_success: [envoy_cluster_name, envoy_endpoint_address]
     envoy_cluster_endpoint_rq_total: [envoy_cluster_name, envoy_endpoint_address]
     envoy_cluster_ratelimit_failure_mode_allowed: [envoy_cluster_name]
     envoy_cluster_ratelimit_over_limit: [envoy_cluster_name]
+    envoy_cluster_upstream_cx_destroy_local_with_active_rq: [envoy_cluster_name]
     envoy_cluster_upstream_rq: [envoy_cluster_name, envoy_response_code]
+    envoy_cluster_upstream_rq_active_overflow: [envoy_cluster_name]
+    envoy_cluster_upstream_rq_cancelled: [envoy_cluster_name]
+    envoy_cluster_upstream_rq_pending_overflow: [envoy_cluster_name]
+    envoy_cluster_upstream_rq_total: [envoy_cluster_name]
     envoy_cluster_upstream_rq_time_bucket: [envoy_cluster_name, le]
     envoy_http_downstream_rq_xx: [envoy_http_conn_manager_prefix, envoy_response_code_class]
+probe:
+  version: flux/components/probe/check.sh
+  scraped_by: PodMonitor inferadb/probe
+  gauges:
+    inferadb_probe_failure: [service, hop]
+    inferadb_probe_success: [service]
+    inferadb_probe_timestamp_seconds: []
 envoy-ratelimit:
   version: that of Envoy Gateway v1.9.1
   source: only `up` is read
@@ -27,6 +39,7 @@ fdb-status:
     fdb_backup_restorable: []
     fdb_backup_running: []
     fdb_backup_workers: []
+    fdb_ca_expiration_timestamp_seconds: []
     fdb_commit_probe_seconds: []
     fdb_commit_probe_success: []
     fdb_coordinators_unreachable: []
@@ -46,6 +59,7 @@ fdb-status:
     fdb_worst_log_queue_bytes: []
   counters:
     fdb_transactions_committed_total: []
+    fdb_transactions_conflicted_total: []
 fdb-kubernetes-monitor:
   version: 7.3.79
   source: apple/foundationdb, fdbkubernetesmonitor/metrics.go
@@ -57,6 +71,7 @@ region-gate:
   scraped_by: PodMonitor inferadb/region-gate
   gauges:
     region_gate_open: []
+    region_gate_outdated: []
 tailscale:
   version: v1.102.3
   source: tailscale/tailscale, wgengine/magicsock/magicsock.go
@@ -77,6 +92,8 @@ kube-state-metrics:
   counters:
     kube_pod_container_status_restarts_total: [namespace, pod, container]
   gauges:
+    kube_canary_applied_info: [name, spec] # from `customResourceState`
+    kube_canary_promoted_info: [name, spec]
     kube_cronjob_created: [namespace, cronjob]
     kube_cronjob_status_active: [namespace, cronjob]
     kube_cronjob_status_last_schedule_time: [namespace, cronjob]
@@ -87,7 +104,9 @@ kube-state-metrics:
     kube_horizontalpodautoscaler_spec_max_replicas: [namespace, horizontalpodautoscaler]
     kube_horizontalpodautoscaler_spec_min_replicas: [namespace, horizontalpodautoscaler]
     kube_horizontalpodautoscaler_status_desired_replicas: [namespace, horizontalpodautoscaler]
+    kube_node_annotations: [node, annotation_inferadb_com_preempted]
     kube_node_labels: [node, label_topology_kubernetes_io_zone, label_node_kubernetes_io_lifecycle]
+    kube_node_spec_taint: [node, key]
     kube_node_status_condition: [node, condition, status]
     kube_pod_info: [namespace, pod, pod_ip, node]
     kube_secret_info: [namespace, secret]
@@ -177,6 +196,12 @@ flagger:
   gauges:
     flagger_canary_status: [namespace, name]
     flagger_canary_weight: [namespace, workload]
+trivy-operator:
+  version: v0.32.0
+  source: aquasecurity/trivy-operator, pkg/metrics/collector.go
+  scraped_by: PodMonitor trivy-system/trivy-operator
+  gauges:
+    trivy_image_vulnerabilities: [namespace, image_repository, image_tag, severity]
 opencost:
   version: commit 5f65333
   source: opencost/opencost, pkg/costmodel/metrics.go

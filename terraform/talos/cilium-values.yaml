@@ -28,6 +28,19 @@ encryption:
   type: wireguard
 rollOutCiliumPods: true # or running agents would keep their old settings
 
-# Hubble needs certificates, and the chart would generate new ones each time.
+# Its hook only removes the rules of AWS' own CNI plugin, which Talos does not have.
+cni:
+  iptablesRemoveAWSRules: false
+
+# On from the start, because turning it on restarts all agents. They serve flows once the release `hubble` has added their
+# certificate. The chart would generate a new one each time.
 hubble:
-  enabled: false
+  tls:
+    auto:
+      enabled: false
+    server:
+      existingSecret: hubble-server-certs
+  metrics:
+    enabled:
+      - drop:labelsContext=source_namespace,destination_namespace
+      - flow

@@ -25,6 +25,9 @@ pub(crate) struct Args {
     /// Download the schemas to this folder, even if `INFERADB_SCHEMA_DIR` is set
     #[arg(long, value_name = "DIR")]
     download_to: Option<PathBuf>,
+    /// Also render every Helm release from its published chart
+    #[arg(long)]
+    render: bool,
 }
 
 pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
@@ -39,7 +42,38 @@ pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
         Some(folder) => download(sh, &plugin, absolute(folder)?)?,
         None => schemas(sh, &plugin)?,
     };
-    validate(sh, &plugin, Some(&folder))
+    validate(sh, &plugin, Some(&folder))?;
+    if args.render {
+        render(sh, &plugin, &folder, &sh.current_dir(), &[])?;
+        render(
+            sh,
+            &plugin,
+            &folder,
+            clouds::copy().path(),
+            &clouds::clusters(),
+        )?;
+    }
+    Ok(())
+}
+
+/// Fails if a chart is not in `schemas`, or does not render with the values of a cluster.
+fn render(
+    sh: &Shell,
+    plugin: &Path,
+    schemas: &Path,
+    repository: &Path,
+    clusters: &[&str],
+) -> Result<()> {
+    cmd!(
+        sh,
+        "{plugin} build {clusters...} --repo {repository} --releases always"
+    )
+    .env("INFERADB_SCHEMA_DIR", schemas)
+    .env("PATH", Toolbox::new(sh)?.path()?)
+    .quiet()
+    .ignore_stdout()
+    .run()
+    .context("a Helm release does not render")
 }
 
 /// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or one in

@@ -10,6 +10,15 @@ use crate::tree::{BuiltObject, built_objects, clusters, files, read, setting};
 
 pub(crate) const SERVICES: [&str; 3] = ["engine", "control", "dashboard"];
 
+/// The names of the traffic policies, after `inferadb-`.
+pub(crate) const POLICIES: [&str; 5] = [
+    "engine",
+    "engine-streams",
+    "engine-watches",
+    "control",
+    "dashboard",
+];
+
 /// An active cluster of each environment.
 const ACTIVE: [&str; 4] = ["dev-local", "trial-nyc1", "staging-nyc1", "prod-nyc1"];
 const WITH_CANARIES: [&str; 2] = ["staging-nyc1", "prod-nyc1"];
@@ -102,10 +111,10 @@ fn replicas_are_those_of_the_cluster_settings() {
 #[ignore = "needs flux-oracle"]
 fn rate_limits_are_the_documented_ones() {
     let objects = built_objects();
-    let documented = table("flux/apps/README.md", "| service | counted for |");
+    let documented = table("flux/apps/README.md", "| policy | counted for |");
     for cluster in ACTIVE {
         let mut limits = Vec::new();
-        for service in SERVICES {
+        for service in POLICIES {
             let policy = &find(
                 objects,
                 cluster,
@@ -143,7 +152,7 @@ fn rate_limits_are_the_documented_ones() {
 
 #[test]
 #[ignore = "needs flux-oracle"]
-fn all_routes_but_the_health_check_are_rate_limited() {
+fn all_routes_to_a_service_but_the_health_check_are_rate_limited() {
     let objects = built_objects();
     for cluster in clusters() {
         let apps = || {
@@ -154,7 +163,7 @@ fn all_routes_but_the_health_check_are_rate_limited() {
         let routes: BTreeSet<_> = apps()
             .filter(|built| {
                 ["HTTPRoute", "GRPCRoute", "Canary"].contains(&built.kind())
-                    && built.name() != "health-check"
+                    && !["health-check", "api-fallback"].contains(&built.name())
             })
             .map(|built| {
                 (
@@ -266,11 +275,11 @@ fn canaries_have_the_documented_checks_of_canary_pods_only() {
         let metrics =
             &find(objects, cluster, "Canary", "inferadb-engine")["spec"]["analysis"]["metrics"];
         let limit = |metric: &Json| {
-            format!(
-                "{} {}",
-                metric["name"].as_str().unwrap(),
-                metric["thresholdRange"]["max"]
-            )
+            let name = metric["name"].as_str().unwrap();
+            match &metric["thresholdRange"]["min"] {
+                Json::Null => format!("{name} at most {}", metric["thresholdRange"]["max"]),
+                minimum => format!("{name} at least {minimum}"),
+            }
         };
         assert_eq!(list(metrics).map(limit).collect::<Vec<_>>(), documented);
         for metric in of_kind(objects, cluster, "Canary")

@@ -173,7 +173,7 @@ fn export(state: &str) -> String {
     let status =
         format!("$flux/plugins/inferadb/tests/operations/database/recordings/status-{state}.json");
     let output = Folder::new().bash(&format!(
-        r#"STAMP=deadbeef00000000.3.nyc1 FENCED=0 HEARTBEAT=$(($(date +%s) - 90))000 jq -rf "$flux/database/scripts/status.jq" "{status}""#
+        r#"STAMP=deadbeef00000000.3.nyc1 FENCED=0 CA_EXPIRY=1 HEARTBEAT=$(($(date +%s) - 90))000 jq -rf "$flux/database/scripts/status.jq" "{status}""#
     ));
     assert!(output.status.success(), "{}", printed(&output));
     printed(&output)

@@ -219,7 +219,15 @@ fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
             serde_json::from_str(&setting(cluster, "ALLOWED_CLIENT_CIDRS")).unwrap();
         let target = |kind: &str, name: &str| json!([{"group": "gateway.networking.k8s.io", "kind": kind, "name": name}]);
         let rule = json!({"name": "allowed-client-cidrs", "action": "Allow", "principal": {"clientCIDRs": allowed}});
-        let closed = json!({"targetRefs": target("Gateway", "public"), "authorization": {"defaultAction": "Deny", "rules": [rule]}});
+        let header = json!({"name": "user-agent", "values": ["inferadb-probe"]});
+        let principal = json!({"clientCIDRs": [setting(cluster, "POD_CIDR")], "headers": [header]});
+        let probe = json!({"name": "probe", "action": "Allow", "principal": principal});
+        let labels = json!({"inferadb.com/clients": "probe"});
+        let canaries = json!({
+            "targetSelectors": [{"group": "gateway.networking.k8s.io", "kind": "HTTPRoute", "matchLabels": labels}],
+            "authorization": {"defaultAction": "Deny", "rules": [probe]},
+        });
+        let closed = json!({"targetRefs": target("Gateway", "public"), "authorization": {"defaultAction": "Deny", "rules": [rule, probe]}});
         let open = json!({"targetRefs": target("HTTPRoute", "health-check"), "authorization": {"defaultAction": "Allow"}});
         let policies = of_kind(objects, cluster, "SecurityPolicy");
         let actual: Vec<_> = policies
@@ -230,6 +238,7 @@ fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
         let epoch = json!({"targetRefs": target("HTTPRoute", "fdb-epoch"), "authorization": {"defaultAction": "Allow"}});
         let mut expected = vec![("configs", &closed), ("apps", &open)];
         if ["staging", "production"].contains(&setting(cluster, "ENVIRONMENT").as_str()) {
+            expected.push(("apps", &canaries));
             expected.insert(1, ("database", &epoch));
             let rules = items(&spec(objects, cluster, "HTTPRoute", "fdb-epoch")["rules"]);
             assert_eq!(

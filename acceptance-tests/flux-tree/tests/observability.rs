@@ -41,7 +41,12 @@ fn each_alert_has_a_severity_a_dashboard_a_runbook_and_a_test() {
             );
             let pages = rule["labels"]["severity"] == "critical";
             assert!(
-                pages || rule["labels"]["severity"] == "warning" || name == "Watchdog",
+                pages
+                    || matches!(
+                        rule["labels"]["severity"].as_str(),
+                        Some("warning" | "info")
+                    )
+                    || name == "Watchdog",
                 "{name}"
             );
             assert_eq!(pages, rule["labels"]["incident"].is_string(), "{name}");

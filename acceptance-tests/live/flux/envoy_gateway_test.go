@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
@@ -85,7 +86,7 @@ func (c *cluster) resolveRoute(route object) (err error) {
 				}
 			} else if !slices.ContainsFunc(service.list("spec", "ports"), func(port object) bool { return port["port"] == backend["port"] }) {
 				err = errors.Join(err, fmt.Errorf("there is no Service %s with the port %v", backend.text("name"), backend["port"]))
-			} else {
+			} else if !strings.HasSuffix(service.name(), "-canary") { // it has no pods between releases
 				err = errors.Join(err, c.needEndpoint(service))
 			}
 		}

@@ -112,11 +112,16 @@ var scrapers = map[string]func(t *testing.T) string{
 		return metrics
 	},
 	"fdb-status": func(t *testing.T) string {
-		metrics := must(run("env", "HEARTBEAT=1", "FENCED=0", "FENCED=0", "jq", "--raw-output", "--from-file", "flux/database/scripts/status.jq",
+		metrics := must(run("env", "HEARTBEAT=1", "FENCED=0", "CA_EXPIRY=1", "jq", "--raw-output", "--from-file", "flux/database/scripts/status.jq",
 			"flux/plugins/inferadb/tests/operations/database/recordings/status-active.json"))
 		assert.Contains(t, metrics, "fdb_read_probe_success 1")
 		assert.Contains(t, metrics, "fdb_commit_probe_success 1")
 		return metrics
+	},
+	"probe": func(t *testing.T) string {
+		directory := t.TempDir()
+		must(run("env", "-C", directory, "GATEWAY=127.0.0.1:1", "PUBLIC_NAME=localhost", "bash", repository+"/flux/components/probe/check.sh"))
+		return read(directory, "metrics")
 	},
 	"region-gate": func(t *testing.T) string {
 		directory := t.TempDir()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -85,12 +86,12 @@ func TestEveryAlertFiresAndStaysSilent(t *testing.T) {
 			start, length := time.Unix(0, 0).Add(warmUp), time.Duration(variants[0].For)+20*time.Minute
 			firing := fmt.Sprintf(`alertname=%q, alertstate="firing"`, alert)
 			silent := fmt.Sprintf(`count(count_over_time(ALERTS{%s}[%s])) or vector(0)`, firing, model.Duration(length))
-			promtool(t, name, variants, apply(healthy(name), start, c.Silent), warmUp+length, silent, 0)
+			promtool(t, name, variants, apply(healthy(name), start, strings.Split(c.Silent, "; ")...), warmUp+length, silent, 0)
 			for _, label := range captures(`\$labels\.(\w+)`, variants[0].Annotations["summary"]) {
 				firing += fmt.Sprintf(`, %s!=""`, label)
 			}
 			fires := fmt.Sprintf(`count(count by (sloth_severity) (ALERTS{%s}))`, firing)
-			promtool(t, name, variants, apply(healthy(name), start, c.Fires), warmUp+length, fires, float64(len(variants)))
+			promtool(t, name, variants, apply(healthy(name), start, strings.Split(c.Fires, "; ")...), warmUp+length, fires, float64(len(variants)))
 		})
 	}
 }
@@ -126,12 +127,18 @@ func TestAutoscalerGetsTheRequestsOfEachPod(t *testing.T) {
 	promtool(t, active, nil, healthy(active), 5*time.Minute, "count(round("+query+") == 50)", 2)
 }
 
+// Sloth's alerts outlast a repair by their short window, of up to six hours. Ours also need errors in the last five minutes.
+var longWindow = regexp.MustCompile(`( +)max\(slo:sli_error:ratio_rate(?:30m|2h|6h)(\{.+\}) > \([0-9.]+ \* ([^)]+)\)\) without \(sloth_window\)\n +and\n`)
+
+const stillBurning = "${0}${1}max(slo:sli_error:ratio_rate5m${2} > ${3}) without (sloth_window)\n${1}and\n"
+
 func TestRulesOfSLOsAreUpToDate(t *testing.T) {
 	const generated = "flux/infrastructure/base/operations/rules/slos"
 	files := must(filepath.Glob(filepath.Join(repository, "flux/observability/slos/*.yaml")))
 	for _, file := range files {
 		output := must(run(program("sloth"), "generate", "--no-log", "--input", file))
 		output = "# Sloth generates this from flux/observability/slos/. Do not edit: run `UPDATE_DOCS=1 make flux-observability`.\n" + output[strings.Index(output, "apiVersion:"):]
+		output = longWindow.ReplaceAllString(output, stillBurning)
 		path := filepath.Join(generated, filepath.Base(file))
 		if os.Getenv("UPDATE_DOCS") == "1" {
 			save(repository, path, output)

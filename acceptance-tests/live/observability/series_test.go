@@ -103,7 +103,7 @@ func healthy(name string) (all []*series) {
 	}
 	if name == standby {
 		apply(all, time.Unix(0, 0), `{envoy_cluster_name=~".+"} = absent`, `{deployment=~"inferadb-(engine|control).*"} = absent`,
-			`{__name__=~"fdb_(dr|backup)_lag_seconds"} = absent`, `fdb_backup_running = 0`,
+			`{__name__=~"fdb_(dr|backup)_lag_seconds"} = absent`, `fdb_backup_running = 0`, `{__name__=~"inferadb_probe_.+"} = absent`,
 			`fdb_dr_complete_copy = 1`, `region_gate_open = 0`, `{envoy_response_code_class="5"} = 1`)
 	}
 	return all

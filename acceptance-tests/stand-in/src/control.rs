@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::http::{Request, Response};
 
@@ -12,8 +12,9 @@ const FIRST_ID: u64 = 7_412_093_846_120_398_849;
 #[derive(Default)]
 pub(crate) struct Control {
     issued_ids: u64,
-    /// By session.
     users: BTreeMap<u64, User>,
+    /// The user of each session.
+    pub(crate) sessions: BTreeMap<u64, u64>,
     /// By access token.
     tokens: BTreeMap<String, Grant>,
     pub(crate) secrets: Vec<String>,
@@ -21,6 +22,7 @@ pub(crate) struct Control {
 
 struct User {
     email: String,
+    password: String,
     organization: Option<u64>,
     /// Whether each has an active refresh token.
     vaults: BTreeMap<u64, bool>,
@@ -47,18 +49,24 @@ impl Control {
     }
 
     pub(crate) fn answer(&mut self, path: &str, request: &Request) -> Response {
+        match (request.method.as_str(), path) {
+            ("POST", "auth/register") => self.register(request),
+            ("POST", "auth/login/password") => self.log_in(request),
+            _ => self.answer_user(path, request),
+        }
+    }
+
+    fn user_of(&self, request: &Request) -> Option<u64> {
+        let session = request.header("cookie")?.strip_prefix("infera_session=")?;
+        self.sessions.get(&session.parse().ok()?).copied()
+    }
+
+    fn answer_user(&mut self, path: &str, request: &Request) -> Response {
         let method = request.method.as_str();
         let parts = path.split('/').collect::<Vec<_>>();
-        if (method, path) == ("POST", "auth/register") {
-            return self.register(request);
-        }
         let id = self.next_id();
-        let session = request
-            .header("cookie")
-            .and_then(|cookie| cookie.strip_prefix("infera_session=")?.parse().ok());
-        let Some((session, user)) =
-            session.and_then(|session| Some((session, self.users.get_mut(&session)?)))
-        else {
+        let user_id = self.user_of(request).unwrap_or_default();
+        let Some(user) = self.users.get_mut(&user_id) else {
             return Response::error(401, "No session cookie found");
         };
         let number = |text: &str| text.parse::<u64>().unwrap_or_default();
@@ -70,7 +78,7 @@ impl Control {
                 );
             }
             ("DELETE", ["users", "me"]) => {
-                self.users.remove(&session);
+                self.users.remove(&user_id);
                 return Response::json(
                     200,
                     &json!({ "message": "User account deleted successfully" }),
@@ -131,6 +139,9 @@ impl Control {
                 self.secrets.push(token.clone());
                 Response::json(201, &json!({ "access_token": token }))
             }
+            ("GET", ["vaults", vault]) if user.vaults.contains_key(&number(vault)) => {
+                Response::json(200, &json!({ "id": number(vault) }))
+            }
             ("DELETE", ["vaults", vault]) => match user.vaults.get(&number(vault)) {
                 None => Response::error(404, "Vault not found"),
                 Some(true) => {
@@ -170,18 +181,35 @@ impl Control {
         if self.users.values().any(|user| user.email == email) {
             return Response::error(400, &format!("Email '{email}' is already in use"));
         }
-        let session = self.next_id();
+        let id = self.next_id();
         let organization = self.next_id();
         let user = User {
             email: email.to_owned(),
+            password: password.to_owned(),
             organization: Some(organization),
             vaults: [].into(),
             clients: [].into(),
         };
-        self.users.insert(session, user);
-        self.secrets
-            .extend([password.to_owned(), session.to_string()]);
-        Response::json(200, &json!({ "default_organization_id": organization })).with_header(
+        self.users.insert(id, user);
+        self.secrets.push(password.to_owned());
+        self.start_session(id, &json!({ "default_organization_id": organization }))
+    }
+
+    fn log_in(&mut self, request: &Request) -> Response {
+        let user = self.users.iter().find(|(_, user)| {
+            request.body["email"] == user.email && request.body["password"] == user.password
+        });
+        match user {
+            Some((&id, _)) => self.start_session(id, &json!({ "user_id": id })),
+            None => Response::error(401, "Invalid email or password"),
+        }
+    }
+
+    fn start_session(&mut self, user: u64, body: &Value) -> Response {
+        let session = self.next_id();
+        self.sessions.insert(session, user);
+        self.secrets.push(session.to_string());
+        Response::json(200, body).with_header(
             "set-cookie",
             &format!(
                 "infera_session={session}; HttpOnly; SameSite=Lax; Secure; Path=/; Max-Age=86400"

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::Fault;
 use crate::control::Control;
+use crate::fault::Fault;
 use crate::http::{Request, Response};
 
 #[derive(Default)]
@@ -28,6 +28,7 @@ impl Engine {
         let Some(grant) = header
             .strip_prefix("Bearer ")
             .and_then(|token| control.grant(token))
+            .filter(|_| fault != Some(Fault::RefusesTokens))
         else {
             return Response::text(401, "Missing or invalid token");
         };
@@ -75,6 +76,7 @@ impl Engine {
                     .collect();
                 Response::json(200, &json!({ "evaluations": decisions }))
             }
+            (_, "POST", "watch") => Response::text(200, ""),
             _ => Response::text(404, ""),
         }
     }

@@ -20,6 +20,19 @@ impl Request {
             .map(|(_, value)| value.as_str())
     }
 
+    /// Reads a request, and also returns its bytes.
+    pub(crate) fn read(stream: &mut impl Read) -> Option<(Self, Vec<u8>)> {
+        let mut bytes = Vec::new();
+        let mut chunk = [0; 4096];
+        while let Ok(length @ 1..) = stream.read(&mut chunk) {
+            bytes.extend_from_slice(&chunk[..length]);
+            if let Some(request) = Self::parse(&bytes) {
+                return Some((request, bytes));
+            }
+        }
+        None
+    }
+
     /// Returns `None` until the request is complete.
     fn parse(bytes: &[u8]) -> Option<Self> {
         let mut headers = [httparse::EMPTY_HEADER; 32];
@@ -80,30 +93,24 @@ impl Response {
             ..self
         }
     }
+
+    pub(crate) fn write(&self, stream: &mut impl Write) -> std::io::Result<()> {
+        let Self {
+            status,
+            headers,
+            body,
+        } = self;
+        let response = format!(
+            "HTTP/1.1 {status} \r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n{body}",
+            body.len()
+        );
+        stream.write_all(response.as_bytes())?;
+        stream.flush()
+    }
 }
 
 pub(crate) fn serve(stream: &mut (impl Read + Write), answer: impl FnOnce(&Request) -> Response) {
-    let mut bytes = Vec::new();
-    let mut chunk = [0; 4096];
-    let request = loop {
-        let Ok(length @ 1..) = stream.read(&mut chunk) else {
-            return;
-        };
-        bytes.extend_from_slice(&chunk[..length]);
-        if let Some(request) = Request::parse(&bytes) {
-            break request;
-        }
-    };
-    let Response {
-        status,
-        headers,
-        body,
-    } = answer(&request);
-    let response = format!(
-        "HTTP/1.1 {status} \r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n{body}",
-        body.len()
-    );
-    let _ = stream
-        .write_all(response.as_bytes())
-        .and_then(|()| stream.flush());
+    if let Some((request, _)) = Request::read(stream) {
+        let _ = answer(&request).write(stream);
+    }
 }

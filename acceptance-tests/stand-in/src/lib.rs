@@ -1,4 +1,5 @@
 //! A stand-in for InferaDB behind its gateway, on 127.0.0.1. It is not part of the product.
+//! [`pod`] runs the same services in a cluster, behind a real gateway.
 //!
 //! It answers as engine a31e3c3 and control 1f3c7a2 did when they ran with this repository's
 //! settings, oddities included: IDs are JSON numbers above 2^53, a denial is a 500, and a wrong
@@ -12,8 +13,10 @@
 
 mod control;
 mod engine;
+mod fault;
 mod http;
 mod kubelet;
+pub mod pod;
 mod server;
 
 use std::io::{Read as _, Write as _};
@@ -25,30 +28,10 @@ use serde_json::json;
 
 use control::Control;
 use engine::Engine;
+pub use fault::Fault;
 use http::{Request, Response};
 pub use kubelet::Kubelet;
 use server::Server;
-
-/// A way in which a deployment can be broken.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
-    /// Control expects another audience than the engine's tokens have.
-    WrongAudience,
-    /// The gateway does not admit the client's address.
-    ForbiddenAddress,
-    /// No pod of the engine is ready.
-    EngineDown,
-    /// No pod of control is ready.
-    ControlDown,
-    /// The engine acknowledges writes, and does not store them.
-    LostWrites,
-    /// The engine takes a quarter of a second for each request.
-    SlowEngine,
-    /// The engine allows every check.
-    AllowsEverything,
-    /// The engine's errors quote the credentials of the request.
-    EchoesCredentials,
-}
 
 /// The running services. They stop when this is dropped.
 pub struct Services {
@@ -111,6 +94,18 @@ impl Services {
         self.state.lock().unwrap().epochs = pod;
     }
 
+    /// Ends all sessions, as a day does.
+    pub fn expire_sessions(&self) {
+        self.state.lock().unwrap().control.sessions.clear();
+    }
+
+    /// Forgets all users and relationships, as the restore of an older backup does.
+    pub fn lose_data(&self) {
+        let mut state = self.state.lock().unwrap();
+        state.control = Control::default();
+        state.engine = Engine::default();
+    }
+
     /// Returns how many users, organizations and vaults exist.
     pub fn records(&self) -> usize {
         self.state.lock().unwrap().control.records()
@@ -158,6 +153,7 @@ impl State {
             request.path.strip_prefix("/access/v1/"),
         ) {
             (Some(Fault::ForbiddenAddress), ..) => Response::text(403, "RBAC: access denied"),
+            (Some(Fault::GatewayAnswers(status, body)), ..) => Response::text(status, body),
             (Some(Fault::ControlDown), Some(_), _) | (Some(Fault::EngineDown), _, Some(_)) => {
                 no_pod()
             }

@@ -5,6 +5,8 @@ resources:
   - control
   - dashboard
   - health-check
+  - fallback.yaml
+  - ../../components/probe
 components:
   - ../../components/foundationdb-storage
 patches:

@@ -22,3 +22,11 @@ patches:
         value:
           requests: { cpu: 500m, memory: 512Mi }
           limits: { memory: 2Gi }
+  # Only production has a certificate that every client trusts.
+  - target:
+      kind: Deployment
+      name: probe
+    patch: |
+      - op: add
+        path: /spec/template/spec/containers/0/env/-
+        value: { name: PUBLIC_CA, value: "true" }

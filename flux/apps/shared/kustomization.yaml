@@ -3,10 +3,11 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../base
-  - canaries
   - keys
   - email-secret.yaml
   - network-policies.yaml
+components:
+  - canaries
 patches:
   - path: email.yaml
   # From the gateway, through prometheus-adapter. Without the metric, the engine still scales up on CPU, but not down.

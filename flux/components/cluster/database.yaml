@@ -26,10 +26,10 @@ spec:
       namespace: inferadb
   healthCheckExprs:
     # It has no conditions. Do not wait for `generations.reconciled`: during an upgrade, the operator waits for the clients in
-    # `apps`.
+    # `apps`. Once it is configured, do not wait at all: a release that overloads it must be reverted.
     - apiVersion: apps.foundationdb.org/v1beta2
       kind: FoundationDBCluster
-      current: has(status.health) && has(status.health.available) && status.health.available
+      current: status.?configured.orValue(false) || status.?health.?available.orValue(false)
   sourceRef:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system

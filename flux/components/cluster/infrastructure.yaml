@@ -20,6 +20,28 @@ spec:
   sourceRef:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system
+  healthCheckExprs:
+    # What is already installed must not block the commit that repairs it. Alerts and `status` report it instead.
+    - apiVersion: helm.toolkit.fluxcd.io/v2
+      kind: HelmRelease
+      current: >-
+        status.conditions.exists(c, c.type == 'Ready' && (c.status == 'True' ||
+        c.status == 'False' && status.?history.orValue([]).exists(h, h.status in ['deployed', 'superseded'])))
+    # This reason stays when pods fail after their rollout.
+    - apiVersion: apps/v1
+      kind: Deployment
+      current: status.conditions.exists(c, c.reason == 'NewReplicaSetAvailable')
+    # A node that is down keeps its pod unready.
+    - apiVersion: apps/v1
+      kind: DaemonSet
+      current: status.numberReady > 0 || status.desiredNumberScheduled == 0
+    # Each release waits for its own chart.
+    - apiVersion: source.toolkit.fluxcd.io/v1
+      kind: OCIRepository
+      current: "true"
+    - apiVersion: source.toolkit.fluxcd.io/v1
+      kind: HelmRepository
+      current: "true"
   decryption:
     provider: sops
     secretRef:
@@ -52,6 +74,19 @@ spec:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system
   healthCheckExprs:
+    # What is already installed must not block the commit that repairs it. Alerts and `status` report it instead.
+    - apiVersion: helm.toolkit.fluxcd.io/v2
+      kind: HelmRelease
+      current: >-
+        status.conditions.exists(c, c.type == 'Ready' && (c.status == 'True' ||
+        c.status == 'False' && status.?history.orValue([]).exists(h, h.status in ['deployed', 'superseded'])))
+    # This reason stays when pods fail after their rollout.
+    - apiVersion: apps/v1
+      kind: Deployment
+      current: status.conditions.exists(c, c.reason == 'NewReplicaSetAvailable')
+    - apiVersion: cert-manager.io/v1
+      kind: Certificate
+      current: has(status.revision) || has(status.notAfter)
     # An outage of the secret store must not stop deployments. An alert reports it.
     - apiVersion: external-secrets.io/v1
       kind: ClusterSecretStore

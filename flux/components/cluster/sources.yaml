@@ -12,7 +12,7 @@ spec:
   retryInterval: 1m
   timeout: 5m
   prune: true
-  wait: true
+  wait: false # each release waits for its own chart. Here, one registry that is down would block every commit
   sourceRef:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system

@@ -38,6 +38,8 @@ spec:
               and max(fdb_fault_tolerance_availability_nodes) and max(fdb_fault_tolerance_data_nodes)
               and max(fdb_coordinators_unreachable) and max(fdb_read_probe_success) and max(fdb_commit_probe_success)
               and max(fdb_backup_workers) and max(fdb_backup_running) and max(fdb_dr_complete_copy) and max(fdb_fenced)
+              and max(fdb_ca_expiration_timestamp_seconds) and max(fdb_worst_log_queue_bytes)
+              and max(fdb_transactions_committed_total) and max(fdb_transactions_conflicted_total)
             )
           for: 15m
           labels:
@@ -49,7 +51,7 @@ spec:
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
         - alert: FoundationDBServerRestarting
-          expr: sum by (pod) (increase(fdbkubernetesmonitor_restart_count[30m])) > 3
+          expr: round(sum by (pod) (increase(fdbkubernetesmonitor_restart_count[30m]))) > 3
           for: 5m
           labels:
             severity: warning
@@ -89,3 +91,47 @@ spec:
             description: Read the log of the Deployment fdb-operator.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        - alert: FoundationDBTransactionsConflict
+          expr: |
+            (max(rate(fdb_transactions_conflicted_total[5m])) > 1)
+            / max(rate(fdb_transactions_conflicted_total[5m]) + rate(fdb_transactions_committed_total[5m])) > 0.1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value | humanizePercentage }} of the transactions in ${CLUSTER_NAME} conflict."
+            description: Clients write the same keys at once, and each retry makes them slower.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md#reduce-the-load
+        # A queue stays at 1.5 GB while a storage server is down, because the rest goes to disk (TLOG_SPILL_THRESHOLD).
+        - alert: FoundationDBLogQueueHigh
+          expr: max(fdb_worst_log_queue_bytes) > 1.8e9
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A log server in ${CLUSTER_NAME} holds {{ $value | humanize }}B in its queue.
+            description: FoundationDB throttles all transactions from 2 GB.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md#reduce-the-load
+        - alert: FoundationDBCANotRotated
+          expr: min(fdb_ca_expiration_timestamp_seconds) - time() < 90 * 86400
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: The database's CA expires in {{ $value | humanizeDuration }}.
+            description: Nothing renews it. Schedule its rotation.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/certificate-rotation.md
+        - alert: FoundationDBCAExpiring
+          expr: min(fdb_ca_expiration_timestamp_seconds) - time() < 7 * 86400
+          for: 15m
+          labels:
+            severity: critical
+            incident: database-ca
+          annotations:
+            summary: The database's CA expires in {{ $value | humanizeDuration }}.
+            description: The database will then stop in all regions. Rotate the CA now.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/certificate-rotation.md

@@ -10,7 +10,10 @@ decide() { # STATE REASON
   [ "$(cat .decision 2>/dev/null)" = "$*" ] || echo "The gate is $1: $2."
   echo "$*" >.decision
   publish state "$1"
-  publish metrics "# TYPE region_gate_open gauge"$'\n'"region_gate_open $([ "$1" = open ] && echo 1 || echo 0)"
+  local open=0 outdated=0
+  [ "$1" != open ] || open=1
+  [ "${verdict:-}" != newer ] || outdated=1
+  publish metrics "$(printf '# TYPE region_gate_%s gauge\nregion_gate_%s %d\n' open open $open outdated outdated $outdated)"
   exit 0
 }
 

@@ -7,6 +7,7 @@ def stamp: env.STAMP // "" | select(test("^[0-9a-f]{16}[.][0-9]+[.]")) | split("
 ([.client.coordinators.coordinators[]? | select(.reachable | not)] | length) as $unreachable
 | {
   fdb_status_timestamp_seconds: (now | floor),
+  fdb_ca_expiration_timestamp_seconds: ((env.CA_EXPIRY | values | tonumber) // null),
   fdb_database_available: (.client.database_status.available | flag),
   fdb_coordinators: (.client.coordinators.coordinators | length),
   fdb_coordinators_unreachable: $unreachable,

@@ -14,6 +14,9 @@ if read_keys keys "$FDB_CLUSTER_FILE" heartbeat stamp fence 2>/dev/null; then
   export HEARTBEAT=${keys[heartbeat]} STAMP=${keys[stamp]} FENCED=0
   if is_fenced "$STAMP" "${keys[fence]}"; then FENCED=1; fi
 fi
+if expiry=$(openssl x509 -enddate -noout -in "${FDB_TLS_CA_FILE:-}" 2>/dev/null); then
+  CA_EXPIRY=$(date --date "${expiry#*=}" +%s) && export CA_EXPIRY
+fi
 metrics=$(jq --raw-output --from-file "$(dirname "$0")/status.jq" <<<"${status:-"{}"}")
 publish "$1/metrics" "$metrics"
 

@@ -9,7 +9,7 @@ spec:
   slos:
     - name: availability
       objective: 99.9
-      description: HTTP requests without a 5xx status
+      description: started HTTP requests that get a status below 500
       sli:
         events:
           errorQuery: |-

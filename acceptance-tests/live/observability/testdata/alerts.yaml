@@ -1,4 +1,5 @@
 # For each alert, a change to healthy.txt that makes it fire, and a similar one that does not. series_test.go has the syntax.
+# A semicolon separates changes.
 AlertmanagerConfigRejected:
   fires: alertmanager_config_last_reload_successful = 0
   silent: alertmanager_config_last_reload_successful = 0 for 10m
@@ -9,8 +10,8 @@ BreakGlassAccessUsed:
   fires: audit_break_glass_requests_total = 0.1
   silent: audit_break_glass_requests_total = absent
 CanaryFailed:
-  fires: flagger_canary_status = 2
-  silent: flagger_canary_status = 0
+  fires: flagger_canary_status = 2; kube_canary_applied_info = absent; kube_canary_applied_info{spec="new"} = 1
+  silent: flagger_canary_status = 2 # after the revert
 CanaryStuck:
   fires: flagger_canary_status = 0
   silent: flagger_canary_status = 0 for 20m
@@ -23,6 +24,9 @@ CertificateNotReady:
 CertificateNotRenewed:
   fires: certmanager_certificate_renewal_timestamp_seconds = now-2h
   silent: certmanager_certificate_renewal_timestamp_seconds = now-10m
+ChecksFailing:
+  fires: inferadb_probe_success = 0
+  silent: inferadb_probe_success = 0 for 1m
 CollectorMissing:
   fires: up{job="alloy/alloy"} = absent
   silent: up{job="alloy/alloy"} = absent for 10m
@@ -59,6 +63,9 @@ EtcdMemberDown:
 EtcdNoQuorum:
   fires: etcd_server_has_leader = 0
   silent: etcd_server_has_leader{instance="a"} = 0
+EtcdRefusesWrites:
+  fires: apiserver_request_total{code="500"} = 100
+  silent: apiserver_request_total{code="500"} = 100 for 30s
 EtcdSnapshotOverdue:
   fires: kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots"} = absent
   silent: kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots"} = now-2h
@@ -89,6 +96,12 @@ FoundationDBBackupNotRestorable:
 FoundationDBBackupStopped:
   fires: fdb_backup_running = 0
   silent: '{__name__=~"fdb_backup_(running|workers)"} = 0'
+FoundationDBCAExpiring:
+  fires: fdb_ca_expiration_timestamp_seconds = now+6d
+  silent: fdb_ca_expiration_timestamp_seconds = now+8d
+FoundationDBCANotRotated:
+  fires: fdb_ca_expiration_timestamp_seconds = now+89d
+  silent: fdb_ca_expiration_timestamp_seconds = now+91d
 FoundationDBCoordinatorsDegraded:
   fires: fdb_coordinators_unreachable = 1
   silent: fdb_coordinators_unreachable = 1 for 20m
@@ -104,6 +117,9 @@ FoundationDBFaultToleranceLost:
 FoundationDBFenced:
   fires: fdb_fenced = 1
   silent: fdb_fenced = 1 for 3m
+FoundationDBLogQueueHigh:
+  fires: fdb_worst_log_queue_bytes = 2.4e9
+  silent: fdb_worst_log_queue_bytes = 1.6e9
 FoundationDBMutationsPilingUp:
   fires: fdb_system_keys_bytes = 6e9
   silent: fdb_system_keys_bytes = 5e9
@@ -140,12 +156,18 @@ FoundationDBRestoreTestOverdue:
 FoundationDBServerRestarting:
   fires: fdbkubernetesmonitor_restart_count = 0.02
   silent: fdbkubernetesmonitor_restart_count = 0.001
+FoundationDBStandbyOutdated:
+  fires: region_gate_outdated = 1
+  silent: region_gate_outdated = 1 for 3m
 FoundationDBStatusIncomplete:
   fires: fdb_least_free_disk_ratio = absent
   silent: fdb_status_timestamp_seconds = absent
 FoundationDBStatusMissing:
   fires: fdb_status_timestamp_seconds = now-5m
   silent: fdb_status_timestamp_seconds = absent for 6m
+FoundationDBTransactionsConflict:
+  fires: fdb_transactions_conflicted_total = 7
+  silent: fdb_transactions_conflicted_total = 5
 FoundationDBUnavailable:
   fires: fdb_database_available = 0
   silent: fdb_database_available = 0 for 1m
@@ -155,9 +177,15 @@ FoundationDBWriteBudgetBurn:
 GatewayDown:
   fires: up{job="envoy-gateway-system/envoy-public"} = 0
   silent: up{instance="a"} = 0
+GatewayErrors:
+  fires: envoy_http_downstream_rq_xx{envoy_response_code_class="5"} = 100
+  silent: envoy_http_downstream_rq_xx{envoy_response_code_class="5"} = 100; envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="500"} = 100
 HighRateLimitHits:
-  fires: envoy_cluster_ratelimit_over_limit = 150
-  silent: envoy_cluster_ratelimit_over_limit = 90
+  fires: envoy_cluster_ratelimit_over_limit{envoy_cluster_name!~".+watches.+"} = 150
+  silent: envoy_cluster_ratelimit_over_limit{envoy_cluster_name!~".+watches.+"} = 90
+ImageVulnerable:
+  fires: trivy_image_vulnerabilities{severity="Critical"} = 1
+  silent: trivy_image_vulnerabilities{severity="High"} = 9
 KubernetesAPIDown:
   fires: up{job="apiserver"} = 0
   silent: up{instance=~"a|b"} = 0
@@ -188,6 +216,12 @@ NotificationsFailing:
 PodCrashLooping:
   fires: kube_pod_container_status_restarts_total = 0.01
   silent: kube_pod_container_status_restarts_total = 0.001
+PoolFull:
+  fires: envoy_cluster_upstream_rq_active_overflow = 1
+  silent: envoy_cluster_upstream_rq_total = 4000
+ProbeMissing:
+  fires: inferadb_probe_timestamp_seconds = now-5m
+  silent: inferadb_probe_timestamp_seconds = absent for 6m
 PrometheusConfigRejected:
   fires: prometheus_config_last_reload_successful = 0
   silent: prometheus_config_last_reload_successful = 0 for 10m
@@ -209,6 +243,9 @@ RateLimitsNotEnforced:
 RegionGateNotOpen:
   fires: region_gate_open = 0
   silent: region_gate_open = absent for 5m
+RequestsRefused:
+  fires: envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 100; envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0.1
+  silent: envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 500 # a scanner
 ServiceDown:
   fires: kube_deployment_status_replicas_available{deployment="inferadb-engine-primary"} = 0
   silent: kube_deployment_status_replicas_available{deployment="inferadb-engine-primary"} = 1
@@ -218,6 +255,9 @@ ServiceUnavailable:
 SpotFallbackOverBudget:
   fires: container_cpu_allocation{node="general-a"} = 14
   silent: container_cpu_allocation{node="spot-a"} = 14
+SpotNodeInterrupted:
+  fires: kube_node_spec_taint{key=~".+spot-itn"} = 1
+  silent: kube_node_spec_taint{key="ToBeDeletedByClusterAutoscaler"} = 1
 StandbyArtifactMissing:
   fires: kube_deployment_status_replicas_available{deployment="artifact-copy"} = absent
   silent: kube_deployment_status_replicas_available{deployment="artifact-copy"} = 0 for 10m
@@ -230,6 +270,9 @@ StandbySecretMissing:
 StatefulSetDegraded:
   fires: kube_statefulset_status_replicas_ready = 1
   silent: kube_statefulset_status_replicas_ready = 1 for 10m
+SubnetRouterOffline:
+  fires: kube_cronjob_status_last_successful_time{cronjob="subnet-router-check"} = now-20m
+  silent: kube_cronjob_status_last_successful_time{cronjob="subnet-router-check"} = now-11m
 TargetDown:
   fires: up{job="kubelet"} = 0
   silent: up{job="kubelet"} = 0 for 10m
@@ -248,6 +291,9 @@ VolumeFilling:
 Watchdog:
   fires: up = 1
   silent: up = 0
+WatchesRefused:
+  fires: envoy_cluster_ratelimit_over_limit{envoy_cluster_name=~".+watches.+"} = 1
+  silent: envoy_cluster_ratelimit_over_limit{envoy_cluster_name!~".+watches.+"} = 1
 ZoneDown:
   fires: '{node=~".+-b"} = absent'
   silent: '{job="kube-state-metrics"} = absent'

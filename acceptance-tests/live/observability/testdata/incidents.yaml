@@ -78,12 +78,112 @@ database outage: # both regions notice it, with many alerts
   standby:
     - probe_success = 0
     - fdb_dr_complete_copy = 0
-  page: EngineAvailabilityBudgetBurn
+  page: ControlAvailabilityBudgetBurn
   within: 4m
-  warnings: [FoundationDBReadBudgetBurn, FoundationDBUnavailable, FoundationDBWriteBudgetBurn, PublicEndpointDown, ServiceDown]
+  warnings:
+    - ChecksFailing
+    - EngineAvailabilityBudgetBurn
+    - FoundationDBReadBudgetBurn
+    - FoundationDBUnavailable
+    - FoundationDBWriteBudgetBurn
+    - GatewayErrors
+    - PublicEndpointDown
+    - ServiceDown
   panels:
     fleet/Public name answers: "== 0"
     services/Failed requests: "== 1"
+# The next five leave the probe passing, which is the harder case: it has its own address and token.
+gateway answers 500 itself:
+  duration: 15m
+  active:
+    - '{envoy_cluster_name=~".+/inferadb-engine.+", envoy_response_code=~"200|"} = 0'
+    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 21
+    - envoy_http_downstream_rq_xx{envoy_response_code_class="5"} = 100
+  page: GatewayErrors
+  within: 5m
+gateway refuses every client:
+  duration: 180m
+  active:
+    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0'
+    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 1
+    - envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 120
+  page: RequestsRefused
+  within: 5m
+engine answers 401 to every token:
+  duration: 15m
+  active:
+    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0
+    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="401"} = 100
+  page: RequestsRefused
+  within: 5m
+engine's own limiter answers 429:
+  duration: 15m
+  active:
+    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 5
+    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="429"} = 95
+  page: RequestsRefused
+  within: 5m
+clients give up before the deadline:
+  duration: 15m
+  active:
+    - envoy_cluster_upstream_cx_destroy_local_with_active_rq = 100
+    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0
+  page: EngineAvailabilityBudgetBurn
+  within: 5m
+clients leave while a scanner is refused:
+  duration: 15m
+  active:
+    - envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 2
+    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0 at 5m'
+no traffic reaches the gateway:
+  duration: 15m
+  active:
+    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0'
+    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 0
+    - probe_success = 0
+  page: PublicEndpointDown
+  within: 5m
+expired certificate:
+  duration: 25m
+  active:
+    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0'
+    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 0
+    - '{__name__=~"inferadb_probe_success|probe_success"} = 0'
+    - certmanager_certificate_expiration_timestamp_seconds = now-1m
+  page: ChecksFailing
+  within: 5m
+  warnings: [PublicEndpointDown]
+backup bucket denied:
+  duration: 100m
+  active:
+    - fdb_backup_lag_seconds = 20..10880 for 181m
+    - fdb_system_keys_bytes = 1e7..1.2e10 for 181m
+  page: FoundationDBBackupBehind
+  within: 27m
+Git token expired:
+  duration: 35m
+  active:
+    - flux_resource_info{ready="False", suspended="False"} = 1
+  warnings: [FluxResourceNotReady]
+etcd quorum lost:
+  duration: 15m
+  active:
+    - etcd_server_has_leader = 0
+    - etcd_server_has_leader{instance=~"a|b"} = absent
+  page: EtcdNoQuorum
+  within: 5m
+etcd is full:
+  duration: 20m
+  active:
+    - etcd_mvcc_db_total_size_in_bytes = 2e9
+  page: EtcdRefusesWrites
+  within: 5m
+  warnings: [EtcdDatabaseFilling]
+log queue at its limit:
+  duration: 15m
+  active:
+    - fdb_worst_log_queue_bytes = 2.4e9
+  warnings: [FoundationDBLogQueueHigh]
 quiet day:
   duration: 24h
   active:
@@ -102,8 +202,9 @@ quiet day:
     - '{__name__=~"fdb_database_available|fdb_.+_probe_success"} = 0 at 8h10m for 30s'
     - fdb_dr_lag_seconds = 90 at 8h10m for 2m
     # A spot interruption.
+    - kube_node_spec_taint{key=~".+spot-itn"} = 1 at 14h58m for 2m
     - kube_node_status_condition{node="spot-a"} = 0 at 15h for 2m
     - '{node="spot-a"} = absent at 15h2m for 5m'
     - kube_deployment_status_replicas_available{deployment="inferadb-engine-primary"} = 1 at 15h for 2m
     - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="503"} = 10 at 15h for 30s
-  warnings: [FoundationDBReadBudgetBurn]
+  warnings: [FoundationDBReadBudgetBurn, SpotNodeInterrupted]

@@ -13,7 +13,7 @@ spec:
     - ${DNS_RECORD}.${DNS_ZONE}
   rules:
     - matches:
-        - path: { type: PathPrefix, value: /v1 }
+        - path: { type: PathPrefix, value: /v1/ } # the same paths as /v1 in ../fallback.yaml, but the longer prefix wins
       filters:
         - type: URLRewrite
           urlRewrite:
@@ -21,5 +21,5 @@ spec:
               type: ReplacePrefixMatch
               replacePrefixMatch: /control/v1
       backendRefs:
-        - name: inferadb-control
+        - name: inferadb-control-promoted
           port: 9090

@@ -7,6 +7,7 @@ resources:
   - disruption-budget.yaml
   - network-policies.yaml
   - traffic-policy.yaml
+  - service.yaml
   - dashboard-route.yaml
   - pod-monitor.yaml
 labels:

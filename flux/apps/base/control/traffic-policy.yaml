@@ -8,6 +8,14 @@ spec:
   targetRefs:
     - { group: gateway.networking.k8s.io, kind: HTTPRoute, name: inferadb-control }
     - { group: gateway.networking.k8s.io, kind: HTTPRoute, name: inferadb-control-for-dashboard }
+  timeout:
+    http:
+      requestTimeout: 10s
+      maxStreamDuration: 20s # the timeout above only starts once the client has sent the whole request
+  circuitBreaker:
+    maxParallelRequests: 4096
+    maxPendingRequests: 4096
+    maxConnections: 8192 # higher, so that a request above the limit is refused instead of queued
   rateLimit:
     global:
       rules:

@@ -7,7 +7,9 @@ resources:
   - disruption-budget.yaml
   - network-policies.yaml
   - traffic-policy.yaml
-  - grpc-route.yaml
+  - service.yaml
+  - streams.yaml
+  - watches.yaml
   - pod-monitor.yaml
 labels:
   - includeTemplates: true

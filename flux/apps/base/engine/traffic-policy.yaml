@@ -7,10 +7,15 @@ metadata:
 spec:
   targetRefs:
     - { group: gateway.networking.k8s.io, kind: HTTPRoute, name: inferadb-engine }
-    - { group: gateway.networking.k8s.io, kind: GRPCRoute, name: inferadb-engine-grpc }
   timeout:
     http:
-      requestTimeout: 0s # no limit, because watches are endless streams. Idle streams still time out
+      requestTimeout: 2s # shorter than clients wait, so that they get a 504 and can retry
+      maxStreamDuration: 10s # the timeout above only starts once the client has sent the whole request
+  circuitBreaker:
+    maxParallelRequests: 4096
+    maxPendingRequests: 4096
+    maxConnections: 8192 # higher, so that a request above the limit is refused instead of queued
+    maxRequestsPerConnection: 1000 # the engine answers 429 after 2,000 requests on one connection
   rateLimit:
     global:
       rules:

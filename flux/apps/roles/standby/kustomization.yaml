@@ -13,3 +13,11 @@ patches:
       kind: Any
       metadata:
         name: any
+  # The probe only stays for the dashboard's canary.
+  - target:
+      kind: Deployment
+      name: probe
+    patch: |
+      - op: add
+        path: /spec/template/spec/containers/0/env/-
+        value: { name: STANDBY, value: "true" }

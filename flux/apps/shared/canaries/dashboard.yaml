@@ -25,12 +25,12 @@ spec:
       primaryCookieName: dashboard-primary
       maxAge: 1800
     metrics:
-      - name: error-percentage
+      - name: success-percentage
         templateRef:
-          name: error-percentage
+          name: success-percentage
         interval: 2m
         thresholdRange:
-          max: 1
+          min: 99
       - name: restarts
         templateRef:
           name: restarts

@@ -19,3 +19,13 @@ spec:
     stepWeight: 10
     maxWeight: 50
     threshold: 5
+    # The probe sends requests to the new pods, and fails unless they are answered correctly: flux/components/probe
+    webhooks:
+      - name: probe-before-clients
+        type: pre-rollout
+        url: http://probe.inferadb:8080/canary
+        timeout: 45s
+      - name: probe
+        type: rollout
+        url: http://probe.inferadb:8080/canary
+        timeout: 45s

@@ -22,12 +22,12 @@ spec:
       - uri: { exact: /.well-known/authzen-configuration }
   analysis:
     metrics:
-      - name: error-percentage
+      - name: success-percentage
         templateRef:
-          name: error-percentage
+          name: success-percentage
         interval: 2m
         thresholdRange:
-          max: 1
+          min: 99
       - name: restarts
         templateRef:
           name: restarts

@@ -43,3 +43,15 @@ spec:
             description: These relays limit the bandwidth, so the standby can fall behind.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+        # The gate compares the epochs, so this fires even if the database cannot record its fence.
+        - alert: FoundationDBStandbyOutdated
+          expr: max(region_gate_outdated) == 1
+          for: 5m
+          labels:
+            severity: critical
+            incident: replication
+          annotations:
+            summary: The copy in ${CLUSTER_NAME} has a lower epoch than the region that serves clients.
+            description: It cannot take over. `flux inferadb status` gives the next step.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md

@@ -5,6 +5,7 @@ resources:
   - alloy
   - blackbox-exporter
   - grafana
+  - hubble
   - loki
   - node-exporter
   - opencost
@@ -13,5 +14,4 @@ resources:
   - rules
   - tempo
   - thanos
-  - hubble.yaml
   - network-policies.yaml

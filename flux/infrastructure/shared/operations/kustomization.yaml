@@ -4,4 +4,5 @@ resources:
   - artifact-copy
   - monitors
   - observability
+  - subnet-routers
   - secrets.yaml

@@ -12,7 +12,6 @@ cluster:
           name: "cilium-secrets"
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
           annotations:
         ---
         apiVersion: v1
@@ -124,7 +123,20 @@ cluster:
           enable-node-selector-labels: "false"
           synchronize-k8s-nodes: "true"
           operator-api-serve-addr: "127.0.0.1:9234"
-          enable-hubble: "false"
+          enable-hubble: "true"
+          hubble-socket-path: "/var/run/cilium/hubble.sock"
+          hubble-metrics-server: ":9965"
+          hubble-metrics-server-enable-tls: "false"
+          enable-hubble-open-metrics: "false"
+          hubble-metrics:
+            drop:labelsContext=source_namespace,destination_namespace
+            flow
+          hubble-network-policy-correlation-enabled: "true"
+          hubble-listen-address: ":4244"
+          hubble-disable-tls: "false"
+          hubble-tls-cert-file: /var/lib/cilium/tls/hubble/server.crt
+          hubble-tls-key-file: /var/lib/cilium/tls/hubble/server.key
+          hubble-tls-client-ca-files: /var/lib/cilium/tls/hubble/client-ca.crt
           ipam: "kubernetes"
           ipam-cilium-node-update-rate: "15s"
           default-lb-service-ipam: "lbipam"
@@ -211,7 +223,6 @@ cluster:
           name: cilium
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         rules:
         - apiGroups:
           - networking.k8s.io
@@ -318,7 +329,6 @@ cluster:
           name: cilium-operator
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         rules:
         - apiGroups:
           - ""
@@ -557,7 +567,6 @@ cluster:
           name: cilium
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: ClusterRole
@@ -573,7 +582,6 @@ cluster:
           name: cilium-operator
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: ClusterRole
@@ -590,7 +598,6 @@ cluster:
           namespace: kube-system
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         rules:
         - apiGroups:
           - ""
@@ -608,7 +615,6 @@ cluster:
           namespace: "cilium-secrets"
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         rules:
         - apiGroups:
           - ""
@@ -626,7 +632,6 @@ cluster:
           namespace: "cilium-secrets"
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         rules:
         - apiGroups:
           - ""
@@ -645,7 +650,6 @@ cluster:
           namespace: kube-system
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         rules:
         - apiGroups:
           - apps
@@ -673,7 +677,6 @@ cluster:
           namespace: kube-system
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: Role
@@ -690,7 +693,6 @@ cluster:
           namespace: "cilium-secrets"
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: Role
@@ -707,7 +709,6 @@ cluster:
           namespace: "cilium-secrets"
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: Role
@@ -724,7 +725,6 @@ cluster:
           namespace: kube-system
           labels:
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: Role
@@ -746,7 +746,6 @@ cluster:
             k8s-app: cilium-envoy
             app.kubernetes.io/name: cilium-envoy
             app.kubernetes.io/part-of: cilium
-            helm.sh/chart: cilium-1.20.5
             io.cilium/app: proxy
         spec:
           clusterIP: None
@@ -759,6 +758,48 @@ cluster:
             protocol: TCP
             targetPort: 9964
         ---
+        apiVersion: v1
+        kind: Service
+        metadata:
+          name: hubble-metrics
+          namespace: kube-system
+          labels:
+            k8s-app: hubble
+            app.kubernetes.io/name: hubble
+            app.kubernetes.io/part-of: cilium
+          annotations:
+            prometheus.io/scrape: "true"
+            prometheus.io/port: "9965"
+        spec:
+          clusterIP: None
+          type: ClusterIP
+          ports:
+          - name: hubble-metrics
+            port: 9965
+            protocol: TCP
+            targetPort: hubble-metrics
+          selector:
+            k8s-app: cilium
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata:
+          name: hubble-peer
+          namespace: kube-system
+          labels:
+            k8s-app: cilium
+            app.kubernetes.io/part-of: cilium
+            app.kubernetes.io/name: hubble-peer
+        spec:
+          selector:
+            k8s-app: cilium
+          ports:
+          - name: peer-service
+            port: 443
+            protocol: TCP
+            targetPort: 4244
+          internalTrafficPolicy: Local
+        ---
         apiVersion: apps/v1
         kind: DaemonSet
         metadata:
@@ -768,7 +809,6 @@ cluster:
             k8s-app: cilium
             app.kubernetes.io/part-of: cilium
             app.kubernetes.io/name: cilium-agent
-            helm.sh/chart: cilium-1.20.5
         spec:
           selector:
             matchLabels:
@@ -780,13 +820,12 @@ cluster:
           template:
             metadata:
               annotations:
-                cilium.io/cilium-configmap-checksum: "c604d9aff6a0dd5a8ff2a7c333275d00c1f40ab1a7482ad42b5efceaa4119b29"
+                cilium.io/cilium-configmap-checksum: "b4bfe84b324894cbc944ce18430802a7a011f6803fd81741563221f04f957c50"
                 kubectl.kubernetes.io/default-container: cilium-agent
               labels:
                 k8s-app: cilium
                 app.kubernetes.io/name: cilium-agent
                 app.kubernetes.io/part-of: cilium
-                helm.sh/chart: cilium-1.20.5
             spec:
               securityContext:
                 appArmorProfile:
@@ -869,21 +908,6 @@ cluster:
                 - name: KUBE_CLIENT_BACKOFF_DURATION
                   value: "120"
                 lifecycle:
-                  postStart:
-                    exec:
-                      command:
-                      - "bash"
-                      - "-c"
-                      - |
-                            set -o errexit
-                            set -o pipefail
-                            set -o nounset
-                            if [[ "$(iptables-save | grep -E -c 'AWS-SNAT-CHAIN|AWS-CONNMARK-CHAIN')" != "0" ]];
-                            then
-                                echo 'Deleting iptables rules created by the AWS CNI VPC plugin'
-                                iptables-save | grep -E -v 'AWS-SNAT-CHAIN|AWS-CONNMARK-CHAIN' | iptables-restore
-                            fi
-                            echo 'Done!'
                   preStop:
                     exec:
                       command:
@@ -892,6 +916,14 @@ cluster:
                 - name: health
                   containerPort: 9879
                   hostPort: 9879
+                  protocol: TCP
+                - name: peer-service
+                  containerPort: 4244
+                  hostPort: 4244
+                  protocol: TCP
+                - name: hubble-metrics
+                  containerPort: 9965
+                  hostPort: 9965
                   protocol: TCP
                 securityContext:
                   seLinuxOptions:
@@ -941,6 +973,9 @@ cluster:
                   readOnly: true
                 - name: xtables-lock
                   mountPath: /run/xtables.lock
+                - name: hubble-tls
+                  mountPath: /var/lib/cilium/tls/hubble
+                  readOnly: true
                 - name: tmp
                   mountPath: /tmp
               initContainers:
@@ -1187,6 +1222,20 @@ cluster:
                 hostPath:
                   path: /proc/sys/kernel
                   type: Directory
+              - name: hubble-tls
+                projected:
+                  defaultMode: 0400
+                  sources:
+                  - secret:
+                      name: hubble-server-certs
+                      optional: true
+                      items:
+                      - key: tls.crt
+                        path: server.crt
+                      - key: tls.key
+                        path: server.key
+                      - key: ca.crt
+                        path: client-ca.crt
         ---
         apiVersion: apps/v1
         kind: DaemonSet
@@ -1198,7 +1247,6 @@ cluster:
             app.kubernetes.io/part-of: cilium
             app.kubernetes.io/name: cilium-envoy
             name: cilium-envoy
-            helm.sh/chart: cilium-1.20.5
         spec:
           selector:
             matchLabels:
@@ -1215,7 +1263,6 @@ cluster:
                 name: cilium-envoy
                 app.kubernetes.io/name: cilium-envoy
                 app.kubernetes.io/part-of: cilium
-                helm.sh/chart: cilium-1.20.5
             spec:
               securityContext:
                 appArmorProfile:
@@ -1371,7 +1418,6 @@ cluster:
             name: cilium-operator
             app.kubernetes.io/part-of: cilium
             app.kubernetes.io/name: cilium-operator
-            helm.sh/chart: cilium-1.20.5
         spec:
           replicas: 2
           selector:
@@ -1393,7 +1439,6 @@ cluster:
                 name: cilium-operator
                 app.kubernetes.io/part-of: cilium
                 app.kubernetes.io/name: cilium-operator
-                helm.sh/chart: cilium-1.20.5
             spec:
               securityContext:
                 seccompProfile:

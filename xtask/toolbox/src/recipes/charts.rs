@@ -184,6 +184,8 @@ pub(super) fn cilium_patch(go: &Go<'_>, helm: &Path, kubernetes: &str) -> Result
     let objects: String = objects
         .lines()
         .filter(has_content)
+        // Flux would give this label another value, so its release removes it from the pods too.
+        .filter(|line| !line.trim_start().starts_with("helm.sh/chart: "))
         .map(|line| format!("        {}\n", line.trim_end()))
         .collect();
     Ok(format!(

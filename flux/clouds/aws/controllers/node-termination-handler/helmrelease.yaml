@@ -36,6 +36,7 @@ spec:
     nodeTerminationGracePeriod: 120
     podTerminationGracePeriod: 90
     excludeFromLoadBalancers: true
+    taintNode: true # `SpotNodeInterrupted` reads the taint
     emitKubernetesEvents: true
     enablePrometheusServer: true
     replicas: 2

@@ -49,3 +49,30 @@ spec:
             description: The rate limit service fails or is too slow. Check the Deployment valkey in envoy-gateway-system.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-gateway
+        - alert: PoolFull
+          expr: |
+            sum by (envoy_cluster_name) (
+              increase(envoy_cluster_upstream_rq_active_overflow[5m]) + increase(envoy_cluster_upstream_rq_pending_overflow[5m])
+            ) > 0
+          labels:
+            severity: warning
+          annotations:
+            summary: The gateway refuses requests, because {{ $labels.envoy_cluster_name }} has too many open ones.
+            description: Other routes have their own pools.
+            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#make-room-for-streams
+        # Envoy creates the counter with the first refusal, so `increase` would miss a burst.
+        - alert: WatchesRefused
+          expr: |
+            sum(
+              envoy_cluster_ratelimit_over_limit{envoy_cluster_name=~".+/engine-watches.+"}
+              - envoy_cluster_ratelimit_over_limit offset 5m
+              or envoy_cluster_ratelimit_over_limit{envoy_cluster_name=~".+/engine-watches.+"}
+            ) > 0
+          labels:
+            severity: warning
+          annotations:
+            summary: The gateway has refused {{ $value | humanize }} watches of clients that are above their limit.
+            description: Its access log shows the clients with status 429.
+            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#make-room-for-streams

@@ -17,3 +17,12 @@ spec:
         action: Allow
         principal:
           clientCIDRs: ${ALLOWED_CLIENT_CIDRS} # a list in JSON
+      # Network policies admit no other pod. Without the PROXY protocol, a client that another node forwards has such an address
+      # too, and the header keeps that mistake from admitting everybody.
+      - name: probe
+        action: Allow
+        principal:
+          clientCIDRs:
+            - ${POD_CIDR}
+          headers:
+            - { name: user-agent, values: [inferadb-probe] }

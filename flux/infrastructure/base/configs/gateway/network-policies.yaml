@@ -39,6 +39,16 @@ spec:
       ports:
         - port: 19001
           protocol: TCP
+    - from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: inferadb
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: probe
+      ports:
+        - port: 10443
+          protocol: TCP
   egress:
     - to:
         - podSelector:

@@ -44,8 +44,9 @@ spec:
           value:
             spec:
               ports:
-                - { port: 80, nodePort: 30080 }
-                - { port: 443, nodePort: 30443 }
+                # With the controller's names: until the certificate exists, this adds the second port.
+                - { name: http-80, port: 80, nodePort: 30080 }
+                - { name: https-443, port: 443, nodePort: 30443 }
       envoyPDB:
         name: envoy-public
         maxUnavailable: 1
@@ -93,6 +94,10 @@ spec:
               template:
                 spec:
                   containers:
+                    - name: envoy
+                      readinessProbe: # by default, one answer that takes a second removes the proxy
+                        timeoutSeconds: 3
+                        failureThreshold: 3
                     - name: shutdown-manager
                       resources:
                         limits:

@@ -32,6 +32,16 @@ spec:
       ports:
         - port: 9090
           protocol: TCP
+    - to:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: inferadb
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: probe
+      ports:
+        - port: 8080
+          protocol: TCP
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -50,6 +50,12 @@ spec:
     # Writes the PolicyReports, which are the only result of the action `Audit`.
     reportsController:
       priorityClassName: background
+      rbac:
+        clusterRole:
+          extraResources: # a policy is not ready unless this controller can read all that it matches
+            - apiGroups: [""]
+              resources: [pods/ephemeralcontainers]
+              verbs: [get, list, watch]
       resources:
         requests:
           cpu: 10m

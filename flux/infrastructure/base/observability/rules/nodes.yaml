@@ -27,6 +27,20 @@ spec:
             description: Its pods use more than they request.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/node-replacement.md
+        # It remembers the node, which can be gone before Alertmanager sends the message.
+        - alert: SpotNodeInterrupted
+          expr: |
+            max by (node) (
+              max_over_time(kube_node_spec_taint{key=~"aws-node-termination-handler/(spot-itn|rebalance-recommendation)"}[5m])
+              or max_over_time(kube_node_annotations{annotation_inferadb_com_preempted="true"}[5m])
+            )
+          labels:
+            severity: info
+          annotations:
+            summary: The cloud takes back the spot node {{ $labels.node }}.
+            description: Its pods move to other nodes, and its group replaces it.
+            dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/node-replacement.md
         - alert: EtcdNoQuorum
           expr: max(etcd_server_has_leader) == 0
           for: 3m
@@ -81,6 +95,21 @@ spec:
           annotations:
             summary: etcd uses {{ $value | humanizePercentage }} of its quota.
             description: It refuses writes at 100%. Defragment it.
+            dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
+        # Its alarm outlasts a defragmentation, and has no metric. Every node renews a lease, so those writes show it.
+        - alert: EtcdRefusesWrites
+          expr: |
+            max(etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes) > 0.99
+            or sum(rate(apiserver_request_total{resource="leases", verb="PUT", code=~"5.."}[2m]))
+            / sum(rate(apiserver_request_total{resource="leases", verb="PUT"}[2m])) > 0.5
+          for: 2m
+          labels:
+            severity: critical
+            incident: control-plane
+          annotations:
+            summary: etcd in ${CLUSTER_NAME} refuses writes.
+            description: No pod can be replaced. If it is full, defragment it and disarm its alarm.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/control-plane.md
         - alert: EtcdDiskSlow

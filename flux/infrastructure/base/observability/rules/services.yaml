@@ -17,8 +17,11 @@ spec:
               ))
               * on (pod_ip) group_right max by (namespace, pod, pod_ip) (kube_pod_info{namespace="inferadb", pod=~"inferadb-engine-.+"})
             )
+        # A Canary stays `Failed` after the change is reverted. It then has the promoted template again.
         - alert: CanaryFailed
-          expr: max by (name) (flagger_canary_status) == 2
+          expr: |
+            max by (name) (flagger_canary_status) == 2
+            unless on (name) (kube_canary_applied_info and on (name, spec) kube_canary_promoted_info)
           for: 1m
           labels:
             severity: warning

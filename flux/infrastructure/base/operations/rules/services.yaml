@@ -27,22 +27,72 @@ spec:
               rate(envoy_cluster_upstream_rq_time_bucket{envoy_cluster_name=~"httproute/inferadb/inferadb-.+"}[2m]),
               "service", "$1", "envoy_cluster_name", "httproute/inferadb/inferadb-([a-z]+).*"
             ))
-        # Without a ready pod, the gateway answers 503 itself, and counts that for no route. These answers go to each service
-        # that has no pod, or an outage would not use any error budget.
-        - record: service:unrouted:rate2m
+        # The gateway ends a request when its client gives up, but also at a deadline or within a stream, which have a status.
+        - record: service:aborted:rate2m
           expr: |
-            (service:ready_pods:max == 0) + on () group_left clamp_min(
+            sum by (service) (label_replace(
+              rate(envoy_cluster_upstream_cx_destroy_local_with_active_rq{envoy_cluster_name=~"httproute/inferadb/inferadb-.+"}[2m])
+              + rate(envoy_cluster_upstream_rq_cancelled[2m]),
+              "service", "$1", "envoy_cluster_name", "httproute/inferadb/inferadb-([a-z]+).*"
+            ))
+        # Started, and without a status. That alone would include open requests, and the first answers with a new status.
+        - record: service:abandoned:rate2m
+          expr: |
+            clamp_min(
+              sum by (service) (label_replace(
+                rate(envoy_cluster_upstream_rq_total{envoy_cluster_name=~"httproute/inferadb/inferadb-.+"}[2m])
+                + rate(envoy_cluster_upstream_rq_cancelled[2m]),
+                "service", "$1", "envoy_cluster_name", "httproute/inferadb/inferadb-([a-z]+).*"
+              ))
+              - (sum by (service) (service_code:responses:rate2m) or 0 * service:aborted:rate2m),
+              0
+            ) < service:aborted:rate2m
+            or service:aborted:rate2m
+        # Without a ready pod, a valid route or a valid policy, the gateway answers itself, and counts that for no route.
+        - record: services:gateway_errors:rate2m
+          expr: |
+            clamp_min(
               sum(rate(envoy_http_downstream_rq_xx{envoy_http_conn_manager_prefix=~"https.*", envoy_response_code_class="5"}[2m]))
-              - (sum(service_code:responses:rate2m{envoy_response_code=~"5.."}) or vector(0)),
+              - (sum(rate(envoy_cluster_upstream_rq{envoy_cluster_name=~"httproute/.+", envoy_response_code=~"5.."}[2m])) or vector(0)),
               0
             )
+        # These answers go to each service that has no pod or fails the probe, or an outage would not use any error budget.
+        - record: service:unrouted:rate2m
+          expr: |
+            (service:ready_pods:max == 0 or max by (service) (inferadb_probe_success) == 0)
+            + on () group_left services:gateway_errors:rate2m
+        - record: service:unanswered:rate2m
+          expr: service:abandoned:rate2m + service:unrouted:rate2m or service:abandoned:rate2m or service:unrouted:rate2m
         - record: service:requests:rate2m
-          expr: sum by (service) (service_code:responses:rate2m or service:unrouted:rate2m)
+          expr: sum by (service) (service_code:responses:rate2m or service:unanswered:rate2m)
         # Envoy has no series for a status until it has sent it.
         - record: service:errors:rate2m
           expr: |
-            sum by (service) (service_code:responses:rate2m{envoy_response_code=~"5.."} or service:unrouted:rate2m)
+            sum by (service) (service_code:responses:rate2m{envoy_response_code=~"5.."} or service:unanswered:rate2m)
             or 0 * service:requests:rate2m
+        # Envoy counts the 429 of a rate limit for the route, and the 403 of the allow list for none.
+        - record: hop:refusals:rate2m
+          labels:
+            hop: allow list
+          expr: |
+            sum(rate(envoy_http_downstream_rq_xx{envoy_http_conn_manager_prefix=~"https.*", envoy_response_code_class="4"}[2m]))
+            - (sum(rate(envoy_cluster_upstream_rq{envoy_cluster_name=~"httproute/.+", envoy_response_code=~"4.."}[2m])) or vector(0))
+        - record: hop:refusals:rate2m
+          labels:
+            hop: rate limit service
+          expr: sum(rate(envoy_cluster_ratelimit_over_limit{envoy_cluster_name=~"httproute/inferadb/inferadb-engine.+"}[2m]))
+        - record: hop:refusals:rate2m
+          labels:
+            hop: engine
+          expr: |
+            sum(service_code:responses:rate2m{service="engine", envoy_response_code=~"4.."}) - (
+              sum(rate(envoy_cluster_ratelimit_over_limit{envoy_cluster_name=~"httproute/inferadb/inferadb-engine.+"}[2m])) or vector(0)
+            )
+        - record: engine:successes:rate2m
+          expr: sum(service_code:responses:rate2m{service="engine", envoy_response_code=~"2.."}) or vector(0)
+        # It has no value while most requests are refused, so a long outage does not become the usual state.
+        - record: engine:usual_successes:rate10m
+          expr: avg_over_time(engine:successes:rate2m[10m]) unless max(hop:refusals:rate2m) > engine:successes:rate2m
     - name: services
       rules:
         - alert: ServiceDown

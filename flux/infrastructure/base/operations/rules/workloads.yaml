@@ -8,7 +8,7 @@ spec:
     - name: workloads
       rules:
         - alert: PodCrashLooping
-          expr: max by (namespace, pod) (increase(kube_pod_container_status_restarts_total[30m])) > 3
+          expr: round(max by (namespace, pod) (increase(kube_pod_container_status_restarts_total[30m]))) > 3
           for: 5m
           labels:
             severity: warning

@@ -65,9 +65,9 @@ spec:
             # A standby serves no clients. Its probe is about the active region.
             - receiver: slack
               matchers: ['role = "standby"', 'incident = "serving"', 'alertname != "PublicEndpointDown"']
-            # PagerDuty opens one incident for a group. Both regions see these two, and send the same key.
+            # PagerDuty opens one incident for a group. Both regions see these, and send the same key.
             - receiver: page
-              matchers: ['severity = "critical"', 'incident =~ "serving|replication"']
+              matchers: ['severity = "critical"', 'incident =~ "serving|replication|database-ca"']
               group_by: [environment, incident]
               repeat_interval: 30m # reopens it if only the other region has resolved it
             - receiver: page
@@ -82,6 +82,10 @@ spec:
             target_matchers: ['incident = "replication"']
           - source_matchers: ['alertname =~ "FoundationDB(Replication.+|BackupAgentsDown|BackupBehind)"']
             target_matchers: ['alertname = "FoundationDBMutationsPilingUp"']
+          - source_matchers: ['alertname =~ "ChecksFailing|PublicEndpointDown"']
+            target_matchers: ['alertname = "CertificateExpiring"', 'name = "public"']
+          - source_matchers: ['alertname =~ "ZoneDown|EtcdNoQuorum|EtcdRefusesWrites|KubernetesAPIDown"']
+            target_matchers: ['alertname = "ProbeMissing"']
           - source_matchers: ['sloth_severity = "page"']
             target_matchers: ['sloth_severity = "ticket"']
             equal: [sloth_id]

@@ -11,3 +11,9 @@ patches:
       - op: replace
         path: /spec/failurePolicy
         value: Fail
+      # Kyverno copies the policy into a ValidatingAdmissionPolicy, which the API server evaluates even while Kyverno is down. So it
+      # cannot use Kyverno's own CEL functions. Not for `Audit`: Kyverno writes no reports for a policy that has a copy.
+      - op: add
+        path: /spec/autogen/validatingAdmissionPolicy
+        value:
+          enabled: true

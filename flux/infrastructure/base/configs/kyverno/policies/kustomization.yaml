@@ -19,18 +19,9 @@ patches:
             - key: kubernetes.io/metadata.name
               operator: NotIn
               values: [flux-system, kube-system, kyverno]
-      # Only pods are checked, not their controllers. Kyverno requires that for the next patch.
+      # Only pods are checked, not their controllers. Kyverno requires that for the copies of ../deny.
       - op: add
         path: /spec/autogen
         value:
           podControllers:
             controllers: []
-  # Kyverno copies these policies into ValidatingAdmissionPolicies, which the API server evaluates even while Kyverno is down.
-  # They cannot use Kyverno's own CEL functions.
-  - target:
-      kind: ValidatingPolicy
-    patch: |
-      - op: add
-        path: /spec/autogen/validatingAdmissionPolicy
-        value:
-          enabled: true

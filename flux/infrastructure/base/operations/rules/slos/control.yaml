@@ -166,6 +166,8 @@ spec:
         (
             max(slo:sli_error:ratio_rate30m{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > (6 * 0.0009999999999999432)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > 0.0009999999999999432) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate6h{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > (6 * 0.0009999999999999432)) without (sloth_window)
         )
       labels:
@@ -184,11 +186,15 @@ spec:
         (
             max(slo:sli_error:ratio_rate2h{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > (3 * 0.0009999999999999432)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > 0.0009999999999999432) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate1d{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > (3 * 0.0009999999999999432)) without (sloth_window)
         )
         or
         (
             max(slo:sli_error:ratio_rate6h{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > (1 * 0.0009999999999999432)) without (sloth_window)
+            and
+            max(slo:sli_error:ratio_rate5m{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > 0.0009999999999999432) without (sloth_window)
             and
             max(slo:sli_error:ratio_rate3d{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"} > (1 * 0.0009999999999999432)) without (sloth_window)
         )

@@ -167,6 +167,8 @@ spec:
         (
             max(slo:sli_error:ratio_rate30m{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > (6 * 0.0009999999999999432)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > 0.0009999999999999432) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate6h{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > (6 * 0.0009999999999999432)) without (sloth_window)
         )
       labels:
@@ -186,11 +188,15 @@ spec:
         (
             max(slo:sli_error:ratio_rate2h{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > (3 * 0.0009999999999999432)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > 0.0009999999999999432) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate1d{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > (3 * 0.0009999999999999432)) without (sloth_window)
         )
         or
         (
             max(slo:sli_error:ratio_rate6h{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > (1 * 0.0009999999999999432)) without (sloth_window)
+            and
+            max(slo:sli_error:ratio_rate5m{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > 0.0009999999999999432) without (sloth_window)
             and
             max(slo:sli_error:ratio_rate3d{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"} > (1 * 0.0009999999999999432)) without (sloth_window)
         )
@@ -362,6 +368,8 @@ spec:
         (
             max(slo:sli_error:ratio_rate30m{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > (6 * 0.01)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > 0.01) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate6h{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > (6 * 0.01)) without (sloth_window)
         )
       labels:
@@ -381,11 +389,15 @@ spec:
         (
             max(slo:sli_error:ratio_rate2h{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > (3 * 0.01)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > 0.01) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate1d{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > (3 * 0.01)) without (sloth_window)
         )
         or
         (
             max(slo:sli_error:ratio_rate6h{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > (1 * 0.01)) without (sloth_window)
+            and
+            max(slo:sli_error:ratio_rate5m{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > 0.01) without (sloth_window)
             and
             max(slo:sli_error:ratio_rate3d{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"} > (1 * 0.01)) without (sloth_window)
         )

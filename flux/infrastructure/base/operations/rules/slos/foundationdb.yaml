@@ -167,6 +167,8 @@ spec:
         (
             max(slo:sli_error:ratio_rate30m{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > (6 * 0.00010000000000005117)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > 0.00010000000000005117) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate6h{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > (6 * 0.00010000000000005117)) without (sloth_window)
         )
       labels:
@@ -185,11 +187,15 @@ spec:
         (
             max(slo:sli_error:ratio_rate2h{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > (3 * 0.00010000000000005117)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > 0.00010000000000005117) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate1d{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > (3 * 0.00010000000000005117)) without (sloth_window)
         )
         or
         (
             max(slo:sli_error:ratio_rate6h{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > (1 * 0.00010000000000005117)) without (sloth_window)
+            and
+            max(slo:sli_error:ratio_rate5m{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > 0.00010000000000005117) without (sloth_window)
             and
             max(slo:sli_error:ratio_rate3d{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"} > (1 * 0.00010000000000005117)) without (sloth_window)
         )
@@ -354,6 +360,8 @@ spec:
         (
             max(slo:sli_error:ratio_rate30m{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > (6 * 0.0009999999999999432)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > 0.0009999999999999432) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate6h{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > (6 * 0.0009999999999999432)) without (sloth_window)
         )
       labels:
@@ -372,11 +380,15 @@ spec:
         (
             max(slo:sli_error:ratio_rate2h{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > (3 * 0.0009999999999999432)) without (sloth_window)
             and
+            max(slo:sli_error:ratio_rate5m{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > 0.0009999999999999432) without (sloth_window)
+            and
             max(slo:sli_error:ratio_rate1d{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > (3 * 0.0009999999999999432)) without (sloth_window)
         )
         or
         (
             max(slo:sli_error:ratio_rate6h{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > (1 * 0.0009999999999999432)) without (sloth_window)
+            and
+            max(slo:sli_error:ratio_rate5m{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > 0.0009999999999999432) without (sloth_window)
             and
             max(slo:sli_error:ratio_rate3d{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"} > (1 * 0.0009999999999999432)) without (sloth_window)
         )

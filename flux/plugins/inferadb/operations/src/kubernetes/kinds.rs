@@ -107,3 +107,19 @@ pub const FOUNDATIONDB_CLUSTER: Kind = Kind::new(
 );
 pub const GATEWAY: Kind = Kind::new("gateway.networking.k8s.io/v1", "Gateway", "gateways");
 pub const HTTP_ROUTE: Kind = Kind::new("gateway.networking.k8s.io/v1", "HTTPRoute", "httproutes");
+pub const GRPC_ROUTE: Kind = Kind::new("gateway.networking.k8s.io/v1", "GRPCRoute", "grpcroutes");
+pub const BACKEND_TRAFFIC_POLICY: Kind = Kind::new(
+    "gateway.envoyproxy.io/v1alpha1",
+    "BackendTrafficPolicy",
+    "backendtrafficpolicies",
+);
+pub const CLIENT_TRAFFIC_POLICY: Kind = Kind::new(
+    "gateway.envoyproxy.io/v1alpha1",
+    "ClientTrafficPolicy",
+    "clienttrafficpolicies",
+);
+pub const SECURITY_POLICY: Kind = Kind::new(
+    "gateway.envoyproxy.io/v1alpha1",
+    "SecurityPolicy",
+    "securitypolicies",
+);

@@ -155,6 +155,11 @@ impl ClusterStatus {
         });
     }
 
+    /// Reports where requests fail on their way from a client to a service.
+    pub(super) fn broken_hop(&mut self, hop: &str, cause: impl Into<String>) {
+        self.error(format!("Hop `{hop}`"), cause);
+    }
+
     pub(super) fn warning(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
         self.problems.push(Problem {
             severity: Severity::Warning,

@@ -1,4 +1,5 @@
-//! Alerts, error budgets and the replication's path, from Prometheus through the API server's proxy.
+//! Alerts, the probe's failures, error budgets and the replication's path, from Prometheus through
+//! the API server's proxy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +19,7 @@ pub(super) struct Monitoring {
     alerts: Value,
     budgets: Value,
     path: Value,
+    probe_failures: Value,
 }
 
 impl Monitoring {
@@ -30,22 +32,48 @@ impl Monitoring {
             })
             .transpose()
         };
-        let (alerts, budgets, path) = tokio::try_join!(
+        let (alerts, budgets, path, probe_failures) = tokio::try_join!(
             read("alerts"),
             read("query?query=slo:period_error_budget_remaining:ratio"),
-            read(BUSIEST_PATH)
+            read(BUSIEST_PATH),
+            read("query?query=inferadb_probe_failure")
         )?;
-        Ok(alerts
-            .zip(budgets)
-            .zip(path)
-            .map(|((alerts, budgets), path)| Self {
-                alerts,
-                budgets,
-                path,
-            }))
+        let (Some(alerts), Some(budgets), Some(path), Some(probe_failures)) =
+            (alerts, budgets, path, probe_failures)
+        else {
+            return Ok(None);
+        };
+        Ok(Some(Self {
+            alerts,
+            budgets,
+            path,
+            probe_failures,
+        }))
+    }
+
+    fn report_probe(&self, status: &mut ClusterStatus) {
+        let mut services_by_hop: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for sample in items(&self.probe_failures["data"]["result"]) {
+            let label = |name: &str| sample["metric"][name].as_str().unwrap_or("unknown");
+            services_by_hop
+                .entry(label("hop"))
+                .or_default()
+                .insert(label("service"));
+        }
+        for (hop, services) in services_by_hop {
+            let services = Vec::from_iter(services).join(" and ");
+            status.broken_hop(
+                hop,
+                format!(
+                    "the probe's requests to {services} fail here. Run `kubectl -n inferadb logs \
+                     deployment/probe`"
+                ),
+            );
+        }
     }
 
     pub(super) fn report(&self, status: &mut ClusterStatus) {
+        self.report_probe(status);
         let mut firing = BTreeSet::new();
         for alert in
             items(&self.alerts["data"]["alerts"]).filter(|alert| alert["state"] == "firing")
@@ -54,6 +82,7 @@ impl Monitoring {
                 &alert["labels"]["alertname"],
                 &alert["labels"]["severity"],
                 &alert["annotations"]["summary"],
+                &alert["labels"]["hop"],
             ];
             firing.insert(fields.map(|field| field.as_str().unwrap_or_default()));
         }
@@ -63,9 +92,12 @@ impl Monitoring {
                 "unknown: `Watchdog` does not fire, so Prometheus lacks its rules or its targets",
             );
         }
-        for [name, severity, summary] in firing {
+        for [name, severity, summary, hop] in firing {
             match severity {
-                "none" => {}
+                "none" | "info" => {}
+                "critical" if !hop.is_empty() => {
+                    status.broken_hop(hop, format!("{name}: {summary}"));
+                }
                 "critical" => status.error(format!("Alert {name}"), summary),
                 _ => status.warning(format!("Alert {name}"), summary),
             }
@@ -121,6 +153,7 @@ mod tests {
         let sample = |[id, value]: &[&str; 2]| json!({ "metric": { "sloth_id": id }, "value": [1.5, value] });
         let monitoring = Monitoring {
             path: Value::Null,
+            probe_failures: Value::Null,
             alerts: json!({ "data": { "alerts": alerts.iter().map(alert).collect::<Value>() } }),
             budgets: json!({ "data": { "result": budgets.iter().map(sample).collect::<Value>() } }),
         };
@@ -146,6 +179,7 @@ mod tests {
             ["Watchdog", "none", "firing"],
             ["TargetDown", "warning", "firing"],
             ["ServiceDown", "critical", "firing"],
+            ["SpotNodeInterrupted", "info", "firing"],
             ["ZoneDown", "critical", "pending"],
         ];
         let budgets = [
@@ -155,13 +189,34 @@ mod tests {
         ];
         let expected = "\
 CLUSTER    REMAINING ERROR BUDGETS
-prod-nyc1  engine-availability -50%, engine-latency 87%
+prod-nyc1  engine-availability used up, engine-latency 87%
 
 prod-nyc1
   ✗ Alert ServiceDown: Why.
   ! Alert TargetDown: Why.
 ";
         assert_eq!(text(&alerts, &budgets), expected);
+    }
+
+    #[test]
+    fn names_the_hops_of_the_probe_and_of_alerts() {
+        let failure = |service| json!({ "metric": { "service": service, "hop": "certificate" } });
+        let labels =
+            json!({ "alertname": "RequestsRefused", "severity": "critical", "hop": "allow list" });
+        let monitoring = Monitoring {
+            alerts: json!({ "data": { "alerts": [{ "labels": labels, "state": "firing" }] } }),
+            budgets: Value::Null,
+            path: Value::Null,
+            probe_failures: json!({ "data": { "result": [failure("engine"), failure("control")] } }),
+        };
+        let mut status = ClusterStatus::default();
+        monitoring.report(&mut status);
+        let subjects: Vec<_> = status.problems.iter().map(|it| &it.subject).collect();
+        assert_eq!(
+            subjects,
+            ["Hop `certificate`", "Alerts", "Hop `allow list`"]
+        );
+        assert!(status.problems[0].cause.contains("control and engine"));
     }
 
     #[test]

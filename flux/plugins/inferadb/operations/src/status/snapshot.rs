@@ -34,6 +34,12 @@ const LISTED: &[Kind] = &[
     kinds::CLUSTER_ISSUER,
     kinds::CERTIFICATE,
     kinds::CANARY,
+    kinds::GATEWAY,
+    kinds::HTTP_ROUTE,
+    kinds::GRPC_ROUTE,
+    kinds::BACKEND_TRAFFIC_POLICY,
+    kinds::CLIENT_TRAFFIC_POLICY,
+    kinds::SECURITY_POLICY,
     kinds::FOUNDATIONDB_CLUSTER,
 ];
 

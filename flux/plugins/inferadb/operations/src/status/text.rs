@@ -156,7 +156,14 @@ fn error_budgets(cluster: &ClusterStatus) -> Option<Vec<String>> {
         .error_budgets
         .as_ref()?
         .iter()
-        .map(|(slo, left)| format!("{slo} {:.0}%", left * 100.0))
+        .map(|(slo, left)| {
+            // A young cluster can be thousands of budgets below zero.
+            if *left < 0.0 {
+                format!("{slo} used up")
+            } else {
+                format!("{slo} {:.0}%", left * 100.0)
+            }
+        })
         .collect();
     (!budgets.is_empty()).then(|| vec![cluster.name.clone(), budgets.join(", ")])
 }

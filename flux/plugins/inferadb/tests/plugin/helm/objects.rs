@@ -285,52 +285,30 @@ fn cilium_equals_the_manifests_in_the_machine_configuration() {
         .unwrap();
     let cilium = releases.iter().find(|one| one["name"] == "cilium").unwrap();
     assert!(cilium["objects"].is_array(), "{cilium:#}");
-    let mut ours: Vec<String> = cilium["objects"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|one| {
-            format!(
-                "{} {} {}",
-                one["kind"], one["metadata"]["namespace"], one["metadata"]["name"]
-            )
-        })
-        .collect();
     let patch = std::fs::read_to_string(
         test_support::repository().join("terraform/talos/patches/common/cilium.yaml"),
     )
     .unwrap();
-    let field = |lines: &str, name: &str| {
-        let line = lines
-            .lines()
-            .find_map(|line| line.strip_prefix(&format!("        {name}: ")));
-        json!(line.map(|line| line.trim_matches('"').to_owned()))
+    let patch: serde_json::Value = serde_saphyr::from_str(&patch).unwrap();
+    let manifests = patch["cluster"]["inlineManifests"][0]["contents"]
+        .as_str()
+        .unwrap();
+    // Kubernetes reads a leading zero as octal, and this parser does not.
+    let manifests = manifests.replace("Mode: 0400", "Mode: 0o400");
+    let at_boot: Vec<serde_json::Value> = serde_saphyr::from_multiple(&manifests).unwrap();
+    let from_flux = cilium["objects"].as_array().unwrap();
+    assert_eq!(at_boot.len(), from_flux.len());
+    assert!(at_boot.len() > 15, "only {} objects", at_boot.len());
+
+    let id = |object: &serde_json::Value| {
+        let metadata = &object["metadata"];
+        json!([object["kind"], metadata["namespace"], metadata["name"]])
     };
-    let mut theirs: Vec<String> = patch
-        .split("        ---\n")
-        .skip(1)
-        .map(|document| {
-            let metadata = document.split_once("        metadata:\n").unwrap().1;
-            let metadata: Vec<&str> = metadata
-                .lines()
-                .take_while(|line| line.starts_with("          "))
-                .collect();
-            let metadata = metadata.join("\n");
-            format!(
-                "{} {} {}",
-                field(document, "kind"),
-                field(&metadata, "  namespace"),
-                field(&metadata, "  name")
-            )
-        })
-        .collect();
-    // Flux turns on Hubble's metrics.
-    theirs.extend(
-        ["hubble-metrics", "hubble-peer"]
-            .map(|name| format!(r#""Service" "kube-system" "{name}""#)),
-    );
-    ours.sort();
-    theirs.sort();
-    assert_eq!(ours, theirs);
-    assert!(ours.len() > 15, "only {} objects", ours.len());
+    for object in &at_boot {
+        let adopted = from_flux.iter().find(|other| id(other) == id(object));
+        // Any difference restarts the pods. Flux adds the chart's digest to this label.
+        let template = &adopted.unwrap()["spec"]["template"];
+        assert_eq!(*template, object["spec"]["template"], "{}", id(object));
+        assert!(template["metadata"]["labels"]["helm.sh/chart"].is_null());
+    }
 }

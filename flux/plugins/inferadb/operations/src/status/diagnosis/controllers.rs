@@ -49,7 +49,7 @@ pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus)
     for canary in snapshot
         .objects(kinds::CANARY)
         .iter()
-        .filter(|canary| canary.text("/status/phase") == Some("Failed"))
+        .filter(|canary| awaits_revert(canary))
     {
         let message = canary
             .condition("Promoted")
@@ -89,5 +89,37 @@ fn diagnose(kind: Kind, object: &Object, status: &mut ClusterStatus) {
         Some(ready) if ready.status.is_none() => status.warning(subject, ready.message),
         Some(_) if object.is_observed() => {}
         _ => status.warning(subject, "its controller has not processed it yet"),
+    }
+}
+
+/// A Canary stays `Failed` after the change is reverted. It then has the promoted template again.
+fn awaits_revert(canary: &Object) -> bool {
+    let applied = canary.text("/status/lastAppliedSpec");
+    let is_reverted = applied.is_some() && applied == canary.text("/status/lastPromotedSpec");
+    canary.text("/status/phase") == Some("Failed") && !is_reverted
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_revert_clears_a_failed_canary() {
+        for (phase, applied, promoted, expected) in [
+            ("Failed", Some("new"), Some("old"), true),
+            ("Failed", None, None, true),
+            ("Failed", Some("old"), Some("old"), false),
+            ("Progressing", Some("new"), Some("old"), false),
+        ] {
+            let status =
+                json!({ "phase": phase, "lastAppliedSpec": applied, "lastPromotedSpec": promoted });
+            assert_eq!(
+                awaits_revert(&Object(json!({ "status": status }))),
+                expected,
+                "{status}"
+            );
+        }
     }
 }

@@ -4,6 +4,7 @@
 mod certificates;
 mod controllers;
 mod database;
+mod gateway;
 mod nodes;
 mod workloads;
 
@@ -30,6 +31,7 @@ pub(super) fn diagnose(
     certificates::diagnose(snapshot, status);
     workloads::diagnose(snapshot, status);
     database::diagnose(cluster, snapshot, status);
+    gateway::diagnose(snapshot, status);
     controllers::diagnose_appliers(snapshot, status);
     match &snapshot.monitoring {
         Ok(Some(monitoring)) => monitoring.report(status),

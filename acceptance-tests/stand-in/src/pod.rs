@@ -1,0 +1,158 @@
+//! The stand-in as pods. One pod is the store, and has all data in memory. Those of engine and
+//! control forward to it, so that replicas and versions share their data, as with a database.
+
+use std::io::{self, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::str::FromStr;
+use std::sync::Mutex;
+use std::time::Duration;
+use std::{env, fs, thread};
+
+use crate::control::Control;
+use crate::engine::Engine;
+use crate::http::{self, Request, Response};
+
+const STORE: &str = "stand-in-store:8080";
+const SWITCH_FILE: &str = "/tmp/stand-in-behavior";
+const PAGE: &str = "This is a stand-in for InferaDB's dashboard. Do not give it real data.\n";
+/// The interval of the engine's comments in an idle stream (axum's `KeepAlive`).
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+/// What a pod does with requests. Its probes always pass.
+#[derive(Clone, Copy)]
+enum Behavior {
+    Serve,
+    Fail,
+    Hang,
+    Slow,
+    Refuse,
+}
+
+impl FromStr for Behavior {
+    type Err = io::Error;
+
+    fn from_str(name: &str) -> io::Result<Self> {
+        match name {
+            "serve" => Ok(Self::Serve),
+            "fail" => Ok(Self::Fail),
+            "hang" => Ok(Self::Hang),
+            "slow" => Ok(Self::Slow),
+            "refuse" => Ok(Self::Refuse),
+            _ => Err(io::Error::other(format!(
+                "`{name}` is not a behavior. Use serve, fail, hang, slow or refuse."
+            ))),
+        }
+    }
+}
+
+/// Changes the behavior of the service that runs in this container.
+pub fn switch(behavior: &str) -> io::Result<()> {
+    behavior.parse::<Behavior>()?;
+    let new = format!("{SWITCH_FILE}.new");
+    fs::write(&new, behavior)?;
+    fs::rename(new, SWITCH_FILE)
+}
+
+/// Runs the store.
+pub fn store() -> io::Result<()> {
+    let data = Mutex::new((Control::default(), Engine::default()));
+    listen(&[TcpListener::bind("0.0.0.0:8080")?], |mut stream| {
+        http::serve(&mut stream, |request| {
+            let (control, engine) = &mut *data.lock().unwrap();
+            if let Some(path) = request.path.strip_prefix("/control/v1/") {
+                control.answer(path, request)
+            } else if let Some(path) = request.path.strip_prefix("/access/v1/") {
+                engine.answer(path, request, control, None)
+            } else {
+                Response::error(404, "Not found")
+            }
+        });
+    });
+    Ok(())
+}
+
+/// Runs the service whose variables the container has.
+pub fn service() -> io::Result<()> {
+    switch(env::var("STAND_IN_BEHAVIOR").as_deref().unwrap_or("serve"))?;
+    let dashboard = env::var("PORT").ok().map(|port| format!("0.0.0.0:{port}"));
+    let is_dashboard = dashboard.is_some();
+    let listeners = env::vars()
+        .filter(|(name, _)| name.ends_with("__LISTEN__HTTP") || name.ends_with("__LISTEN__MESH"))
+        .map(|(_, address)| address)
+        .chain(dashboard)
+        .map(TcpListener::bind)
+        .collect::<io::Result<Vec<_>>>()?;
+    if listeners.is_empty() {
+        return Err(io::Error::other(
+            "no port is set. Set the variables in docs/images.md.",
+        ));
+    }
+    listen(&listeners, |mut stream| {
+        // The gateway reports a connection that closes without an answer.
+        let _ = answer(&mut stream, is_dashboard);
+    });
+    Ok(())
+}
+
+fn listen(listeners: &[TcpListener], handle: impl Fn(TcpStream) + Sync) {
+    let handle = &handle;
+    thread::scope(|scope| {
+        for listener in listeners {
+            scope.spawn(move || {
+                for stream in listener.incoming().flatten() {
+                    scope.spawn(move || handle(stream));
+                }
+            });
+        }
+    });
+}
+
+fn answer(client: &mut TcpStream, is_dashboard: bool) -> io::Result<()> {
+    let Some((request, bytes)) = Request::read(client) else {
+        return Ok(());
+    };
+    let is_kubelet = request
+        .header("user-agent")
+        .is_some_and(|agent| agent.starts_with("kube-probe/"));
+    if is_kubelet || ["/readyz", "/metrics"].contains(&request.path.as_str()) {
+        return Response::text(200, "")
+            .with_header("content-type", "text/plain")
+            .write(client);
+    }
+    match fs::read_to_string(SWITCH_FILE)?.parse()? {
+        Behavior::Serve => {}
+        Behavior::Slow => thread::sleep(Duration::from_millis(1200)),
+        Behavior::Fail => return Response::error(500, "The stand-in fails").write(client),
+        Behavior::Refuse => return Response::text(401, "Missing or invalid token").write(client),
+        Behavior::Hang => return io::copy(client, &mut io::sink()).map(drop),
+    }
+    if is_dashboard {
+        return Response::text(200, PAGE).write(client);
+    }
+    let response = ask_store(&bytes)?;
+    if request.path == "/access/v1/watch" && response.starts_with(b"HTTP/1.1 200") {
+        stream_events(client)
+    } else {
+        client.write_all(&response)
+    }
+}
+
+fn ask_store(request: &[u8]) -> io::Result<Vec<u8>> {
+    let mut store = TcpStream::connect(STORE)?;
+    store.set_read_timeout(Some(Duration::from_secs(10)))?;
+    store.write_all(request)?;
+    let mut response = Vec::new();
+    store.read_to_end(&mut response)?;
+    Ok(response)
+}
+
+/// Ends when the client has gone.
+fn stream_events(client: &mut TcpStream) -> io::Result<()> {
+    client.write_all(
+        b"HTTP/1.1 200 \r\ncontent-type: text/event-stream\r\nconnection: close\r\n\r\n",
+    )?;
+    loop {
+        client.write_all(b":\n\n")?;
+        thread::sleep(KEEP_ALIVE);
+    }
+}

@@ -1,0 +1,12 @@
+# For the routes that bypass a canary. Flagger creates its Services late, and a route without its Service answers 500, not 503.
+apiVersion: v1
+kind: Service
+metadata:
+  name: inferadb-engine-promoted
+  namespace: inferadb
+spec:
+  selector:
+    app.kubernetes.io/name: inferadb-engine
+  ports:
+    - { name: http, port: 8080 }
+    - { name: grpc, port: 8081 }

@@ -1,0 +1,23 @@
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: subnet-routers
+  namespace: tailscale
+spec:
+  groups:
+    - name: subnet-routers
+      rules:
+        - alert: SubnetRouterOffline
+          expr: |
+            time() - max(
+              kube_cronjob_status_last_successful_time{cronjob="subnet-router-check"}
+              or kube_cronjob_created{cronjob="subnet-router-check"}
+            ) > 900
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A subnet router of ${CLUSTER_NAME} is offline, or Tailscale does not answer.
+            description: Without the routers, nobody reaches the APIs of the cluster.
+            dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/break-glass.md#repair-a-subnet-router

@@ -1,0 +1,86 @@
+//! Listeners, routes and policies that the gateway has rejected. Flux calls them healthy, and the
+//! gateway answers their requests with an error.
+
+use std::collections::BTreeSet;
+
+use super::subject;
+use crate::kubernetes::{Kind, Object, kinds};
+use crate::status::model::ClusterStatus;
+use crate::status::snapshot::Snapshot;
+
+/// Each kind with its hop, and the list whose items have the conditions.
+const HOPS: &[(Kind, &str, &str)] = &[
+    (kinds::GATEWAY, "gateway", "/status/listeners"),
+    (kinds::HTTP_ROUTE, "route", "/status/parents"),
+    (kinds::GRPC_ROUTE, "route", "/status/parents"),
+    (kinds::CLIENT_TRAFFIC_POLICY, "policy", "/status/ancestors"),
+    (kinds::SECURITY_POLICY, "policy", "/status/ancestors"),
+    (kinds::BACKEND_TRAFFIC_POLICY, "policy", "/status/ancestors"),
+];
+
+pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
+    for (kind, hop, list) in HOPS {
+        for object in snapshot.objects(*kind) {
+            // A standby fails its health check on purpose, with a route that has no Service.
+            if snapshot.standby.is_some() && object.qualified_name() == "inferadb/health-check" {
+                continue;
+            }
+            for (hop, message) in rejections(object, hop, list) {
+                status.broken_hop(hop, format!("{}: {message}", subject(*kind, object)));
+            }
+        }
+    }
+}
+
+fn rejections<'a>(object: &'a Object, hop: &'a str, list: &str) -> BTreeSet<(&'a str, &'a str)> {
+    object
+        .items(list)
+        .iter()
+        .filter_map(|item| item["conditions"].as_array())
+        .flatten()
+        .filter(|condition| condition["status"] == "False")
+        // Not `BackendsAvailable`: a canary has no pods between releases.
+        .filter(|condition| condition["type"] == "Accepted" || condition["type"] == "ResolvedRefs")
+        .map(|condition| {
+            let message = condition["message"].as_str().unwrap_or("rejected");
+            if condition["reason"] == "InvalidCertificateRef" {
+                ("certificate", message)
+            } else {
+                (hop, message)
+            }
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn reports_each_rejection_once_and_nothing_else() {
+        for (kind, status, reason, expected) in [
+            ("Accepted", "False", "Invalid", Some("route")),
+            ("ResolvedRefs", "False", "BackendNotFound", Some("route")),
+            (
+                "ResolvedRefs",
+                "False",
+                "InvalidCertificateRef",
+                Some("certificate"),
+            ),
+            ("Accepted", "True", "Accepted", None),
+            ("BackendsAvailable", "False", "EndpointsNotFound", None),
+        ] {
+            let condition =
+                json!({ "type": kind, "status": status, "reason": reason, "message": "Why." });
+            let parent = json!({ "conditions": [condition] });
+            let object = Object(json!({ "parents": [parent, parent] }));
+            assert_eq!(
+                rejections(&object, "route", "/parents"),
+                expected.map(|hop| (hop, "Why.")).into_iter().collect(),
+                "{reason}"
+            );
+        }
+    }
+}
