@@ -9,6 +9,7 @@ use toolbox::Toolbox;
 use xshell::{Shell, cmd};
 
 use crate::cargo::Build;
+use crate::versions::preferred;
 use crate::workspace::built;
 
 /// What [`validate`] and [`schemas`] need.
@@ -44,36 +45,45 @@ pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
     };
     validate(sh, &plugin, Some(&folder))?;
     if args.render {
-        render(sh, &plugin, &folder, &sh.current_dir(), &[])?;
-        render(
-            sh,
-            &plugin,
-            &folder,
-            clouds::copy().path(),
-            &clouds::clusters(),
-        )?;
+        render(sh, &plugin, &folder)?;
     }
     Ok(())
 }
 
 /// Fails if a chart is not in `schemas`, or does not render with the values of a cluster.
-fn render(
-    sh: &Shell,
-    plugin: &Path,
-    schemas: &Path,
-    repository: &Path,
-    clusters: &[&str],
-) -> Result<()> {
+fn render(sh: &Shell, plugin: &Path, schemas: &Path) -> Result<()> {
+    // This chart is only in Git, from which the plugin downloads nothing.
+    let url = "https://github.com/FoundationDB/fdb-kubernetes-operator";
+    let tag = preferred(sh, "fdb_operator")?;
+    let clone = sh.create_temp_dir()?;
+    let clone = clone.path();
     cmd!(
         sh,
-        "{plugin} build {clusters...} --repo {repository} --releases always"
+        "git clone --quiet --depth=1 --branch={tag} {url} {clone}"
     )
-    .env("INFERADB_SCHEMA_DIR", schemas)
-    .env("PATH", Toolbox::new(sh)?.path()?)
-    .quiet()
-    .ignore_stdout()
-    .run()
-    .context("a Helm release does not render")
+    .run()?;
+    let sources = ["fdb-operator", "fdb-operator-crds"].map(|name| {
+        format!(
+            "--source=GitRepository/flux-system/{name}={}",
+            clone.display()
+        )
+    });
+
+    let build = |repository: &Path, clusters: &[&str]| {
+        cmd!(
+            sh,
+            "{plugin} build {clusters...} --repo {repository} --releases always"
+        )
+        .args(&sources)
+        .env("INFERADB_SCHEMA_DIR", schemas)
+        .env("PATH", Toolbox::new(sh)?.path()?)
+        .quiet()
+        .ignore_stdout()
+        .run()
+        .context("a Helm release does not render")
+    };
+    build(&sh.current_dir(), &[])?;
+    build(clouds::copy().path(), &clouds::clusters())
 }
 
 /// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or one in

@@ -26,7 +26,7 @@ pub(crate) struct Args {
 }
 
 /// Returns the preferred version of a component as `versions.yaml` spells it, with or without `v`.
-fn preferred(shell: &Shell, component: &str) -> Result<String> {
+pub(crate) fn preferred(shell: &Shell, component: &str) -> Result<String> {
     value(shell, &format!("{component}/preferred"))?.with_context(|| {
         format!(
             "{VERSIONS} has no preferred version of `{component}`. Add one, or correct the name."
