@@ -18,6 +18,8 @@ jobs:
             cache: without-sdks
           - options: --suite=flux-live
             cache: without-sdks
+          - options: --suite=traffic
+            cache: without-sdks
           - options: --suite=cloud-clients
             cache: all-clouds
           - options: --suite=slow --shard=1/3
@@ -33,6 +35,8 @@ jobs:
         with:
           persist-credentials: false
       - run: xtask/scripts/make-room.sh
+      - if: matrix.options == '--suite=traffic'
+        run: sudo apt-get install --yes --update ncat tini
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.cache }}

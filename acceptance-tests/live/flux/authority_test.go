@@ -31,12 +31,16 @@ func newAuthority() certificateAuthority {
 	return certificateAuthority{must(x509.ParseCertificate(der)), key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
 }
 
-// files returns a certificate for a name or an IP address, and its key, as PEM.
-func (a certificateAuthority) files(host string) (certificate, key []byte) {
+// files returns a certificate for names and IP addresses, and its key, as PEM.
+func (a certificateAuthority) files(hosts ...string) (certificate, key []byte) {
 	private := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	template := &x509.Certificate{NotBefore: a.certificate.NotBefore, NotAfter: a.certificate.NotAfter, DNSNames: []string{host}}
-	if ip := net.ParseIP(host); ip != nil {
-		template.DNSNames, template.IPAddresses = nil, []net.IP{ip}
+	template := &x509.Certificate{NotBefore: a.certificate.NotBefore, NotAfter: a.certificate.NotAfter}
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else {
+			template.DNSNames = append(template.DNSNames, host)
+		}
 	}
 	der := must(x509.CreateCertificate(rand.Reader, template, a.certificate, private.Public(), a.key))
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),

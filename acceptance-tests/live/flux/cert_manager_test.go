@@ -44,6 +44,10 @@ func (c *cluster) issue(certificate object) error {
 			keys = append(keys, map[string]string{"CombinedPEM": "tls-combined.pem", "DER": "key.der"}[format.text("type")])
 		}
 		secret := newSecret(certificate.namespace(), certificate.text("spec", "secretName"), keys...)
+		if names := certificate.texts("spec", "dnsNames"); c.hasPods && names != nil {
+			public, private := authority.files(names...)
+			secret["data"] = object{"tls.crt": public, "tls.key": private, "ca.crt": authority.pem}
+		}
 		err = c.create(nil, merged(secret, object{"type": "kubernetes.io/tls", "metadata": certificate.at("spec", "secretTemplate")}))
 	}
 	status := object{}

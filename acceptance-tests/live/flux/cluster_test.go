@@ -26,6 +26,7 @@ type cluster struct {
 	name     string
 	settings object // the data of cluster-settings
 	dir      string // for temporary files
+	hasPods  bool   // whether containers run: offline_test.go
 
 	ctx   context.Context
 	stop  context.CancelCauseFunc
@@ -47,7 +48,9 @@ func newCluster(t *testing.T, name string) *cluster {
 	t.Cleanup(func() {
 		c.stop(nil)
 		c.tasks.Wait()
-		check(os.RemoveAll(c.dir))
+		if !c.hasPods { // their volumes stay mounted until isolate.sh ends
+			check(os.RemoveAll(c.dir))
+		}
 	})
 	return c
 }
@@ -69,8 +72,8 @@ func (c *cluster) serviceCIDR() string {
 	return ""
 }
 
-// startControlPlane starts etcd and Kubernetes with the settings of Talos.
-func (c *cluster) startControlPlane(talos machineConfig) {
+// startControlPlane starts etcd and Kubernetes with the settings of Talos. The overrides are flags of the API server.
+func (c *cluster) startControlPlane(talos machineConfig, overrides ...string) {
 	store, peers := "http://"+freeAddress(), "http://"+freeAddress()
 	c.serve("etcd", "--data-dir=etcd", "--unsafe-no-fsync", "--log-level=warn",
 		"--listen-client-urls="+store, "--advertise-client-urls="+store,
@@ -78,18 +81,19 @@ func (c *cluster) startControlPlane(talos machineConfig) {
 
 	address, token := freeAddress(), rand.Text()
 	_, port, _ := net.SplitHostPort(address)
-	certificate, key := authority.files("127.0.0.1")
+	certificate, key := authority.files("127.0.0.1", c.serviceAddress(1))
 	write(c.path("server.crt"), certificate)
 	write(c.path("server.key"), key)
 	write(c.path("ca.crt"), authority.pem)
-	c.serve("kube-apiserver", "--etcd-servers="+store, "--bind-address=127.0.0.1", "--secure-port="+port,
+	c.serve("kube-apiserver", append([]string{"--etcd-servers=" + store, "--bind-address=127.0.0.1", "--secure-port=" + port,
 		"--tls-cert-file=server.crt", "--tls-private-key-file=server.key",
 		"--service-account-key-file=server.key", "--service-account-signing-key-file=server.key", "--service-account-issuer=https://127.0.0.1",
-		"--service-cluster-ip-range="+c.serviceCIDR(), "--endpoint-reconciler-type=none", "--advertise-address=127.0.0.1",
-		"--token-auth-file="+write(c.path("tokens.csv"), []byte(token+",admin,admin,system:masters\n")),
-		"--admission-control-config-file="+write(c.path("admission.json"), encode(talos.admission())),
-		"--egress-selector-config-file="+write(c.path("egress.json"), encode(c.egressConfiguration())),
-		"--enable-admission-plugins=NodeRestriction", "--authorization-mode=Node,RBAC", "--allow-privileged", "--anonymous-auth=false")
+		"--service-cluster-ip-range=" + c.serviceCIDR(), "--endpoint-reconciler-type=none", "--advertise-address=127.0.0.1",
+		"--token-auth-file=" + write(c.path("tokens.csv"), []byte(token+",admin,admin,system:masters\n")),
+		"--admission-control-config-file=" + write(c.path("admission.json"), encode(talos.admission())),
+		"--egress-selector-config-file=" + write(c.path("egress.json"), encode(c.egressConfiguration())),
+		"--enable-admission-plugins=NodeRestriction", "--authorization-mode=Node,RBAC", "--allow-privileged", "--anonymous-auth=false",
+	}, overrides...)...)
 
 	kubeconfig := write(c.path("kubeconfig"), encode(object{
 		"apiVersion": "v1", "kind": "Config", "current-context": "live",
@@ -114,6 +118,14 @@ func (c *cluster) startControlPlane(talos machineConfig) {
 	// Nodes stay ready without heartbeats. Nothing attaches volumes.
 	c.serve("kube-controller-manager", append(common, "--root-ca-file=ca.crt", "--node-monitor-grace-period=1h",
 		"--controllers=*,-persistentvolume-attach-detach-controller", "--flex-volume-plugin-dir="+c.path("volume-plugins"))...)
+}
+
+// serviceAddress returns an address at the start of the Services' CIDR block.
+func (c *cluster) serviceAddress(offset byte) string {
+	address, _, err := net.ParseCIDR(c.serviceCIDR())
+	check(err)
+	address[len(address)-1] += offset
+	return address.String()
 }
 
 // apply creates or updates an object with server-side apply.

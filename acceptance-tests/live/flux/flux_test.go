@@ -18,10 +18,13 @@ const (
 )
 
 // bootstrap does what `flux inferadb bootstrap` and flux-operator do, and returns the source that Flux syncs.
-func (c *cluster) bootstrap() *source {
+func (c *cluster) bootstrap(edits ...func(*source)) *source {
 	directory := filepath.Join(*repository, "flux/clusters", c.name)
 	instance := parse(read(directory, "flux-system/flux-instance.yaml"))[0]
 	s := c.newSource(instance.at("spec", "sync"))
+	for _, edit := range edits {
+		edit(s)
+	}
 	c.defineFlux()
 
 	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"), instance)
@@ -47,7 +50,11 @@ func (c *cluster) defineFlux() {
 func (c *cluster) startFlux(instance object, s *source) {
 	c.note("flux-operator", "creates the root source, the root Kustomization and Flux' Deployments from the FluxInstance, with its patches")
 	objects := c.objectsOfInstance(instance, s)
-	c.install("flux-operator", objects...)
+	for _, o := range objects {
+		if !c.hasPods || o.text("kind") != "Deployment" {
+			c.install("flux-operator", o)
+		}
+	}
 	argumentsOf := func(controller string, more ...string) (args []string) {
 		for _, o := range objects {
 			if o.text("kind") == "Deployment" && o.name() == controller {

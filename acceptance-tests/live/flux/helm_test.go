@@ -180,6 +180,9 @@ func (c *cluster) installPostRenderer() {
 
 // needOperator returns an error unless a release of one of the charts is ready.
 func (c *cluster) needOperator(charts ...string) error {
+	if c.hasPods {
+		return nil // such a cluster has no release for an operator that is a stand-in
+	}
 	for _, release := range c.list(releaseKind) {
 		if name, _, _ := c.chartOf(release); slices.Contains(charts, name) && release.is("Ready") {
 			return nil

@@ -56,6 +56,31 @@ pub(super) fn flux_live(sh: &Shell) -> Result<()> {
     )?)
 }
 
+pub(super) fn traffic(sh: &Shell) -> Result<()> {
+    let root = &sh.current_dir();
+    let scenarios = sh.var("SCENARIOS").unwrap_or_default();
+    let mut test = cmd!(
+        sh,
+        "acceptance-tests/live/flux/isolate.sh flux-live -test.run=TestOffline/{scenarios}"
+    )
+    .args(["-test.v", "-test.timeout=100m", "-patience=5m"])
+    .env(
+        "INFERADB_PROVIDER",
+        built(sh, "terraform-provider-inferadb"),
+    );
+    for (flag, path) in [
+        ("-repository", root.clone()),
+        ("-build", root.join(".build")),
+        ("-definitions", schemas(sh)?.join("crd-manifests")),
+        ("-plugin", built(sh, "flux-inferadb")),
+        ("-stand-in", built(sh, "stand-in")),
+        ("-record", root.join(".build/recorded")),
+    ] {
+        test = test.arg(flag).arg(path);
+    }
+    Ok(test.quiet().run()?)
+}
+
 pub(super) fn policies(sh: &Shell) -> Result<()> {
     go_tests(sh, "kyverno", "flux-policies", "")
 }

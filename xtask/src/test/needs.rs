@@ -24,7 +24,7 @@ pub(super) const BASIC_TOOLS: &[&str] = &[
 ];
 
 /// The needs that are no tools of `tools.yaml`, with the tools that they include.
-const OTHER_NEEDS: [(&str, &[&str]); 6] = [
+const OTHER_NEEDS: [(&str, &[&str]); 7] = [
     ("aws", &["python3"]),
     ("docker", &["versitygw"]),
     (
@@ -40,6 +40,26 @@ const OTHER_NEEDS: [(&str, &[&str]); 6] = [
         ],
     ),
     ("gcp", &["google-discovery"]),
+    (
+        "pods",
+        &[
+            "alertmanager",
+            "cni-plugins",
+            "containerd",
+            "coredns",
+            "envoy",
+            "envoy-gateway",
+            "flagger",
+            "helm-controller",
+            "kube-state-metrics",
+            "kubelet",
+            "prometheus",
+            "prometheus-config-reloader",
+            "prometheus-operator",
+            "ratelimit",
+            "valkey",
+        ],
+    ),
     ("root", &[]),
     ("schemas", &[]),
 ];
@@ -91,6 +111,25 @@ pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
             require(
                 sh,
                 &["apt-get", "dockerd", "docker", "runc", "iptables"],
+                advice,
+            )?;
+            obtain(sh, "root")?;
+        }
+        "pods" => {
+            let advice = "On Debian or Ubuntu, run `apt-get install containerd iproute2 iptables \
+                          jq ncat tini wget`.";
+            require(
+                sh,
+                &[
+                    "containerd",
+                    "runc",
+                    "ip",
+                    "iptables",
+                    "jq",
+                    "ncat",
+                    "tini",
+                    "wget",
+                ],
                 advice,
             )?;
             obtain(sh, "root")?;

@@ -181,6 +181,15 @@ pub(super) const SUITES: &[Suite] = &[
         },
     },
     Suite {
+        name: "traffic",
+        tier: Tier::All,
+        description: "releases and outages, with requests through real pods",
+        content: Content::Check {
+            needs: &["flux-live", "pods", "schemas"],
+            run: checks::traffic,
+        },
+    },
+    Suite {
         name: "cloud-clients",
         tier: Tier::All,
         description: "the simulators, with the clouds' own Go clients",

@@ -26,6 +26,7 @@ pub(crate) struct Tool {
     pub(crate) installed: Option<Installed>,
     pub(crate) release: Option<Release>,
     pub(crate) conda: Option<Conda>,
+    pub(crate) pypi: Option<Wheel>,
     pub(crate) go: Option<GoPackage>,
     pub(crate) recipe: Option<Recipe>,
 }
@@ -72,6 +73,15 @@ pub(crate) struct CondaPin {
     /// The build string. A version can be built again later.
     pub(crate) build: String,
     pub(crate) sha256: String,
+}
+
+#[derive(Deserialize, Hash)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Wheel {
+    /// A requirement, such as `name==1.0.0`.
+    pub(crate) package: String,
+    /// Checksums in hexadecimal, by [`platform`]. Other platforms cannot use the wheel.
+    pub(crate) sha256: BTreeMap<String, String>,
 }
 
 #[derive(Deserialize, Hash)]

@@ -74,8 +74,8 @@ impl<'s> Go<'s> {
         let action: &[&str] = if *tests {
             &["test", "-c", "-vet=off"]
         } else {
-            // The tag leaves the SDKs of all clouds out of Prometheus. Other programs ignore it.
-            &["build", "-tags=remove_all_sd"]
+            // The tags leave the SDKs of all clouds out of Prometheus. Other programs ignore them.
+            &["build", "-tags=remove_all_sd,enable_kubernetes_sd"]
         };
         let compiler = if self.optimize {
             "all="

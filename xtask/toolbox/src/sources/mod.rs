@@ -3,4 +3,5 @@
 pub(crate) mod conda;
 pub(crate) mod go;
 pub(crate) mod installed;
+pub(crate) mod pypi;
 pub(crate) mod release;

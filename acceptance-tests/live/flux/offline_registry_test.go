@@ -1,0 +1,135 @@
+package live
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+const registryAddress = "127.0.0.1:5000"
+
+// The programs of this machine that scripts and probes call. Every image has them.
+const utilities = "bash cat cp curl date dirname env grep head jq mktemp mv ncat openssl paste rm sed seq sh sleep timeout tini touch tr wget"
+
+// image has programs by their path in the image.
+type image struct {
+	entrypoint []string
+	programs   map[string]string
+}
+
+// images returns each image by the last part of its name. All tags are the same.
+func images() map[string]image {
+	tool := func(name string) string { return filepath.Join(*build, "bin", name) }
+	only := func(path, name string) image { return image{[]string{path}, map[string]string{path: tool(name)}} }
+	standIn := image{[]string{"tini", "--", "stand-in"}, map[string]string{"/bin/stand-in": *standInProgram}}
+	return map[string]image{
+		"engine":                     standIn,
+		"control":                    standIn,
+		"dashboard":                  standIn,
+		"alertmanager":               only("/bin/alertmanager", "alertmanager"),
+		"envoy":                      only("/bin/envoy", "envoy"),
+		"flagger":                    only("/flagger", "flagger"),
+		"gateway":                    only("/bin/envoy-gateway", "envoy-gateway"),
+		"kube-state-metrics":         only("/bin/kube-state-metrics", "kube-state-metrics"),
+		"prometheus":                 only("/bin/prometheus", "prometheus"),
+		"prometheus-config-reloader": only("/bin/prometheus-config-reloader", "prometheus-config-reloader"),
+		"prometheus-operator":        only("/bin/operator", "prometheus-operator"),
+		"ratelimit":                  only("/bin/ratelimit", "ratelimit"),
+		"pause":                      {entrypoint: []string{"sleep", "infinity"}},
+		"valkey":                     {programs: map[string]string{"/bin/valkey-server": tool("valkey-server"), "/bin/valkey-cli": tool("valkey-cli")}},
+		"fdb-kubernetes-monitor": {programs: map[string]string{
+			"/bin/fdbcli":  testdata("fdbcli"),
+			"/status.json": filepath.Join(*repository, "flux/plugins/inferadb/tests/operations/database/recordings/status-active.json"),
+		}},
+	}
+}
+
+// startRegistry serves the images, and the charts below `charts/`.
+func (c *cluster) startRegistry() {
+	const manifestType = "application/vnd.oci.image.manifest.v1+json"
+	manifests := map[string]object{}
+	add := func(name string, config object, layers ...object) {
+		manifests[name] = c.blob(manifestType, encode(object{"schemaVersion": 2, "mediaType": manifestType, "config": config, "layers": layers}))
+	}
+	common := map[string]string{}
+	for name := range strings.FieldsSeq(utilities) {
+		common["/bin/"+name] = must(exec.LookPath("/usr/bin/" + name)) // PATH can have scripts that start them
+	}
+	base := c.layer(common)
+	for name, image := range images() {
+		layer := c.layer(image.programs)
+		add(name, c.blob("application/vnd.oci.image.config.v1+json", encode(object{
+			"os": "linux", "architecture": runtime.GOARCH,
+			"config": object{"Entrypoint": image.entrypoint, "Env": []string{"PATH=/bin", "LD_LIBRARY_PATH=/lib"}},
+			"rootfs": object{"type": "layers", "diff_ids": []any{base["digest"], layer["digest"]}},
+		})), base, layer)
+	}
+	for name, pattern := range map[string]string{
+		"envoy-gateway": *build + "/charts/gateway-helm-*", "flagger": *build + "/charts/flagger-*", "monitoring": testdata("monitoring-chart"),
+	} {
+		must(c.run("helm", "package", must(filepath.Glob(pattern))[0], "--destination=charts/"+name, "--version=1.0.0"))
+		archive := read(must(filepath.Glob(c.path("charts", name, "*.tgz")))[0])
+		add("charts/"+name, c.blob("application/vnd.cncf.helm.config.v1+json", []byte("{}")),
+			c.blob("application/vnd.cncf.helm.chart.content.v1.tar+gzip", []byte(archive)))
+	}
+
+	request := regexp.MustCompile(`/((?:charts/)?[^/]+)/(manifests|blobs)/([^/]+)$`)
+	serveHTTP(c.t, registryAddress, func(w http.ResponseWriter, r *http.Request) {
+		parts := request.FindStringSubmatch(r.URL.Path)
+		switch {
+		case parts == nil: // clients ask for /v2/ first
+		// Cilium would enforce that policy.
+		case manifests[parts[1]] == nil, strings.HasPrefix(parts[1], "charts/") && c.get(kindOf(registryOutage), fluxNamespace, registryOutage.name()) != nil:
+			http.NotFound(w, r)
+		case parts[2] == "blobs":
+			http.ServeFile(w, r, c.path("blobs", parts[3]))
+		default:
+			digest := manifests[parts[1]].text("digest")
+			w.Header().Set("Content-Type", manifestType)
+			w.Header().Set("Docker-Content-Digest", digest)
+			http.ServeFile(w, r, c.path("blobs", digest))
+		}
+	})
+}
+
+// blob stores content, and returns its descriptor.
+func (c *cluster) blob(mediaType string, content []byte) object {
+	digest := fmt.Sprintf("sha256:%x", sha256.Sum256(content))
+	write(c.path("blobs", digest), content)
+	return object{"mediaType": mediaType, "digest": digest, "size": len(content)}
+}
+
+// layer stores programs with their shared libraries.
+func (c *cluster) layer(programs map[string]string) object {
+	files := maps.Clone(programs)
+	for _, program := range programs {
+		libraries, _ := exec.Command("ldd", must(filepath.EvalSymlinks(program))).Output() // it fails for a static program
+		for _, match := range regexp.MustCompile(`(?:(\S+) => )?(/\S+) \(`).FindAllStringSubmatch(string(libraries), -1) {
+			if match[1] == "" {
+				files[match[2]] = match[2] // the loader
+			} else {
+				files["/lib/"+match[1]] = match[2]
+			}
+		}
+	}
+	var content bytes.Buffer
+	archive := tar.NewWriter(&content)
+	check(archive.WriteHeader(&tar.Header{Name: "tmp/", Mode: 0o1777}))
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		file := must(os.ReadFile(files[name]))
+		check(archive.WriteHeader(&tar.Header{Name: name[1:], Mode: 0o755, Size: int64(len(file))}))
+		must(archive.Write(file))
+	}
+	check(archive.Close())
+	return c.blob("application/vnd.oci.image.layer.v1.tar", content.Bytes())
+}

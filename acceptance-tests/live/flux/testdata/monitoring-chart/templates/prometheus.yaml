@@ -1,0 +1,14 @@
+apiVersion: monitoring.coreos.com/v1
+kind: Prometheus
+metadata: { name: monitoring }
+spec:
+  {{- pick .Values.prometheus.prometheusSpec "externalLabels" "scrapeInterval" "evaluationInterval" "resources" | toYaml | nindent 2 }}
+  serviceAccountName: monitoring
+  securityContext: {{ include "podSecurity" . }}
+  podMonitorSelector: {}
+  podMonitorNamespaceSelector: {}
+  ruleSelector: {}
+  ruleNamespaceSelector: {}
+  alerting:
+    alertmanagers:
+      - { namespace: monitoring, name: alertmanager-operated, port: web }

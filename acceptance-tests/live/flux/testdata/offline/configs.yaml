@@ -1,0 +1,19 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - target: { kind: HelmRelease, name: fdb-operator }
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: { name: any }
+  - target: { group: policies.kyverno.io }
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: { name: any }
+  # The default has the digest of the published image.
+  - target: { kind: EnvoyProxy }
+    patch: |
+      - { op: add, path: /spec/provider/kubernetes/envoyDeployment/container/image, value: "docker.io/envoyproxy/envoy:local" }

@@ -1,0 +1,20 @@
+# There is no database. `fdb-status` reports a recorded status.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - target: { kind: PrometheusRule }
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: { name: any }
+  - target: { name: region-gate }
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: { name: any }
+  - target: { kind: Deployment, name: fdb-status }
+    patch: |
+      - { op: test, path: /spec/template/spec/containers/1/name, value: heartbeat }
+      - { op: remove, path: /spec/template/spec/containers/1 }

@@ -1,0 +1,15 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - target: { kind: OCIRepository, name: envoy-gateway }
+    patch: |
+      - { op: add, path: /metadata/labels, value: { flux-live.inferadb.com/on-loopback: "true" } }
+      - { op: add, path: /spec/url, value: "oci://127.0.0.1:5000/charts/envoy-gateway" }
+      - { op: add, path: /spec/ref/tag, value: 1.0.0 }
+      - { op: add, path: /spec/insecure, value: true }
+  - target: { kind: OCIRepository, name: kube-prometheus-stack }
+    patch: |
+      - { op: add, path: /metadata/labels, value: { flux-live.inferadb.com/on-loopback: "true" } }
+      - { op: add, path: /spec/url, value: "oci://127.0.0.1:5000/charts/monitoring" }
+      - { op: add, path: /spec/ref/tag, value: 1.0.0 }
+      - { op: add, path: /spec/insecure, value: true }

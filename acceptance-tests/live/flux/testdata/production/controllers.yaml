@@ -1,0 +1,32 @@
+# What dev lacks of production. prepareTree copies each of these files to flux/traffic/NAME/kustomization.yaml.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - ../../infrastructure/base/controllers/flagger
+components:
+  - ../../infrastructure/base/observability/controllers
+  - ../../infrastructure/production/controllers/alertmanager
+patches:
+  - target: { kind: HelmRelease, name: kube-prometheus-stack }
+    patch: |
+      apiVersion: helm.toolkit.fluxcd.io/v2
+      kind: HelmRelease
+      metadata: { name: any }
+      spec:
+        values:
+          prometheus:
+            prometheusSpec: # the defaults, so that they are shortened too
+              scrapeInterval: 30s
+              evaluationInterval: 30s
+          alertmanager:
+            alertmanagerSpec:
+              replicas: 1
+            config:
+              receivers:
+                - name: heartbeat
+                - name: slack
+                - name: page
+                  pagerduty_configs:
+                    - url: http://10.5.0.1:9099
+                      routing_key: test
+                      description: "{{ range .Alerts.Firing }}{{ .Labels.alertname }} {{ end }}"

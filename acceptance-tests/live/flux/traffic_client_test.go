@@ -1,0 +1,147 @@
+package live
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	publicName = "api.localhost"
+	evaluation = `{"subject": {"type": "user", "id": "a"}, "action": {"name": "viewer"}, "resource": {"type": "document", "id": "a"}}`
+)
+
+// client uses InferaDB through the gateway, and records every request.
+type client struct {
+	gateway      string
+	roots        *x509.CertPool
+	http         *http.Client
+	token, vault string
+
+	mutex   sync.Mutex
+	records []record
+}
+
+type record struct {
+	service string
+	start   time.Time
+	err     error
+}
+
+// from returns a client that has an address, in the header that a load balancer sends.
+func (c *client) from(address string) *http.Client {
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		connection, err := (&net.Dialer{Timeout: 3 * time.Second}).DialContext(ctx, network, c.gateway)
+		if err == nil {
+			_, err = fmt.Fprintf(connection, "PROXY TCP4 %s %s 50000 443\r\n", address, nodeAddress)
+		}
+		return connection, err
+	}
+	transport := &http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{RootCAs: c.roots}, ForceAttemptHTTP2: true}
+	return &http.Client{Transport: transport, Jar: must(cookiejar.New(nil))}
+}
+
+func (c *client) request(ctx context.Context, method, path, body string) *http.Request {
+	request := must(http.NewRequestWithContext(ctx, method, "https://"+publicName+path, strings.NewReader(body)))
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Authorization", "Bearer "+c.token)
+	return request
+}
+
+// call gives up after three seconds.
+func (c *client) call(method, path, body string) (object, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+	defer cancel()
+	response, err := c.http.Do(c.request(ctx, method, path, body))
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode >= 300 || !json.Valid(answer) {
+		return nil, cmp.Or(err, fmt.Errorf("%d %s", response.StatusCode, answer))
+	}
+	return as[object](json.RawMessage(answer)), nil
+}
+
+// register creates a user, a token, and the relationship that the checks ask for.
+func (c *client) register() (err error) {
+	post := func(path, body string) (answer object) {
+		if err == nil {
+			answer, err = c.call("POST", path, body)
+		}
+		return answer
+	}
+	const named = `{"name": "traffic"}`
+	user := post("/control/v1/auth/register", string(encode(object{"name": "traffic", "email": rand.Text() + "@traffic.invalid", "password": rand.Text()})))
+	organization := fmt.Sprint("/control/v1/organizations/", user.number("default_organization_id"))
+	c.vault = fmt.Sprint(organization, "/vaults/", post(organization+"/vaults", named).number("vault", "id"))
+	post(fmt.Sprint(organization, "/clients/", post(organization+"/clients", named).number("client", "id"), "/certificates"), named)
+	c.token = post(c.vault+"/tokens", `{"requested_role": "write"}`).text("access_token")
+	post("/access/v1/relationships/write", `{"relationships": [{"resource": "document:a", "relation": "viewer", "subject": "user:a"}]}`)
+	return err
+}
+
+// run sends five checks and one request to control each second, whether or not earlier ones were answered.
+func (c *client) run(ctx context.Context) {
+	send := func(service, method, path, body string) {
+		start := time.Now()
+		_, err := c.call(method, path, body)
+		c.mutex.Lock()
+		defer c.mutex.Unlock()
+		c.records = append(c.records, record{service, start, err})
+	}
+	ticks := time.Tick(200 * time.Millisecond)
+	for count := 0; ctx.Err() == nil; count++ {
+		<-ticks
+		if count%15 == 0 {
+			c.http.CloseIdleConnections() // only a new connection sees a new certificate
+		}
+		if count%5 == 0 {
+			go send("control", "GET", c.vault, "")
+		}
+		go send("engine", "POST", "/access/v1/evaluation", evaluation)
+	}
+}
+
+type tally struct {
+	sent, failed int
+	first        record // that failed
+}
+
+func (t tally) String() string {
+	if t.failed == 0 {
+		return fmt.Sprintf("0 of %d requests failed", t.sent)
+	}
+	return fmt.Sprintf("%d of %d requests failed, the first with: %v", t.failed, t.sent, t.first.err)
+}
+
+// since counts the requests to some services, or to all.
+func (c *client) since(start time.Time, services ...string) (result tally) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	for _, r := range c.records {
+		if r.start.Before(start) || services != nil && !slices.Contains(services, r.service) {
+			continue
+		}
+		result.sent++
+		if r.err != nil {
+			if result.failed++; result.failed == 1 {
+				result.first = r
+			}
+		}
+	}
+	return result
+}
