@@ -20,7 +20,7 @@ spec:
             summary: Most requests of the probe to {{ $labels.service }} fail.
             description: Run `flux inferadb status`, which names the broken hop.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-broken-hop
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-broken-hop
         - alert: ProbeMissing
           expr: absent(inferadb_probe_timestamp_seconds) or time() - max(inferadb_probe_timestamp_seconds) > 180
           for: 10m
@@ -31,7 +31,7 @@ spec:
             summary: The probe of ${CLUSTER_NAME} does not report, so an outage may not page.
             description: Check the Deployment probe. No canary passes without it.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
         - alert: GatewayErrors
           expr: |
             (services:gateway_errors:rate2m > 0.1)
@@ -44,7 +44,7 @@ spec:
             summary: The gateway itself fails {{ $value | humanizePercentage }} of the requests.
             description: A route or a policy is invalid, or a service has no pod. Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-broken-hop
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-broken-hop
         # Refusals must have replaced successes. Otherwise, a scanner or one client with a wrong token could page.
         - alert: RequestsRefused
           expr: |
@@ -58,4 +58,4 @@ spec:
             summary: The {{ $labels.hop }} refuses {{ $value | humanize }} requests a second, and most checks have stopped.
             description: The probe may still pass, because it has its own address and token.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/service-errors.md#repair-the-broken-hop
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-broken-hop

@@ -17,4 +17,4 @@ spec:
             summary: "{{ $labels.image_repository }}:{{ $labels.image_tag }} has {{ $value }} critical vulnerabilities."
             description: Read its VulnerabilityReport, and update the image.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/workloads.md
+            runbook_url: ${RUNBOOKS_URL}/workloads.md

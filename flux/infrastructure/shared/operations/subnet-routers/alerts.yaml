@@ -20,4 +20,4 @@ spec:
             summary: A subnet router of ${CLUSTER_NAME} is offline, or Tailscale does not answer.
             description: Without the routers, nobody reaches the APIs of the cluster.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
-            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/break-glass.md#repair-a-subnet-router
+            runbook_url: ${RUNBOOKS_URL}/break-glass.md#repair-a-subnet-router

@@ -152,7 +152,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s read probes
           fail.'
         title: (page) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error budget
@@ -178,7 +178,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s read probes
           fail.'
         title: (ticket) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error
@@ -345,7 +345,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s commit probes
           fail.'
         title: (page) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error budget
@@ -371,7 +371,7 @@ spec:
       annotations:
         dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
         description: At this rate, the error budget does not last 30 days.
-        runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-cluster-recovery.md
+        runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s commit probes
           fail.'
         title: (ticket) {{$labels.sloth_service}} {{$labels.sloth_slo}} SLO error
