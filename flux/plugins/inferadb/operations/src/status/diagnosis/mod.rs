@@ -30,7 +30,9 @@ pub(super) fn diagnose(
     controllers::diagnose_inputs(snapshot, status);
     certificates::diagnose(snapshot, status);
     workloads::diagnose(snapshot, status);
-    database::diagnose(cluster, snapshot, status);
+    if cluster.has_inferadb() {
+        database::diagnose(cluster, snapshot, status);
+    }
     gateway::diagnose(snapshot, status);
     controllers::diagnose_appliers(snapshot, status);
     match &snapshot.monitoring {
