@@ -35,7 +35,7 @@ jobs:
         with:
           persist-credentials: false
       - run: xtask/scripts/make-room.sh
-      - if: matrix.options == '--suite=traffic'
+      - if: contains(matrix.options, 'traffic')
         run: sudo apt-get install --yes --update ncat tini
       - uses: ./.github/actions/setup
         with:
