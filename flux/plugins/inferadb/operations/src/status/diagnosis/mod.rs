@@ -4,6 +4,7 @@
 mod certificates;
 mod controllers;
 mod database;
+mod gateway;
 mod nodes;
 mod workloads;
 
@@ -32,6 +33,7 @@ pub(super) fn diagnose(
     if cluster.has_inferadb() {
         database::diagnose(cluster, snapshot, status);
     }
+    gateway::diagnose(snapshot, status);
     controllers::diagnose_appliers(snapshot, status);
     match &snapshot.monitoring {
         Ok(Some(monitoring)) => monitoring.report(status),
