@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 
 use super::existing_flux::versions;
 use super::guide::section;
+use super::runbooks;
 use super::running::Running;
 
 const GUIDE: &str = "changing-an-environment.md";
@@ -67,5 +68,6 @@ async fn a_plan_changes_nothing_and_a_second_clone_applies_it() {
         .run("flux inferadb plan qa --exit-code")
         .await
         .succeeds();
+    runbooks::assert_can_investigate(laptop, smoke).await;
     assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
 }

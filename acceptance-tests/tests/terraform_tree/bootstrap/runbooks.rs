@@ -1,5 +1,6 @@
-//! A new clone has everything that the runbooks' commands need. The account is empty here, so each
-//! must get as far as the cloud. `outage` and the plugin's own tests run them to their end.
+//! A new clone has everything that the runbooks' commands need. In an empty account, each must get
+//! as far as the cloud. Those that only read run to their end in `change`, the repairs in `outage`,
+//! and those that need a database in the plugin's own tests.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -38,6 +39,41 @@ fn complete(command: &str) -> String {
         .replace("--values -", r#"--values - <<<'{"token": "a"}'"#)
         .replace("import", &format!("import <<<'{export}'"))
         .replace("smoke", "smoke --connect-to 127.0.0.1:1")
+}
+
+/// Runs the commands that only read on the environment `qa`.
+pub(super) async fn assert_can_investigate(laptop: &Laptop, smoke: &str) {
+    let on_qa = |command: &String| {
+        command
+            .replace("production", "qa")
+            .replace("staging", "qa")
+            .replace("prod-nyc1", "qa-fra1")
+            .replace("prod-sfo1", "qa-fra1")
+            .replace("--connect-to 127.0.0.1:1", smoke)
+    };
+    let commands: BTreeSet<String> = commands().iter().map(on_qa).collect();
+    for name in [
+        "kubeconfig",
+        "talosconfig",
+        "secrets list",
+        "smoke",
+        "status",
+        "support-bundle",
+    ] {
+        let start = format!("flux inferadb {name} ");
+        assert!(commands.iter().any(|it| it.starts_with(&start)), "{name}");
+        for command in commands.iter().filter(|it| it.starts_with(&start)) {
+            let ended = laptop.run(command).await;
+            // These pods have no logs, and the new ones may still be starting.
+            let has_findings = matches!(name, "status" | "support-bundle") && ended.code == Some(1);
+            assert!(
+                ended.code == Some(0) || has_findings,
+                "{command}\n{}",
+                ended.output
+            );
+        }
+    }
+    laptop.run("tar -tzf support-qa-*").await.succeeds();
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -110,7 +110,7 @@ fn clusters_and_modules_need_nothing_else() {
             .current_dir(fixture.path("")),
     );
 
-    for own in ["flux/clusters", ".flux-inferadb.yaml"] {
+    for own in ["environments", "flux/clusters", ".flux-inferadb.yaml"] {
         assert!(!unpacked.join(own).exists());
         succeeds(
             Command::new("cp")
