@@ -143,3 +143,24 @@ fn whatever_reads_a_private_registry_has_its_credentials() {
         assert!(readers >= 3, "{cluster}");
     }
 }
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn dev_runs_the_stand_in_with_its_store_on_any_port() {
+    let repository = format!("{REPOSITORY}/stand-in");
+    let values = [
+        ("image_repository", json!(repository)),
+        ("image_tags.engine", json!("main")),
+        ("regions.local.ports", json!({"80": 9080, "443": 9443})),
+    ];
+    let objects = build("dev-local", &values);
+    let store = objects
+        .iter()
+        .find(|it| it["kind"] == "Deployment" && it["metadata"]["name"] == "stand-in-store");
+    assert_eq!(
+        store.unwrap()["spec"]["template"]["spec"]["containers"][0]["image"],
+        format!("{repository}/engine:main")
+    );
+    let rule = &named(&objects, "redirect-to-https")["spec"]["rules"][0];
+    assert_eq!(rule["filters"][0]["requestRedirect"]["port"], 9443);
+}

@@ -117,6 +117,7 @@ pub(super) const COMPONENTS: &[Component] = &[
                 "flux/clusters/*/flux-system/flux-instance.yaml",
                 "spec/distribution/version",
             ),
+            Key(TOOLS, "flux/version"),
         ],
         &[
             "Check that flux_operator includes this version, and set kustomize and helm to the \

@@ -14,6 +14,7 @@ mod credentials;
 mod database;
 mod help;
 mod live;
+mod question;
 mod ready_standby;
 mod secrets;
 mod secrets_export;

@@ -55,7 +55,11 @@ pub(super) fn files(
         add_component("operations", "without-inferadb/operations");
         patches.push(patch(&INFERADB.join("|"), &deletion()));
     }
-    for (layer, own) in object_patches(environment)? {
+    if settings.runs_stand_in() {
+        let path = json!("../../components/stand-in");
+        patches.push(patch("apps", &json!([add("/spec/components/-", &path)])));
+    }
+    for (layer, own) in object_patches(environment, region)? {
         patches.push(patch(layer, &json!([add("/spec/patches", &json!(own))])));
     }
     let mut text = "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n".to_owned();
@@ -105,7 +109,10 @@ fn patch(layers: &str, content: &Json) -> Json {
 }
 
 /// Returns `spec.patches` of each layer. Those of the user come last.
-fn object_patches(environment: &Environment) -> Result<BTreeMap<&'static str, Vec<Json>>> {
+fn object_patches(
+    environment: &Environment,
+    region: &Region,
+) -> Result<BTreeMap<&'static str, Vec<Json>>> {
     let settings = environment.settings();
     let mut patches: BTreeMap<_, Vec<Json>> = BTreeMap::new();
     if settings.profile == Profile::Production {
@@ -113,6 +120,14 @@ fn object_patches(environment: &Environment) -> Result<BTreeMap<&'static str, Ve
             .entry("operations")
             .or_default()
             .push(thanos_endpoints(environment));
+    }
+    if let Some(port) = region
+        .options
+        .ports
+        .as_ref()
+        .and_then(|ports| ports.get("443"))
+    {
+        patches.entry("configs").or_default().push(redirect(*port));
     }
     // There is no signer to compare with, or no image to check.
     if !settings.inferadb && (settings.image_signer.is_none() || settings.apps.is_none()) {
@@ -175,4 +190,11 @@ fn thanos_endpoints(environment: &Environment) -> Json {
     });
     let target = json!({"kind": "Deployment", "name": "thanos-fleet"});
     json!({"target": target, "patch": yaml::emit(&endpoints.collect())})
+}
+
+/// Sends HTTP clients to the port on which Docker publishes HTTPS.
+fn redirect(port: u16) -> Json {
+    let change = add("/spec/rules/0/filters/0/requestRedirect/port", &json!(port));
+    let target = json!({"kind": "HTTPRoute", "name": "redirect-to-https"});
+    json!({"target": target, "patch": yaml::emit(&json!([change]))})
 }

@@ -141,6 +141,12 @@ pub(super) fn check(name: &str, settings: &Settings) -> Checked {
             format!("the namespace `{namespace}` belongs to the platform. Choose another name."),
         )?;
     }
+    require(
+        !settings.runs_stand_in() || settings.profile == Profile::Dev,
+        &["image_repository"],
+        "the stand-in protects no data, so only the profile dev runs it. Provide InferaDB's \
+         images: docs/images.md",
+    )?;
     check_roles(settings)?;
     check_networks(settings)
 }

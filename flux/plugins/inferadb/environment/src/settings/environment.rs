@@ -232,6 +232,11 @@ impl Settings {
             .unwrap_or(self.profile == Profile::Production)
     }
 
+    /// Returns whether the images are those of the stand-in, not InferaDB's.
+    pub fn runs_stand_in(&self) -> bool {
+        self.inferadb && self.image_repository.ends_with("/stand-in")
+    }
+
     /// Returns whether the APIs of private regions have public addresses.
     pub fn has_public_endpoint(&self) -> bool {
         self.public_endpoint && !self.admin_cidrs.is_empty()

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::{run, serve, trial};
+use crate::question::Question;
 
 const CHECK: &str = "bootstrap trial --only ready --dry-run";
 const MANIFEST: &str = "200 OK\r\n\r\n{}";
@@ -93,4 +94,39 @@ fn required_signatures_need_a_signer_and_signed_images() {
         run(&workspace, &format!("{init} {options}")).exits(0);
         run(&workspace, CHECK).exits(code).says(message);
     }
+}
+
+#[test]
+fn dev_without_images_gets_the_stand_in_only_if_the_user_agrees() {
+    let workspace = trial();
+    let registry = serve(|path, _| {
+        if path.starts_with("/v2/acme/stand-in/") && path.ends_with("/main") {
+            MANIFEST.to_owned()
+        } else {
+            "404 Not Found\r\n\r\n".to_owned()
+        }
+    });
+    let init = format!("init dev --image-repository {registry}/acme --image-tag v1");
+    let bootstrap = "bootstrap dev --only ready";
+    let has_store = || {
+        workspace
+            .read("flux/clusters/dev-local/kustomization.yaml")
+            .contains("components/stand-in")
+    };
+    run(&workspace, &init).exits(0);
+    let advice = format!("init dev --image-repository {registry}/acme/stand-in --image-tag main");
+    run(&workspace, &format!("{bootstrap} --yes"))
+        .says("not InferaDB")
+        .says(&advice);
+    assert!(!has_store());
+
+    Question::of(&workspace.command(bootstrap))
+        .answer()
+        .says(&format!("Images in {registry}/acme/stand-in"))
+        .says("! The stand-in is not InferaDB");
+    assert!(has_store());
+    run(&workspace, &advice).exits(0).says("up to date");
+
+    run(&workspace, &init).exits(0);
+    assert!(!has_store());
 }

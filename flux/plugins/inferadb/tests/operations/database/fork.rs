@@ -1,8 +1,7 @@
 //! A repository with one environment, its remote, and the APIs of its clusters.
 
-use std::io::{Read as _, Write as _};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::Arc;
 
 use stand_in::Services;
@@ -10,7 +9,8 @@ use test_support::repository;
 
 use super::api;
 use super::cluster::Cluster;
-use crate::workspace::{PUBLIC_NAME, Run, Workspace};
+use crate::question::Question;
+use crate::workspace::{PUBLIC_NAME, Workspace};
 
 pub(super) const REGIONS: [&str; 3] = ["nyc1", "sfo1", "lon1"];
 
@@ -84,37 +84,7 @@ impl Fork {
 
     /// Runs a command on a terminal, until it asks.
     pub(super) fn ask(&self, arguments: &str) -> Question {
-        let plugin = self.command(arguments);
-        let words = [plugin.get_program()].into_iter().chain(plugin.get_args());
-        let line: String = words.map(|word| format!("'{}' ", word.display())).collect();
-        let mut terminal = Command::new("script");
-        if cfg!(target_os = "linux") {
-            terminal.args(["-qec", &line, "/dev/null"]);
-        } else {
-            terminal.args(["-q", "/dev/null", "sh", "-c", &line]);
-        }
-        let mut child = terminal
-            .current_dir(self.workspace.path(""))
-            .env_clear()
-            .envs(
-                plugin
-                    .get_envs()
-                    .filter_map(|(name, value)| Some((name, value?))),
-            )
-            .env("TERM", "dumb")
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut shown = String::new();
-        while !shown.contains("[y/N]") {
-            let mut bytes = [0; 4096];
-            let length = child.stdout.as_mut().unwrap().read(&mut bytes).unwrap();
-            assert!(length > 0, "it has not asked: {shown}");
-            shown += &String::from_utf8_lossy(&bytes[..length]);
-        }
-        println!("$ {arguments}\n{shown}");
-        Question(child)
+        Question::of(&self.command(arguments))
     }
 
     pub(super) fn pull(&self) {
@@ -125,24 +95,6 @@ impl Fork {
     pub(super) fn log(&self) -> String {
         self.workspace
             .shell("git -C home/fork.git log --format=%s main")
-    }
-}
-
-/// A command that waits for its approval.
-pub(super) struct Question(Child);
-
-impl Question {
-    pub(super) fn answer(mut self) -> Run {
-        let mut input = self.0.stdin.take().unwrap();
-        writeln!(input, "y").unwrap();
-        let output = self.0.wait_with_output().unwrap();
-        let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
-        println!("{stdout}");
-        Run {
-            code: output.status.code().unwrap(),
-            stdout,
-            stderr: String::new(),
-        }
     }
 }
 

@@ -10,6 +10,7 @@
 - [production, "\ndomain:", "\nstate_encryption: true\nci: { provider: github, tool: terraform }\ndomain:", state_encryption, only OpenTofu]
 - [production, "\ndomain:", "\napps: { namespaces: [kube-system] }\ndomain:", apps, belongs to the platform]
 - [production, "\ndomain:", "\ninferadb: false\ndomain:", image_tags, only has an effect with InferaDB]
+- [production, "repository: ghcr.io/inferadb", "repository: ghcr.io/inferadb/stand-in", image_repository, only the profile dev]
 - [production, "max: 15", "max: 2", engine, "`min` exceeds `max`"]
 - [production, "noncurrent_days: 30", "noncurrent_days: 29", noncurrent_days, a pod could destroy backups]
 - [production, "noncurrent_days: 30", "noncurrent_days: 30\n  retention_days: 30", retention_days, would delete backups]

@@ -4,7 +4,7 @@ use inferadb_environment::Image;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
 
-use super::{Phase, Run};
+use super::{Phase, Run, stand_in};
 use crate::deployment::Deployment;
 use crate::process::blocking;
 use crate::progress::Step;
@@ -35,6 +35,9 @@ pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Res
 
 async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Result<()> {
     let step = Step::start("Checking the images");
+    if deployment.settings().runs_stand_in() {
+        step.print(&format!("! {}", stand_in::CAUTION));
+    }
     let needs_signature = deployment.settings().requires_signatures();
     for image in deployment.environment.images() {
         let reference = format!("{}:{}", image.name, image.tag);

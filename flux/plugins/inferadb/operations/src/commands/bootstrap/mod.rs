@@ -13,6 +13,7 @@ mod infrastructure;
 mod manifests;
 mod quotas;
 mod secrets;
+mod stand_in;
 mod summary;
 
 use std::net::SocketAddr;
@@ -152,6 +153,11 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         clusters,
     };
     let mut checked = Box::pin(checks::run(&run)).await?;
+    if !checked.has_images && stand_in::offer(&run).await? {
+        // It has the old files, and locks the checkout.
+        drop(deployment);
+        return Box::pin(self::run(args)).await;
+    }
     let plans = Box::pin(infrastructure::plan(&run)).await?;
     let summary = Summary::new(&run, &checked, &plans).await?;
     if args.dry_run {

@@ -9,7 +9,8 @@ use std::sync::{Mutex, MutexGuard};
 use serde_json::{Value, json};
 
 use crate::database::cluster::Backend;
-use crate::database::fork::{Fork, Question, REGIONS};
+use crate::database::fork::{Fork, REGIONS};
+use crate::question::Question;
 use crate::workspace::Run;
 use database::{Database, Databases};
 use programs::Answer;

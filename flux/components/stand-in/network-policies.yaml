@@ -2,6 +2,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: stand-in-store
+  namespace: inferadb
 spec:
   podSelector:
     matchLabels:
@@ -19,6 +20,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: allow-stand-in-store
+  namespace: inferadb
 spec:
   podSelector:
     matchExpressions:

@@ -2,6 +2,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: stand-in-store
+  namespace: inferadb
 spec:
   selector:
     matchLabels:
@@ -11,6 +12,7 @@ spec:
       labels:
         app.kubernetes.io/name: stand-in-store
     spec:
+      priorityClassName: service
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
@@ -24,6 +26,12 @@ spec:
           readinessProbe:
             tcpSocket:
               port: 8080
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+            limits:
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -34,6 +42,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: stand-in-store
+  namespace: inferadb
 spec:
   selector:
     app.kubernetes.io/name: stand-in-store

@@ -1,0 +1,50 @@
+# Publishes the stand-in that `bootstrap dev` offers: acceptance-tests/stand-in/README.md
+name: Stand-in
+on:
+  push:
+    branches: [main]
+    paths: [acceptance-tests/stand-in/**, Cargo.lock] # GitHub ignores this for tags
+    tags: [v*]
+  workflow_dispatch:
+permissions:
+  contents: read
+concurrency: stand-in-${{ github.ref }} # or an older build could be pushed last
+jobs:
+  build:
+    if: github.repository == 'inferadb/deploy'
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: acceptance-tests/stand-in/image.sh build
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: ${{ matrix.runner }}
+          path: .build/stand-in
+          include-hidden-files: true
+
+  publish:
+    needs: build
+    if: github.event_name == 'push' || github.ref == 'refs/heads/main'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          merge-multiple: true
+          path: .build/stand-in
+      - run: printenv TOKEN | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
+        env:
+          TOKEN: ${{ github.token }}
+      - run: acceptance-tests/stand-in/image.sh push ghcr.io/inferadb/stand-in "$GITHUB_REF_NAME"

@@ -1,0 +1,71 @@
+//! Offers the stand-in for InferaDB's services to a dev that has no images.
+
+use std::io::IsTerminal as _;
+
+use inferadb_environment::{Draft, SERVICES, Settings};
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_note;
+
+use super::Run;
+use crate::process::blocking;
+use crate::prompt;
+use crate::remote::ImageRepository;
+
+/// Where .github/workflows/stand-in.yaml publishes it.
+const PUBLISHED: &str = "ghcr.io/inferadb/stand-in";
+pub(super) const CAUTION: &str = "The stand-in is not InferaDB: it answers simple checks from \
+                                  memory, and its tokens can be guessed.";
+
+/// Returns whether the user has accepted, which changes the environment's files.
+pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
+    let deployment = run.deployment;
+    let settings = deployment.settings().clone();
+    let Some((repository, tag)) = blocking(move || Ok(find(&settings))).await? else {
+        print_note("no stand-in for the services was found. To build it, see docs/images.md.");
+        return Ok(false);
+    };
+    let name = deployment.name().to_owned();
+    print_note(&format!(
+        "a stand-in can serve requests until you have the images. {CAUTION} To use it, run `flux \
+         inferadb init {name} --image-repository {repository} --image-tag {tag}`."
+    ));
+    // `--yes` approves a plan, not other images.
+    if run.args.yes || run.args.dry_run || !std::io::stdin().is_terminal() {
+        return Ok(false);
+    }
+    let answer = prompt::ask("Do that now? [y/N]", "--yes").await?;
+    if !matches!(answer.to_lowercase().as_str(), "y" | "yes") {
+        return Ok(false);
+    }
+    let root = deployment.fleet.root.clone();
+    blocking(move || {
+        let mut draft = Draft::open(&root, &name)?.ok_or_else(|| {
+            Error::new(format!("the file of {name} is gone")).next("Restore it, and try again.")
+        })?;
+        draft.set("image_repository", repository)?;
+        for service in SERVICES {
+            draft.set(&format!("image_tags.{service}"), tag.as_str())?;
+        }
+        draft.save(&root)?;
+        Ok(true)
+    })
+    .await
+}
+
+/// Returns the repository and the tag of a stand-in that nodes can pull. The user's own comes first.
+fn find(settings: &Settings) -> Option<(String, String)> {
+    let tag = match settings.release.pinned() {
+        Some(release) if release.artifact().is_some() => format!("v{}", release.version),
+        _ => "main".to_owned(),
+    };
+    let is_complete = |repository: &String| {
+        SERVICES.iter().all(|service| {
+            ImageRepository::new(&format!("{repository}/{service}"), None)
+                .and_then(|images| images.manifest(&tag))
+                .is_ok_and(|manifest| manifest.is_some())
+        })
+    };
+    let own = format!("{}/stand-in", settings.image_repository);
+    let repository = [own, PUBLISHED.to_owned()].into_iter().find(is_complete)?;
+    Some((repository, tag))
+}
