@@ -134,3 +134,28 @@ fn only_a_canary_that_serves_passes() {
         );
     }
 }
+
+#[test]
+#[ignore = "needs jq, openssl"]
+fn recovers_from_every_lost_answer() {
+    for part in ["session", "vault", "client", "certificate", "token"] {
+        let probe = Probe::start(NAME);
+        probe.check();
+        fs::remove_file(probe.directory.path().join(part)).unwrap();
+        assert!((0..2).any(|_| probe.check().is_empty()), "{part}");
+    }
+}
+
+#[test]
+#[ignore = "needs jq, openssl"]
+fn does_not_register_at_each_check() {
+    let probe = Probe::start(NAME);
+    probe.check();
+    for registers in [true, false] {
+        probe.services.lose_data();
+        probe.check();
+        assert_eq!(probe.check().is_empty(), registers);
+    }
+    probe.run("touch -t 202001010000 started-over");
+    assert!((0..2).any(|_| probe.check().is_empty()));
+}

@@ -1,6 +1,6 @@
 //! Control: users, organizations, vaults, clients and tokens.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -28,6 +28,8 @@ struct User {
     vaults: BTreeMap<u64, bool>,
     /// Whether each has a certificate.
     clients: BTreeMap<u64, bool>,
+    /// The names of its vaults and clients, each with its collection.
+    names: BTreeSet<String>,
 }
 
 #[derive(Clone, Copy)]
@@ -52,12 +54,28 @@ impl Control {
         match (request.method.as_str(), path) {
             ("POST", "auth/register") => self.register(request),
             ("POST", "auth/login/password") => self.log_in(request),
+            ("POST", _) if !self.reserve_name(path, request) => {
+                Response::error(409, "This name already exists in this organization")
+            }
             _ => self.answer_user(path, request),
         }
     }
 
+    /// Returns `false` for a second vault or client with one name, which `create` refuses in
+    /// control's repository/vault.rs and repository/client.rs.
+    fn reserve_name(&mut self, path: &str, request: &Request) -> bool {
+        let is_unique = path.ends_with("/vaults") || path.ends_with("/clients");
+        let user = self.user_of(request).and_then(|id| self.users.get_mut(&id));
+        match (user, request.body["name"].as_str()) {
+            (Some(user), Some(name)) if is_unique => user.names.insert(format!("{path}/{name}")),
+            _ => true,
+        }
+    }
+
     fn user_of(&self, request: &Request) -> Option<u64> {
-        let session = request.header("cookie")?.strip_prefix("infera_session=")?;
+        // A canary of the dashboard adds its own cookies.
+        let mut cookies = request.header("cookie")?.split("; ");
+        let session = cookies.find_map(|cookie| cookie.strip_prefix("infera_session="))?;
         self.sessions.get(&session.parse().ok()?).copied()
     }
 
@@ -189,6 +207,7 @@ impl Control {
             organization: Some(organization),
             vaults: [].into(),
             clients: [].into(),
+            names: [].into(),
         };
         self.users.insert(id, user);
         self.secrets.push(password.to_owned());

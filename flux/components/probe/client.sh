@@ -60,11 +60,16 @@ save_id() { # FILE KEY
 
 forget_account() { rm -f user session organization vault client certificate token relationship; }
 
+is_newer() { [ -s "$1" ] && [ $(($(date +%s) - $(date -r "$1" +%s))) -lt "$2" ]; } # FILE SECONDS
+
+# Not at each check: if control is at fault, each new user stays in the database, and gets an email that bounces.
+start_over() { is_newer started-over 300 || { date >started-over && forget_account; }; }
+
 log_in() {
   if [ -s organization ]; then
     if ! request control POST /control/v1/auth/login/password "$(<user)"; then
       # A restore has removed the user.
-      [ "$status" != 401 ] || forget_account
+      [ "$status" != 401 ] || start_over
       return 1
     fi
   else
@@ -101,7 +106,7 @@ use_control() {
   fi
 }
 
-has_token() { [ -s token ] && [ $(($(date +%s) - $(date -r token +%s))) -lt "$1" ]; } # MAXIMUM_AGE
+has_token() { is_newer token "$1"; } # MAXIMUM_AGE
 
 check_control() {
   use_control && return
@@ -109,7 +114,8 @@ check_control() {
   case $status in
     # Sessions last a day.
     401) [ -s session ] && rm session && use_control ;;
-    404) forget_account && return 1 ;;
+    # A restore has removed a part of the account, or control has created one and its answer was lost.
+    403 | 404 | 409) start_over && return 1 ;;
     *) return 1 ;;
   esac
 }
