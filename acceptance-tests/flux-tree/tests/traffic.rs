@@ -104,6 +104,8 @@ fn an_api_path_reaches_its_service_or_gets_503() {
             ("/access/v1/evaluation", "inferadb-engine"),
             ("/access/v1/watch", "engine-watches"),
             ("/access/v1/subjects/list", "inferadb-engine-lists"),
+            ("/access/v1/search/resource", "inferadb-engine-lists"),
+            ("/access/v1/search/subject", "inferadb-engine-lists"),
             ("/.well-known/authzen-configuration", "inferadb-engine"),
             ("/.well-known/jwks.json", "inferadb-control"),
             ("/control/v1/users/me", "inferadb-control"),
@@ -133,6 +135,11 @@ fn the_probe_can_reach_every_canary_before_clients_do() {
             hooks.map(|hook| &hook["type"]).collect::<Vec<_>>(),
             ["pre-rollout", "rollout"]
         );
+        // Or a promoted version that crashes would block its own revert.
+        assert_eq!(
+            canary.object["spec"]["analysis"]["primaryReadyThreshold"],
+            0
+        );
         let service = format!("{}-canary", canary.name());
         let route = spec(
             &canary.cluster,
@@ -150,6 +157,7 @@ fn the_probe_can_reach_every_canary_before_clients_do() {
 fn no_layer_before_apps_has_the_default_check_for_what_can_break_later() {
     let can_break = [
         "Certificate",
+        "ClusterIssuer",
         "DaemonSet",
         "Deployment",
         "ExternalSecret",
@@ -162,8 +170,8 @@ fn no_layer_before_apps_has_the_default_check_for_what_can_break_later() {
             && (can_break.contains(&built.kind()) || built.kind().ends_with("Repository"))
         {
             let spec = spec(&built.cluster, "Kustomization", layer);
-            let has_check =
-                list(&spec["healthCheckExprs"]).any(|check| check["kind"] == built.kind());
+            let has_check = list(&spec["healthCheckExprs"])
+                .any(|check| check["kind"] == built.kind() && check["failed"].is_null());
             assert!(
                 has_check || spec["wait"] != true,
                 "{layer} waits for {}",

@@ -99,16 +99,16 @@ spec:
     - apiVersion: external-secrets.io/v1
       kind: ExternalSecret
       current: has(status.syncedResourceVersion) || status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
-    # Issuers need an account with the certificate authority before they can issue certificates.
+    # Each Certificate waits for its own issuer, and stays valid while that is down.
     - apiVersion: cert-manager.io/v1
       kind: ClusterIssuer
-      current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
-      # A CA issuer reports ErrGetKeyPair until its Secret exists, which the same Kustomization creates.
-      failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False' && c.reason != 'ErrGetKeyPair')
-    # Gateways have no condition `Ready`, so Flux would not wait for the proxies.
+      current: "true"
+    # Only wait for the first proxy. Without one, this condition does not change after the Gateway's creation.
     - apiVersion: gateway.networking.k8s.io/v1
       kind: Gateway
-      current: status.conditions.exists(c, c.type == 'Programmed' && c.status == 'True' && c.observedGeneration == metadata.generation)
+      current: >-
+        status.conditions.exists(c, c.type == 'Programmed' && (c.status == 'True' ||
+        timestamp(c.lastTransitionTime) > timestamp(metadata.creationTimestamp) + duration('2m')))
   decryption:
     provider: sops
     secretRef:

@@ -50,6 +50,7 @@ spec:
           expr: |
             hop:refusals:rate2m > scalar(engine:successes:rate2m) > scalar(last_over_time(engine:usual_successes:rate10m[1d])) / 4
             and on () engine:successes:rate2m < last_over_time(engine:usual_successes:rate10m[1d]) / 2
+            unless hop:refusals:rate2m < last_over_time(hop:usual_refusals:rate10m[1d]) * 1.5
           for: 1m
           labels:
             severity: critical

@@ -17,6 +17,7 @@ spec:
         - path: { type: Exact, value: /access/v1/relationships/list }
         - path: { type: Exact, value: /access/v1/resources/list }
         - path: { type: Exact, value: /access/v1/subjects/list }
+        - path: { type: PathPrefix, value: /access/v1/search }
       backendRefs:
         - name: inferadb-engine-promoted
           port: 8080

@@ -19,6 +19,8 @@ spec:
     stepWeight: 10
     maxWeight: 50
     threshold: 5
+    # By default, one unready pod of the promoted version keeps its fix from starting. A promotion still waits for its rollout.
+    primaryReadyThreshold: 0
     # The probe sends requests to the new pods, and fails unless they are answered correctly: flux/components/probe
     webhooks:
       - name: probe-before-clients

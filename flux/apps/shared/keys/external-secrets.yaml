@@ -11,6 +11,11 @@ spec:
   secretStoreRef:
     kind: ClusterSecretStore
     name: ${SECRET_STORE}
+  target:
+    template:
+      metadata:
+        annotations:
+          flagger.app/config-tracking: disabled # control only accepts the promoted engine's key, so no canary could pass
   data:
     - secretKey: tls.key
       remoteRef: { key: engine, property: private_key }

@@ -31,6 +31,7 @@ spec:
                       info:
                         labelsFromPath:
                           spec: [status, lastAppliedSpec]
+                          phase: [status, phase]
                   - name: promoted_info
                     help: Hash of the pod template that Flagger has last promoted.
                     each:

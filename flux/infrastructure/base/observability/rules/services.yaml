@@ -17,17 +17,25 @@ spec:
               ))
               * on (pod_ip) group_right max by (namespace, pod, pod_ip) (kube_pod_info{namespace="inferadb", pod=~"inferadb-engine-.+"})
             )
+        # 1 if the last canary had the promoted template, and so released a Secret or a ConfigMap. Flagger does not record that.
+        - record: canary:same_template:bool
+          expr: |
+            group by (name) (kube_canary_applied_info{phase="Progressing"} and on (name, spec) kube_canary_promoted_info)
+            or 0 * group by (name) (kube_canary_applied_info{phase="Progressing"})
         # A Canary stays `Failed` after the change is reverted. It then has the promoted template again.
         - alert: CanaryFailed
           expr: |
             max by (name) (flagger_canary_status) == 2
-            unless on (name) (kube_canary_applied_info and on (name, spec) kube_canary_promoted_info)
+            unless on (name) (
+              kube_canary_applied_info and on (name, spec) kube_canary_promoted_info
+              unless on (name) last_over_time(canary:same_template:bool[30d]) == 1
+            )
           for: 1m
           labels:
             severity: warning
           annotations:
             summary: Flagger has rolled back {{ $labels.name }}.
-            description: The old version serves all requests. Revert the commit.
+            description: The old version serves all requests. Revert the commit, or correct the Secret that has changed.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-release
         - alert: CanaryStuck

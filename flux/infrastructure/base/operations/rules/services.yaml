@@ -93,6 +93,9 @@ spec:
         # It has no value while most requests are refused, so a long outage does not become the usual state.
         - record: engine:usual_successes:rate10m
           expr: avg_over_time(engine:successes:rate2m[10m]) unless max(hop:refusals:rate2m) > engine:successes:rate2m
+        # An average would include the last outage, and hide the next one.
+        - record: hop:usual_refusals:rate10m
+          expr: min_over_time(hop:refusals:rate2m[10m]) and hop:refusals:rate2m offset 5m and on () engine:usual_successes:rate10m
     - name: services
       rules:
         - alert: ServiceDown

@@ -119,10 +119,7 @@ impl Site<'_> {
             return Ok(Poll::Done(()));
         };
         let phase = canary.text("/status/phase").unwrap_or("Initializing");
-        if phase == "Failed"
-            && canary.text("/status/lastTransitionTime")
-                != before.text("/status/lastTransitionTime")
-        {
+        if has_failed_since(before, &canary) {
             return Err(Error::new(
                 "Flagger has rolled the new version back, so its pods still use the old one",
             ));
@@ -271,5 +268,33 @@ impl Site<'_> {
                 self.cluster.environment
             )),
         )
+    }
+}
+
+/// A Canary stays `Failed` after an earlier release, and Flagger then renews the status' own time
+/// every minute. Only that of its one condition stays.
+fn has_failed_since(before: &Object, canary: &Object) -> bool {
+    const TIME: &str = "/status/conditions/0/lastUpdateTime";
+    let is_failed = |canary: &Object| canary.text("/status/phase") == Some("Failed");
+    is_failed(canary) && (!is_failed(before) || canary.text(TIME) != before.text(TIME))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_earlier_failure_is_not_that_of_the_new_secret() {
+        let canary = |phase: &str, changed: &str, renewed: &str| {
+            Object(json!({ "status": {
+                "phase": phase,
+                "lastTransitionTime": renewed,
+                "conditions": [{ "lastUpdateTime": changed }],
+            } }))
+        };
+        let before = canary("Failed", "1", "2");
+        assert!(!has_failed_since(&before, &canary("Failed", "1", "3")));
+        assert!(!has_failed_since(&before, &canary("Progressing", "4", "4")));
+        assert!(has_failed_since(&before, &canary("Failed", "5", "5")));
     }
 }

@@ -195,6 +195,9 @@ impl Controllers<'_> {
                 "{}-identity",
                 canary.qualified_name().replace("inferadb-", "")
             );
+            if !is_tracked(self.cluster, &secret) {
+                continue;
+            }
             let key = self.cluster.secret_value(&secret, "tls.key");
             let is_changed = canary.text("/status/trackedConfigs/key") != Some(&key);
             let phase = match canary.text("/status/phase") {
@@ -212,7 +215,8 @@ impl Controllers<'_> {
                     Some("fdb-client-tls"),
                 );
             }
-            let status = json!({ "phase": phase, "trackedConfigs": { "key": key }, "lastTransitionTime": in_hours(0) });
+            let promoted = json!({ "type": "Promoted", "status": "Unknown", "reason": phase, "lastUpdateTime": in_hours(0) });
+            let status = json!({ "phase": phase, "trackedConfigs": { "key": key }, "conditions": [promoted] });
             self.cluster
                 .set_status(kinds::CANARY, &canary.qualified_name(), &status);
         }
@@ -234,6 +238,13 @@ impl Controllers<'_> {
         );
         history.running.insert(name.to_owned(), identity);
     }
+}
+
+/// Whether Flagger copies the Secret of an `ExternalSecret`, and releases its changes.
+pub(super) fn is_tracked(cluster: &Cluster, name: &str) -> bool {
+    let annotation = "/spec/target/template/metadata/annotations/flagger.app~1config-tracking";
+    let external_secret = cluster.get(kinds::EXTERNAL_SECRET, name).unwrap();
+    external_secret.text(annotation) != Some("disabled")
 }
 
 /// Returns the objects in a file of the GitOps tree.

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use stand_in::{Fault, Services};
 
 use super::cluster::{Cluster, HEALTHY_DATABASE};
-use super::controllers::{Controllers, Identity, manifests};
+use super::controllers::{Controllers, Identity, is_tracked, manifests};
 use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 
 const MANIFESTS: &[&str] = &[
@@ -63,7 +63,11 @@ fn deploy(cluster: &Cluster) -> Controllers<'_> {
         let name = format!("inferadb-{service}");
         // Flagger's primary uses copies of the Secrets that it tracks.
         for copy in ["", "-primary"] {
-            let env = json!([{ "name": "A", "valueFrom": { "secretKeyRef": { "name": format!("{service}-identity{copy}"), "key": "a" } } }]);
+            let mut secret = format!("{service}-identity");
+            if is_tracked(cluster, &format!("inferadb/{secret}")) {
+                secret += copy;
+            }
+            let env = json!([{ "name": "A", "valueFrom": { "secretKeyRef": { "name": secret, "key": "a" } } }]);
             let volumes = json!([{ "name": "tls", "secret": { "secretName": "fdb-client-tls" } }]);
             cluster.add_deployment(&format!("{name}{copy}"), json!({ "env": env }), &volumes);
         }
@@ -145,7 +149,7 @@ fn lists_and_rotates_keys() {
 ENVIRONMENT  KEY              AGE  CONSUMERS
 prod         control          40d  Canary inferadb/inferadb-control
                                    Deployment inferadb/mailer
-prod         engine           40d  Canary inferadb/inferadb-engine
+prod         engine           40d  Deployment inferadb/inferadb-engine-primary
 prod         foundationdb-ca  40d  Deployment inferadb/fdb-status
                                    Deployment inferadb/inferadb-control-primary
                                    Deployment inferadb/inferadb-engine-primary
@@ -224,8 +228,9 @@ prod         foundationdb-ca  40d  Deployment inferadb/fdb-status
     run("engine --yes --timeout 14s")
         .exits(1)
         .says("the clusters use the new version, but the smoke test of `prod-nyc1` failed");
+    assert_eq!(restarts(), ["inferadb-engine-primary"]);
     controllers.history.lock().unwrap().canary_fails = true;
-    run("engine --yes")
+    run("control --yes")
         .exits(2)
         .says("Flagger has rolled the new version back");
 

@@ -135,6 +135,19 @@ fn faults_of_controllers(cluster: &Cluster) {
     );
     cluster.delete(kinds::EXTERNAL_SECRET, "inferadb/engine-identity");
 
+    let spec = json!({
+        "targetRef": { "apiVersion": "apps/v1", "kind": "Deployment", "name": "app" },
+        "service": { "port": 80 },
+        "analysis": { "interval": "1m", "threshold": 5, "stepWeight": 10 },
+        "skipAnalysis": true,
+    });
+    cluster.put(kinds::CANARY, "inferadb/app", json!({ "spec": spec }));
+    assert_reported(
+        cluster,
+        "! Canary inferadb/app: it promotes every release without checks. Remove `skipAnalysis`",
+    );
+    cluster.delete(kinds::CANARY, "inferadb/app");
+
     cluster.put_secret(
         "flux-system/flux-system",
         &[("password", "planted-git-value")],

@@ -60,6 +60,14 @@ pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus)
             format!("rolled back: {message}"),
         );
     }
+    for canary in snapshot.objects(kinds::CANARY) {
+        if canary.is("/spec/skipAnalysis") {
+            status.warning(
+                subject(kinds::CANARY, canary),
+                "it promotes every release without checks. Remove `skipAnalysis`",
+            );
+        }
+    }
     for kind in [kinds::HELM_RELEASE, kinds::KUSTOMIZATION] {
         let waits = |object: &&Object| {
             object
