@@ -330,6 +330,13 @@ kwok:
   installed: { arguments: [--version] }
   go: { module: live/flux, package: sigs.k8s.io/kwok/cmd/kwok }
 
+flux:
+  version: 2.9.5
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/fluxcd/flux2/releases/download/v{version}/flux_{version}_{os}_{arch}.tar.gz
+    checksums: "flux_{version}_checksums.txt"
+
 flux-live:
   needs: [etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, source-controller, kustomize-controller, kwok]
   go: { module: live/flux, package: ., tests: true }
@@ -467,6 +474,18 @@ flagger:
 helm-controller:
   version: 1.6.4
   go: { module: tools/pods, package: github.com/fluxcd/helm-controller }
+
+kyverno-admission:
+  version: 1.19.1
+  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/kyverno }
+
+kyverno-init:
+  version: 1.19.1
+  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/kyverno-init }
+
+kyverno-reports:
+  version: 1.19.1
+  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/reports-controller }
 
 kube-state-metrics:
   version: 2.20.0

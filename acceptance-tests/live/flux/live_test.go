@@ -26,6 +26,7 @@ var (
 	build       = flag.String("build", "", "absolute path of the directory with bin/ and charts/")
 	definitions = flag.String("definitions", "", "absolute path of the custom resource definitions, as GROUP/PLURAL.yaml")
 	clusters    = flag.String("clusters", "", "directories of flux/clusters, separated by spaces")
+	logs        = flag.String("logs", "", "name of the folder for logs, instead of that of the cluster")
 	patience    = flag.Duration("patience", 90*time.Second, "how long to wait while nothing happens")
 )
 

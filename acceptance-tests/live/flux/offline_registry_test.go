@@ -41,6 +41,9 @@ func images() map[string]image {
 		"flagger":                    only("/flagger", "flagger"),
 		"gateway":                    only("/bin/envoy-gateway", "envoy-gateway"),
 		"kube-state-metrics":         only("/bin/kube-state-metrics", "kube-state-metrics"),
+		"kyverno":                    only("/bin/kyverno", "kyverno-admission"),
+		"kyvernopre":                 only("/bin/kyverno-init", "kyverno-init"),
+		"reports-controller":         only("/bin/reports-controller", "kyverno-reports"),
 		"prometheus":                 only("/bin/prometheus", "prometheus"),
 		"prometheus-config-reloader": only("/bin/prometheus-config-reloader", "prometheus-config-reloader"),
 		"prometheus-operator":        only("/bin/operator", "prometheus-operator"),
@@ -75,9 +78,13 @@ func (c *cluster) startRegistry() {
 		})), base, layer)
 	}
 	for name, pattern := range map[string]string{
-		"envoy-gateway": *build + "/charts/gateway-helm-*", "flagger": *build + "/charts/flagger-*", "monitoring": testdata("monitoring-chart"),
+		"envoy-gateway": *build + "/charts/gateway-helm-*",
+		"flagger":       *build + "/charts/flagger-*",
+		"kyverno":       *build + "/charts/kyverno-*",
+		"monitoring":    testdata("monitoring-chart"),
 	} {
-		must(c.run("helm", "package", must(filepath.Glob(pattern))[0], "--destination=charts/"+name, "--version=1.0.0"))
+		chart := copyChart(must(filepath.Glob(pattern))[0], c.path("charts", name))
+		must(c.run("helm", "package", chart, "--destination=charts/"+name, "--version=1.0.0"))
 		archive := read(must(filepath.Glob(c.path("charts", name, "*.tgz")))[0])
 		add("charts/"+name, c.blob("application/vnd.cncf.helm.config.v1+json", []byte("{}")),
 			c.blob("application/vnd.cncf.helm.chart.content.v1.tar+gzip", []byte(archive)))

@@ -43,13 +43,13 @@ func TestOffline(t *testing.T) {
 	c.startExternalSecrets()
 	c.standIn(databaseKind, c.reportDatabase)
 	c.bootstrap(func(s *source) { prepareTree(s.dir, "production", "offline") })
-	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=5s")
+	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=1s")
 	if *keep {
 		<-c.ctx.Done()
 		t.Fatal(context.Cause(c.ctx))
 	}
 	c.awaitReady("")
-	runScenarios(t, c.path("kubeconfig"), nodeAddress+":30443")
+	runScenarios(t, c.path("kubeconfig"), nodeAddress+":30443", "")
 }
 
 // reportDatabase plays FoundationDB's operator without pods. The stand-in for the services has its own store.

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -59,7 +60,7 @@ func (c *cluster) log(name string) string {
 	if *deployment != "" { // several tests serve a cluster with the same name at once
 		return filepath.Join(*deployment, "../flux-live", name+".log")
 	}
-	return filepath.Join(*build, "flux-live", c.name, name+".log")
+	return filepath.Join(*build, "flux-live", cmp.Or(*logs, c.name), name+".log")
 }
 
 // freeAddress returns an unused address on loopback.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
@@ -74,12 +75,15 @@ func (s *source) publish() string {
 		s.git(s.dir, "update-ref", s.sync.text("ref"), "HEAD")
 		return strings.TrimSpace(s.git(s.dir, "rev-parse", "HEAD"))
 	}
-	// The artifact of `flux push artifact`.
-	layer := static.NewLayer([]byte(s.git(s.dir, "archive", "--format=tar.gz", "HEAD", "flux")), "application/vnd.cncf.flux.content.v1.tar+gzip")
-	artifact := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), "application/vnd.cncf.flux.config.v1+json")
-	artifact = must(mutate.AppendLayers(artifact, layer))
+	artifact := fluxArtifact([]byte(s.git(s.dir, "archive", "--format=tar.gz", "HEAD", "flux")))
 	check(remote.Write(must(name.ParseReference(strings.TrimPrefix(s.url, "oci://")+":"+s.sync.text("ref"))), artifact))
 	return must(artifact.Digest()).Hex
+}
+
+// fluxArtifact returns what `flux push artifact` makes of an archive.
+func fluxArtifact(archive []byte) v1.Image {
+	artifact := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), "application/vnd.cncf.flux.config.v1+json")
+	return must(mutate.AppendLayers(artifact, static.NewLayer(archive, "application/vnd.cncf.flux.content.v1.tar+gzip")))
 }
 
 // edit replaces text in a file of the copy.

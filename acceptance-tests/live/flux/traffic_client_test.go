@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -19,9 +20,13 @@ import (
 )
 
 const (
-	publicName = "api.localhost"
-	evaluation = `{"subject": {"type": "user", "id": "a"}, "action": {"name": "viewer"}, "resource": {"type": "document", "id": "a"}}`
+	publicName   = "api.localhost"
+	grpcService  = "/inferadb.authorization.v1.AuthorizationService/"
+	emptyMessage = "\x00\x00\x00\x00\x00"
+	evaluation   = `{"subject": {"type": "user", "id": "a"}, "action": {"name": "viewer"}, "resource": {"type": "document", "id": "a"}}`
 )
+
+var errMisrouted = errors.New("the dashboard has answered")
 
 // client uses InferaDB through the gateway, and records every request.
 type client struct {
@@ -56,12 +61,16 @@ func (c *client) from(address string) *http.Client {
 func (c *client) request(ctx context.Context, method, path, body string) *http.Request {
 	request := must(http.NewRequestWithContext(ctx, method, "https://"+publicName+path, strings.NewReader(body)))
 	request.Header.Set("Content-Type", "application/json")
+	if strings.HasPrefix(path, grpcService) {
+		request.Header.Set("Content-Type", "application/grpc")
+		request.Header.Set("TE", "trailers")
+	}
 	request.Header.Set("Authorization", "Bearer "+c.token)
 	return request
 }
 
 // call gives up after three seconds.
-func (c *client) call(method, path, body string) (object, error) {
+func (c *client) call(method, path, body string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	response, err := c.http.Do(c.request(ctx, method, path, body))
@@ -70,19 +79,28 @@ func (c *client) call(method, path, body string) (object, error) {
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode >= 300 || !json.Valid(answer) {
-		return nil, cmp.Or(err, fmt.Errorf("%d %s", response.StatusCode, answer))
+	status := cmp.Or(response.Header.Get("Grpc-Status"), response.Trailer.Get("Grpc-Status"))
+	switch {
+	case err != nil:
+		return nil, err
+	case path != "/login" && strings.Contains(string(answer), "InferaDB's dashboard"):
+		return nil, errMisrouted
+	case response.StatusCode >= 300:
+		return nil, fmt.Errorf("%d %s", response.StatusCode, answer)
+	case strings.HasPrefix(path, grpcService) && status != "0":
+		return nil, fmt.Errorf("gRPC status %s %s", status, response.Header.Get("Grpc-Message"))
 	}
-	return as[object](json.RawMessage(answer)), nil
+	return answer, nil
 }
 
 // register creates a user, a token, and the relationship that the checks ask for.
 func (c *client) register() (err error) {
-	post := func(path, body string) (answer object) {
+	post := func(path, body string) object {
+		var answer []byte
 		if err == nil {
 			answer, err = c.call("POST", path, body)
 		}
-		return answer
+		return as[object](json.RawMessage(answer))
 	}
 	const named = `{"name": "traffic"}`
 	user := post("/control/v1/auth/register", string(encode(object{"name": "traffic", "email": rand.Text() + "@traffic.invalid", "password": rand.Text()})))
@@ -94,7 +112,7 @@ func (c *client) register() (err error) {
 	return err
 }
 
-// run sends five checks and one request to control each second, whether or not earlier ones were answered.
+// run sends five checks a second, and one request to each other service, whether or not earlier ones were answered.
 func (c *client) run(ctx context.Context) {
 	send := func(service, method, path, body string) {
 		start := time.Now()
@@ -111,21 +129,23 @@ func (c *client) run(ctx context.Context) {
 		}
 		if count%5 == 0 {
 			go send("control", "GET", c.vault, "")
+			go send("dashboard", "GET", "/login", "")
+			go send("grpc", "POST", grpcService+"Evaluate", emptyMessage)
 		}
 		go send("engine", "POST", "/access/v1/evaluation", evaluation)
 	}
 }
 
 type tally struct {
-	sent, failed int
-	first        record // that failed
+	sent, failed, misrouted int
+	first                   record // that failed
 }
 
 func (t tally) String() string {
 	if t.failed == 0 {
 		return fmt.Sprintf("0 of %d requests failed", t.sent)
 	}
-	return fmt.Sprintf("%d of %d requests failed, the first with: %v", t.failed, t.sent, t.first.err)
+	return fmt.Sprintf("%d of %d requests failed, the first to %s with: %v", t.failed, t.sent, t.first.service, t.first.err)
 }
 
 // since counts the requests to some services, or to all.
@@ -137,6 +157,9 @@ func (c *client) since(start time.Time, services ...string) (result tally) {
 			continue
 		}
 		result.sent++
+		if errors.Is(r.err, errMisrouted) {
+			result.misrouted++
+		}
 		if r.err != nil {
 			if result.failed++; result.failed == 1 {
 				result.first = r

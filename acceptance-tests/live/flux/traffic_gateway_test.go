@@ -41,6 +41,9 @@ func (s scenario) testRoutes() {
 
 func (s scenario) testProxyRollout() {
 	old := slices.DeleteFunc(s.cluster.list("Pod"), func(pod object) bool { return !strings.HasPrefix(pod.name(), "envoy-public-") })
+	if len(old) == 0 {
+		s.Fatal("no proxy runs")
+	}
 	s.kubectl(nil, "--namespace", gatewayNamespace, "rollout", "restart", "deployment/envoy-public")
 	for _, pod := range old {
 		s.eventually("the old proxy is gone", func() error { return expect(s.cluster.get("Pod", gatewayNamespace, pod.name()) == nil, "it exists") })
@@ -48,37 +51,77 @@ func (s scenario) testProxyRollout() {
 	s.expectNoHarm()
 }
 
-// testWatches asks for more watches than the pool has room for, from five addresses that each stay within their limits.
+// testWatches fills the pools of both protocols at once.
 func (s scenario) testWatches() {
+	var protocols sync.WaitGroup
+	protocols.Go(func() { s.fillPool(10, "/access/v1/watch", "{}") })
+	protocols.Go(func() { s.fillPool(20, grpcService+"Watch", emptyMessage) })
+	protocols.Wait()
+	s.awaitAlert(`alertname="PoolFull"`)
+	s.awaitRequests(time.Minute / speed)
+	for _, sample := range must(s.query("round(envoy_server_memory_physical_size / 2^20)")) {
+		s.report("the proxy uses %s MiB", sample["value"].([]any)[1])
+	}
+	s.expectNoHarm()
+}
+
+// fillPool asks for more watches than the pool has room for, from five addresses that each stay within their limits.
+func (s scenario) fillPool(subnet int, path, body string) {
 	const clients, each, pool = 5, 1000, 4096
 	var open, refused atomic.Int64
 	var requests sync.WaitGroup
 	for i := range clients {
-		watcher := s.client.from(fmt.Sprintf("10.5.%d.%d", 2+i, s.start.Minute())) // an earlier run has used up its addresses' limits
-		watch := func() {
-			if response, err := watcher.Do(s.client.request(s.Context(), "POST", "/access/v1/watch", "{}")); err != nil {
-				s.Log(err)
-			} else if response.StatusCode == http.StatusOK {
-				open.Add(1)
-			} else {
-				refused.Add(1)
-				response.Body.Close()
-			}
-		}
+		watcher := s.client.from(fmt.Sprintf("10.5.%d.%d", subnet+i, s.start.Minute())) // an earlier run has used up its addresses' limits
+		watcher.Timeout = 5 * time.Minute
 		requests.Go(func() {
-			ticks := time.Tick(time.Second / 20)
+			ticks := time.Tick(time.Second / 30)
 			for range each {
 				<-ticks
-				watch()
+				response, err := watcher.Do(s.client.request(s.Context(), "POST", path, body))
+				switch {
+				case err != nil:
+					s.Error(err)
+					return
+				case response.StatusCode == http.StatusOK && response.Header.Get("Grpc-Status") == "":
+					open.Add(1)
+				default:
+					refused.Add(1)
+					response.Body.Close()
+				}
 			}
 		})
 	}
 	requests.Wait()
-	s.Logf("%d watches are open, and %d were refused", open.Load(), refused.Load())
-	if open.Load() != pool || refused.Load() != clients*each-pool {
-		s.Fatalf("expected that the gateway refuses all above %d", pool)
+	s.report("%s: %d are open, and %d were refused", path, open.Load(), refused.Load())
+	// Envoy's threads check the limit without a lock, so simultaneous requests can pass it.
+	if open.Load() < pool || open.Load() >= pool+clients {
+		s.Errorf("expected that the gateway refuses all above %d", pool)
 	}
-	s.awaitAlert("PoolFull")
-	s.awaitRequests(time.Minute / speed)
-	s.expectNoHarm()
+}
+
+// testStandby gives the services the role of a standby, and takes it back. The database keeps its role.
+func (s scenario) testStandby() {
+	// Dev has no copy of the artifact, and image volumes need containerd 2.1.
+	s.Cleanup(s.commit([]string{"../roles/standby"}, object{
+		"target": object{"name": "standby-(images|readiness)"},
+		"patch":  string(encode(newObject("v1", "Any", "", "any", object{"$patch": "delete"}))),
+	}))
+	for path, expected := range map[string]string{
+		"/access/v1/evaluation":  "503 no route",
+		"/access/v1/watch":       "503 no route",
+		"/control/v1/users/me":   "503 no route",
+		"/v1/users/me":           "503 no route",
+		"/.well-known/jwks.json": "503 no route",
+		grpcService + "Evaluate": "gRPC status 14 no route",
+		"/healthz":               "500",
+	} {
+		s.eventually(path+" answers "+expected, func() error {
+			_, err := s.client.call("POST", path, "")
+			return expect(strings.HasPrefix(fmt.Sprint(err), expected), "the error is %v", err)
+		})
+	}
+	s.eventually("the standby is ready", s.isApplied)
+	if requests := s.client.since(s.start, "dashboard"); requests.failed > 0 {
+		s.Error(requests)
+	}
 }

@@ -25,6 +25,8 @@ type page struct {
 	summary string
 }
 
+func (p page) String() string { return p.time.Format(time.TimeOnly) + " " + p.summary }
+
 func startPager(t *testing.T) *pager {
 	p := &pager{open: map[string]string{}}
 	serveHTTP(t, pagerAddress, func(w http.ResponseWriter, r *http.Request) {

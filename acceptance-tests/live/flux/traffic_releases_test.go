@@ -1,8 +1,10 @@
 package live
 
 import (
+	"crypto/rand"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -11,100 +13,161 @@ var registryOutage = newObject("cilium.io/v2", "CiliumNetworkPolicy", fluxNamesp
 endpointSelector: {}
 egressDeny: [{toEntities: [world], toPorts: [{ports: [{port: "443", protocol: TCP}]}]}]`)[0]})
 
-func (s scenario) canary() object {
-	return s.cluster.get("Canary.flagger.app", "inferadb", "inferadb-engine").at("status")
+var services = []string{"engine", "control", "dashboard"}
+
+func (s scenario) canary(service string) object {
+	return s.cluster.get("Canary.flagger.app", "inferadb", "inferadb-"+service).at("status")
 }
 
-func (s scenario) awaitPhase(phases ...string) {
+func (s scenario) awaitPhase(service string, phases ...string) {
 	s.Helper()
-	s.eventually(fmt.Sprint("the canary is ", phases), func() error {
-		return expect(slices.Contains(phases, s.canary().text("phase")), "%v", s.canary())
+	s.eventually(fmt.Sprintf("the canary of %s is %v", service, phases), func() error {
+		status := s.canary(service)
+		return expect(slices.Contains(phases, status.text("phase")), "%v", pick(status, "phase", "canaryWeight", "failedChecks"))
 	})
 }
 
-func (s scenario) expectResult(phase string) {
+// expectCanaries waits until the canaries of the services have started and ended.
+func (s scenario) expectCanaries(result string, services ...string) {
 	s.Helper()
-	s.awaitPhase("Succeeded", "Failed")
-	if s.canary().text("phase") != phase {
-		s.Errorf("the canary is not %s:\n%s", phase, s.kubectl(nil, "--namespace=inferadb", "events", "--for=canary/inferadb-engine"))
+	for _, service := range services {
+		s.awaitPhase(service, "Progressing")
+	}
+	for _, service := range services {
+		s.awaitPhase(service, "Succeeded", "Failed")
+		if s.canary(service).text("phase") != result {
+			s.Errorf("the canary of %s is not %s:\n%s", service, result,
+				tail(s.kubectl(nil, "--namespace=inferadb", "events", "--for=canary/inferadb-"+service), 10))
+		}
 	}
 }
 
-// release starts the canary of an engine with one of the stand-in's behaviors.
-func (s scenario) release(behavior string) (revert func()) {
-	revert = s.change("apps", "Deployment", "inferadb-engine",
-		"{op: add, path: /spec/template/spec/containers/0/env/-, value: {name: STAND_IN_BEHAVIOR, value: "+behavior+"}}")
-	s.awaitPhase("Progressing")
-	return revert
+// release commits a new version that works.
+func (s scenario) release(services ...string) (revert func()) {
+	return s.commit(nil, jsonPatch("Deployment", "inferadb-("+strings.Join(services, "|")+")", addVariable("RELEASE_"+rand.Text(), "new")))
+}
+
+func addVariable(name, value string) string {
+	return fmt.Sprintf("{op: add, path: /spec/template/spec/containers/0/env/-, value: {name: %s, value: %s}}", name, value)
 }
 
 func (s scenario) testGoodRelease() {
-	revert := s.release("serve")
-	s.expectResult("Succeeded")
-	revert()
-	s.awaitPhase("Progressing")
-	s.expectResult("Succeeded")
+	s.release(services...)
+	s.eventually("clients reach the canary", s.hasWeight(30))
+	s.record("canary progresses")
+	s.expectCanaries("Succeeded", services...)
+	s.awaitRequests(settlingTime)
+	s.record("healthy")
 	s.expectNoHarm()
 }
 
-func (s scenario) testBadRelease(behavior string) {
-	s.release(behavior)
-	s.expectResult("Failed")
-	s.awaitAlert("CanaryFailed")
+func (s scenario) hasWeight(percentage int64) func() error {
+	return func() error {
+		return expect(s.canary("engine").number("canaryWeight") >= percentage, "%v", pick(s.canary("engine"), "phase", "failedChecks"))
+	}
+}
+
+// behaviors is a bad release: what the new version of each service does.
+type behaviors map[string]string
+
+func (b behaviors) release(s scenario) (revert func()) {
+	var patches []object
+	for service, behavior := range b {
+		patches = append(patches, jsonPatch("Deployment", "inferadb-"+service, addVariable("STAND_IN_BEHAVIOR", behavior)))
+	}
+	revert = s.commit(nil, patches...)
+	s.Cleanup(revert)
+	return revert
+}
+
+func (s scenario) expectRollback(services ...string) {
+	s.expectCanaries("Failed", services...)
+	for _, service := range services {
+		s.awaitAlert(`alertname="CanaryFailed", name="inferadb-` + service + `"`)
+	}
+	problems := s.problems()
+	for _, service := range services {
+		if !strings.Contains(problems, "rolled back inferadb-"+service) {
+			s.Errorf("`status` does not name the canary of %s:\n%s", service, problems)
+		}
+	}
+}
+
+func (b behaviors) testRollback(s scenario) {
+	b.release(s)
+	s.expectRollback(services...)
+	s.record("canary has failed")
+	s.expectNoHarm()
+}
+
+// testRegistryOutage reverts the release while no chart can be downloaded.
+func (b behaviors) testRegistryOutage(s scenario) {
+	refreshCharts := func() {
+		for _, release := range s.cluster.list(releaseKind) {
+			_, _, chart := s.cluster.chartOf(release)
+			s.reconcile(s.cluster.fetch(chart))
+			s.reconcile(release)
+		}
+	}
+	revert := b.release(s)
+	s.expectRollback(services...)
+	s.Cleanup(refreshCharts)
+	s.create(registryOutage)
+	refreshCharts()
+	revert()
+	s.eventually("the revert is applied", s.isApplied)
+	if strings.Contains(string(encode(s.cluster.get("Deployment.apps", "inferadb", "inferadb-engine").at("spec"))), "STAND_IN_BEHAVIOR") {
+		s.Error("the engine still has the bad version")
+	}
+	for _, release := range s.cluster.list(releaseKind) {
+		if _, _, chart := s.cluster.chartOf(release); chart.kind == "OCIRepository."+sourceGroup && s.cluster.fetch(chart).is("Ready") {
+			s.Errorf("the outage has no effect on %s", release.id())
+		}
+	}
+	s.expectNoHarm()
+}
+
+// testFailingRelease also fails a canary of control that only has a new Secret. Its repair is another canary.
+func (s scenario) testFailingRelease() {
+	revert := behaviors{"engine": "fail"}.release(s)
+	secret := s.cluster.fetch(entry{"Secret", "inferadb", "control-identity"})
+	undo := object{"data": object{"bad": nil}}
+	s.set(secret, object{"data": object{"bad": []byte("bad")}}, undo)
+	s.switchTo("control", "fail")
+	s.expectRollback("engine", "control")
+	revert()
+	check(s.cluster.patch(secret, undo))
+	s.expectCanaries("Succeeded", "control")
 	s.expectNoHarm()
 }
 
 // testReleaseThatHangsLater passes the probe's first check, so it reaches clients.
 func (s scenario) testReleaseThatHangsLater() {
-	s.release("serve")
-	s.eventually("clients reach the canary", func() error { return expect(s.canary().number("canaryWeight") > 0, "%v", s.canary()) })
-	s.kubectl(nil, "--namespace=inferadb", "exec", "deployment/inferadb-engine", "--", "stand-in", "switch", "hang")
+	s.Cleanup(s.release("engine"))
+	s.eventually("clients reach the canary", s.hasWeight(10))
+	s.switchTo("engine", "hang")
 	start := time.Now()
-	s.expectResult("Failed")
+	s.expectCanaries("Failed", "engine")
 	requests := s.client.since(start, "engine")
-	s.Log(requests)
-	if requests.failed == 0 || requests.failed > requests.sent/4 {
-		s.Error("expected that only the share of the first steps fails")
+	s.report("%v", requests)
+	if requests.failed == 0 || requests.failed > requests.sent/5 {
+		s.Error("expected that only the share of the first step fails")
 	}
 }
 
-func (s scenario) testRegistryOutage() {
-	c := s.cluster
-	reconcile := func(objects ...object) {
-		for _, o := range objects {
-			request := c.requestReconciliation(o)
-			s.eventually(o.id()+" is reconciled", func() error {
-				status := c.get(kindOf(o), o.namespace(), o.name()).at("status")
-				return expect(status.text("lastHandledReconcileAt") == request, "%v", status["conditions"])
-			})
+// unreadyEngine is repaired as in docs/runbooks/service-errors.md#if-the-revert-does-not-arrive.
+var unreadyEngine = fault{
+	name: "engine has no pod", hop: "engine", service: "engine",
+	cause: func(s scenario) { s.switchTo("engine-primary", "unready") },
+	then: func(s scenario) {
+		s.release("engine")
+		s.awaitPhase("engine", "Progressing") // by default, Flagger would wait for the old version
+		skipAnalysis := func(value string) {
+			s.kubectl(nil, "--namespace=inferadb", "patch", "canary/inferadb-engine", "--field-manager=flux-client-side-apply",
+				"--type=merge", `--patch={"spec": {"skipAnalysis": `+value+`}}`)
 		}
-	}
-	refreshCharts := func() {
-		for _, release := range c.list(releaseKind) {
-			_, _, chart := c.chartOf(release)
-			reconcile(c.fetch(chart), release)
-		}
-	}
-	annotation := func(expected string) func() error {
-		return func() error {
-			actual := c.get("Service", "inferadb", "probe").annotation("change")
-			return expect(actual == expected, "the annotation is %q", actual)
-		}
-	}
-	revert := s.change("apps", "Service", "probe", "{op: add, path: /metadata/annotations, value: {change: bad}}")
-	s.eventually("the change is applied", annotation("bad"))
-
-	s.Cleanup(refreshCharts)
-	s.create(registryOutage)
-	refreshCharts()
-	if c.get(releaseKind, gatewayNamespace, "envoy-gateway").is("Ready") {
-		s.Fatal("the outage has no effect")
-	}
-	// A commit goes through each of them.
-	for _, layer := range []string{"sources", "controllers", "configs", "database"} {
-		reconcile(c.get(kustomizationKind, fluxNamespace, layer))
-	}
-	revert()
-	s.eventually("the revert is applied", annotation(""))
-	s.expectNoHarm()
+		skipAnalysis("true")
+		defer skipAnalysis("null")
+		s.awaitPhase("engine", "Succeeded")
+	},
 }

@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -13,8 +12,12 @@ import (
 	"time"
 )
 
-// speed divides every interval of Prometheus, Alertmanager, Flagger and the probe. The deadlines of requests stay.
-const speed = 6
+const (
+	// speed divides every interval of Prometheus, Alertmanager and the probe, and Flux' retries. The deadlines of requests stay.
+	speed = 10
+	// Flagger's shortest interval is ten seconds (GetAnalysisInterval).
+	canarySpeed = 6
+)
 
 func testdata(name string) string {
 	return filepath.Join(*repository, "acceptance-tests/live/flux/testdata", name)
@@ -44,7 +47,6 @@ func prepareTree(root string, overlays ...string) {
 		"apps":        "apps/dev",
 	}
 	tree := filepath.Join(root, "flux")
-	check(os.CopyFS(filepath.Join(tree, "traffic/store"), os.DirFS(filepath.Join(*repository, "acceptance-tests/stand-in/store"))))
 	for _, overlay := range overlays {
 		for _, patch := range must(filepath.Glob(testdata(overlay + "/*.yaml"))) {
 			layer := strings.TrimSuffix(filepath.Base(patch), ".yaml")
@@ -68,21 +70,30 @@ func prepareTree(root string, overlays ...string) {
 }
 
 var (
-	hasIntervals = regexp.MustCompile(`(?m)^kind: (PrometheusRule|PodMonitor|Canary|MetricTemplate)$|group_wait|scrapeInterval`)
-	interval     = regexp.MustCompile(`(\[|:|offset |for: |[iI]nterval: |group_wait: )(\d+)([smhd])\b`)
-	units        = map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}
+	isForMonitoring = regexp.MustCompile(`(?m)^kind: (PrometheusRule|PodMonitor)$|group_wait|scrapeInterval`)
+	isForFlagger    = regexp.MustCompile(`(?m)^kind: (Canary|MetricTemplate)$`)
+	retryInterval   = regexp.MustCompile(`(retryInterval: )(\d+)(m)\b`)
+	interval        = regexp.MustCompile(`(\[|:|offset |for: |[iI]nterval: |group_wait: )(\d+)([smhd])\b`)
+	units           = map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}
 )
 
 func shortened(manifest string) string {
-	if strings.Contains(manifest, "PAUSE_SECONDS") {
+	switch {
+	case strings.Contains(manifest, "PAUSE_SECONDS"):
 		return strings.Replace(manifest, `"15"`, fmt.Sprintf(`"%g"`, 15.0/speed), 1)
+	case isForMonitoring.MatchString(manifest):
+		return divided(manifest, interval, speed)
+	case isForFlagger.MatchString(manifest):
+		return divided(manifest, interval, canarySpeed)
+	default:
+		return divided(manifest, retryInterval, speed)
 	}
-	if !hasIntervals.MatchString(manifest) {
-		return manifest
-	}
-	return interval.ReplaceAllStringFunc(manifest, func(text string) string {
-		parts := interval.FindStringSubmatch(text)
-		length := time.Duration(must(strconv.Atoi(parts[2]))) * units[parts[3]] / speed
+}
+
+func divided(manifest string, durations *regexp.Regexp, factor time.Duration) string {
+	return durations.ReplaceAllStringFunc(manifest, func(text string) string {
+		parts := durations.FindStringSubmatch(text)
+		length := time.Duration(must(strconv.Atoi(parts[2]))) * units[parts[3]] / factor
 		if length%time.Second != 0 {
 			return fmt.Sprintf("%s%dms", parts[1], length.Milliseconds())
 		}

@@ -3,7 +3,12 @@ module inferadb.com/acceptance-tests/tools/kyverno
 
 go 1.26.6
 
-tool github.com/kyverno/kyverno/cmd/cli/kubectl-kyverno
+tool (
+	github.com/kyverno/kyverno/cmd/cli/kubectl-kyverno
+	github.com/kyverno/kyverno/cmd/kyverno
+	github.com/kyverno/kyverno/cmd/kyverno-init
+	github.com/kyverno/kyverno/cmd/reports-controller
+)
 
 require (
 	github.com/google/certificate-transparency-go v1.3.3
@@ -23,6 +28,16 @@ require (
 	k8s.io/client-go v0.36.8
 	sigs.k8s.io/controller-runtime v0.24.1
 	sigs.k8s.io/yaml v1.6.0
+)
+
+require (
+	github.com/KimMachineGun/automemlimit v0.7.5 // indirect
+	github.com/alitto/pond/v2 v2.7.1 // indirect
+	github.com/cenkalti/backoff/v7 v7.0.0 // indirect
+	github.com/julienschmidt/httprouter v1.3.0 // indirect
+	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // indirect
+	go.uber.org/automaxprocs v1.6.0 // indirect
+	k8s.io/kube-aggregator v0.36.3 // indirect
 )
 
 require (

@@ -44,6 +44,7 @@ var onset = time.Date(2000, 1, 1, 0, 10, 0, 0, time.UTC)
 
 type incident struct {
 	Duration, Within model.Duration
+	Recorded         []string
 	Active, Standby  []string
 	PrometheusStops  bool `json:"prometheus_stops"`
 	Page             string
@@ -199,7 +200,7 @@ func TestIncidents(t *testing.T) {
 			if i.PrometheusStops {
 				last = onset
 			}
-			db, fromActive := evaluate(t, active, apply(healthy(active), onset, i.Active...), last)
+			db, fromActive := evaluate(t, active, apply(replayed(i.Recorded...), onset, i.Active...), last)
 			regions := map[string]sentAlerts{active: fromActive}
 			// The incidents show that a healthy standby is silent. A whole day of it would take minutes.
 			if i.Page != "" || i.Standby != nil {
@@ -251,7 +252,8 @@ func testPanels(t *testing.T, db *tsdb.DB, i incident, end time.Time) {
 	panels, before := clusters()[active].panels(), onset.Add(-time.Minute)
 	require.NotEmpty(t, panels)
 	for title, panel := range panels {
-		assert.True(t, hasData(panel.Expr, before), "%s has no data", title)
+		// Envoy creates that counter with the first refusal.
+		assert.True(t, hasData(panel.Expr, before) || strings.Contains(panel.Expr, "_over_limit"), "%s has no data", title)
 	}
 	for title, condition := range i.Panels {
 		query := "(" + panels[title].Expr + ") " + condition

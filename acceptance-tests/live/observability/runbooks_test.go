@@ -13,12 +13,13 @@ import (
 )
 
 // The tests do not have these programs, or they are part of the shell. docs/runbooks/README.md says so.
-var notChecked = []string{"age", "agent", "cmctl", "dr", "export", "flux", "git", "grep", "jq", "openssl", "read", "talosctl"}
+var notChecked = []string{"admin", "age", "agent", "cmctl", "dr", "export", "flux", "git", "grep", "jq", "openssl", "read", "talosctl"}
 
 // commands returns the words of each command in a page's console blocks, without variables and functions.
 func commands(page string) (all [][]string) {
 	page = regexp.MustCompile(`\\\n`).ReplaceAllString(strings.ReplaceAll(page, "|\n", "| "), "")
-	for _, line := range captures(`(?m)^ *\$ (.+)`, page) {
+	// A quoted argument can have several lines.
+	for _, line := range captures(`(?m)^ *\$ ((?:"[^"\n]*"|'[^']*'|.)+)`, page) {
 		line = regexp.MustCompile(`^\w+\(\) \{ (.+); \}$|^\w+=\$\((.+)\)$`).ReplaceAllString(line, "$1$2")
 		var words []string
 		for _, word := range captures(`((?:'[^']*'|"[^"]*"|\S)+)`, line+" |") {

@@ -77,34 +77,39 @@ func (s *series) scrape(now time.Time) float64 {
 	}
 }
 
-// healthy returns the series of a cluster of production. It panics on a name or label that the catalog lacks.
+// healthy returns the series of a cluster of production.
 func healthy(name string) (all []*series) {
 	lines := strings.Split(read("testdata/healthy.txt"), "\n")
 	for _, e := range catalog {
 		lines = append(lines, fmt.Sprintf(`up{job=%q, instance="a|b|c"} = 1`, e.job()))
 	}
 	for _, line := range lines {
-		if line == "" || line[0] == '#' {
-			continue
-		}
-		base := parseChange(line, time.Unix(0, 0))
-		for _, set := range expand(base.selector) {
-			s := &series{labels: set, changes: []change{base}}
-			if metric := set.Get("__name__"); metric != "up" {
-				e, known := emitterOf(metric)
-				if known == nil || !set.MatchLabels(false, known...).IsEmpty() {
-					panic("not in the catalog: " + line)
-				}
-				_, s.isCounter = e.Counters[metric]
-				s.labels = labels.NewBuilder(set).Set("job", e.job()).Labels()
-			}
-			all = append(all, s)
+		if line != "" && line[0] != '#' {
+			all = append(all, parseSeries(line)...)
 		}
 	}
 	if name == standby {
 		apply(all, time.Unix(0, 0), `{envoy_cluster_name=~".+"} = absent`, `{deployment=~"inferadb-(engine|control).*"} = absent`,
 			`{__name__=~"fdb_(dr|backup)_lag_seconds"} = absent`, `fdb_backup_running = 0`, `{__name__=~"inferadb_probe_.+"} = absent`,
 			`fdb_dr_complete_copy = 1`, `region_gate_open = 0`, `{envoy_response_code_class="5"} = 1`)
+	}
+	return all
+}
+
+// parseSeries panics on a name or label that the catalog lacks.
+func parseSeries(line string) (all []*series) {
+	base := parseChange(line, time.Unix(0, 0))
+	for _, set := range expand(base.selector) {
+		s := &series{labels: set, changes: []change{base}}
+		if metric := set.Get("__name__"); metric != "up" {
+			e, known := emitterOf(metric)
+			if known == nil || !set.MatchLabels(false, known...).IsEmpty() {
+				panic("not in the catalog: " + line)
+			}
+			_, s.isCounter = e.Counters[metric]
+			s.labels = labels.NewBuilder(set).Set("job", e.job()).Labels()
+		}
+		all = append(all, s)
 	}
 	return all
 }

@@ -14,6 +14,7 @@
 mod control;
 mod engine;
 mod fault;
+mod grpc;
 mod http;
 mod kubelet;
 pub mod pod;

@@ -10,6 +10,7 @@ use std::{env, fs, thread};
 
 use crate::control::Control;
 use crate::engine::Engine;
+use crate::grpc;
 use crate::http::{self, Request, Response};
 
 const STORE: &str = "stand-in-store:8080";
@@ -18,14 +19,17 @@ const PAGE: &str = "This is a stand-in for InferaDB's dashboard. Do not give it 
 /// The interval of the engine's comments in an idle stream (axum's `KeepAlive`).
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
-/// What a pod does with requests. Its probes always pass.
-#[derive(Clone, Copy)]
+/// What a pod does with requests. Only `Unready` fails a probe.
+#[derive(Clone, Copy, PartialEq)]
 enum Behavior {
     Serve,
     Fail,
     Hang,
     Slow,
     Refuse,
+    Throttle,
+    Unverified,
+    Unready,
 }
 
 impl FromStr for Behavior {
@@ -38,8 +42,12 @@ impl FromStr for Behavior {
             "hang" => Ok(Self::Hang),
             "slow" => Ok(Self::Slow),
             "refuse" => Ok(Self::Refuse),
+            "throttle" => Ok(Self::Throttle),
+            "unverified" => Ok(Self::Unverified),
+            "unready" => Ok(Self::Unready),
             _ => Err(io::Error::other(format!(
-                "`{name}` is not a behavior. Use serve, fail, hang, slow or refuse."
+                "`{name}` is not a behavior. Use serve, fail, hang, slow, refuse, throttle, \
+                 unverified or unready."
             ))),
         }
     }
@@ -87,6 +95,9 @@ pub fn service() -> io::Result<()> {
             "no port is set. Set the variables in docs/images.md.",
         ));
     }
+    if let Ok(address) = env::var("INFERADB__ENGINE__LISTEN__GRPC") {
+        grpc::start(&address, listeners[0].local_addr()?.port())?;
+    }
     listen(&listeners, |mut stream| {
         // The gateway reports a connection that closes without an answer.
         let _ = answer(&mut stream, is_dashboard);
@@ -111,6 +122,10 @@ fn answer(client: &mut TcpStream, is_dashboard: bool) -> io::Result<()> {
     let Some((request, bytes)) = Request::read(client) else {
         return Ok(());
     };
+    let behavior: Behavior = fs::read_to_string(SWITCH_FILE)?.parse()?;
+    if behavior == Behavior::Unready && request.path == "/readyz" {
+        return Response::text(503, "").write(client);
+    }
     let is_kubelet = request
         .header("user-agent")
         .is_some_and(|agent| agent.starts_with("kube-probe/"));
@@ -119,11 +134,13 @@ fn answer(client: &mut TcpStream, is_dashboard: bool) -> io::Result<()> {
             .with_header("content-type", "text/plain")
             .write(client);
     }
-    match fs::read_to_string(SWITCH_FILE)?.parse()? {
-        Behavior::Serve => {}
+    match behavior {
+        Behavior::Serve | Behavior::Unready => {}
         Behavior::Slow => thread::sleep(Duration::from_millis(1200)),
         Behavior::Fail => return Response::error(500, "The stand-in fails").write(client),
         Behavior::Refuse => return Response::text(401, "Missing or invalid token").write(client),
+        Behavior::Throttle => return Response::text(429, "Too Many Requests!").write(client),
+        Behavior::Unverified => return Response::text(503, "Unable to verify vault").write(client),
         Behavior::Hang => return io::copy(client, &mut io::sink()).map(drop),
     }
     if is_dashboard {

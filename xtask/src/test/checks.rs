@@ -1,8 +1,9 @@
 //! The suites that nextest does not run.
 
 use std::path::{Path, PathBuf};
+use std::thread;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use toolbox::run_quietly;
 use xshell::{Shell, cmd};
 
@@ -56,14 +57,28 @@ pub(super) fn flux_live(sh: &Shell) -> Result<()> {
     )?)
 }
 
+/// The scenarios mostly wait, so each of their two groups gets its own cluster.
 pub(super) fn traffic(sh: &Shell) -> Result<()> {
+    if let Ok(scenarios) = sh.var("SCENARIOS") {
+        return traffic_cluster(sh, &scenarios, "traffic");
+    }
+    let own_shell = sh.clone();
+    let releases = thread::spawn(move || traffic_cluster(&own_shell, "releases", "releases"));
+    let outages = traffic_cluster(sh, "outages", "outages");
+    releases
+        .join()
+        .map_err(|_| anyhow!("the scenarios of releases panicked"))?
+        .and(outages)
+}
+
+fn traffic_cluster(sh: &Shell, scenarios: &str, logs: &str) -> Result<()> {
     let root = &sh.current_dir();
-    let scenarios = sh.var("SCENARIOS").unwrap_or_default();
     let mut test = cmd!(
         sh,
         "acceptance-tests/live/flux/isolate.sh flux-live -test.run=TestOffline/{scenarios}"
     )
     .args(["-test.v", "-test.timeout=100m", "-patience=5m"])
+    .args(["-logs", logs])
     .env(
         "INFERADB_PROVIDER",
         built(sh, "terraform-provider-inferadb"),

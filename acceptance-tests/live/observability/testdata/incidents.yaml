@@ -1,21 +1,23 @@
-# Incidents in production, as changes to healthy.txt in each region. `page` is the alert that opens the only incident in
-# PagerDuty, and `warnings` are all other alerts that reach Slack. Each entry of `panels` is false before the incident, and true
-# at its end.
+# Incidents in production. The series of the gateway, the probe and Flagger come from the files that `recorded` names
+# (recordings_test.go). `active` and `standby` change the series of a region, mostly those of healthy.txt.
+#
+# `page` is the alert that opens the only incident in PagerDuty, and `warnings` are all other alerts that reach Slack. Each entry
+# of `panels` is false before the incident, and true at its end.
 bad release: # it passes its canary, and then fails a tenth of the checks
   duration: 40m
-  active:
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 90
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="500"} = 10
+  recorded: [10% engine-fails]
   page: EngineAvailabilityBudgetBurn
   within: 12m
   panels:
     services/Failed requests: "> 0.09"
     services/Burn rate: "> 90"
+failed canary:
+  duration: 15m
+  recorded: [canary-has-failed]
+  warnings: [CanaryFailed]
 503 with passing probes:
   duration: 30m
-  active:
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="503"} = 100
+  recorded: [100% engine-cannot-verify-vaults]
   page: EngineAvailabilityBudgetBurn
   within: 4m
   warnings: [ServiceUnavailable]
@@ -24,11 +26,11 @@ bad release: # it passes its canary, and then fails a tenth of the checks
     services/Remaining error budget: "< 0"
 lost zone:
   duration: 45m
+  recorded: [33% engine-hangs for 1m]
   active:
     - kube_node_status_condition{node=~".+-b"} = 0 at 1m
     - up{instance="b"} = 0
     - etcd_server_has_leader{instance="b"} = absent
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="503"} = 33 for 1m
     - kube_deployment_status_replicas_available{deployment="inferadb-engine-primary"} = 1 for 7m
     - kube_statefulset_status_replicas_ready = 1
     - kube_daemonset_status_number_unavailable = 2
@@ -69,12 +71,11 @@ dead monitoring:
   within: 10m
 database outage: # both regions notice it, with many alerts
   duration: 20m
+  recorded: [engine-cannot-verify-vaults] # Envoy still sends requests when no pod is ready
   active:
     - '{__name__=~"fdb_(data_|least|system|backup|dr).+"} = absent'
     - '{__name__=~"fdb_database_available|.*probe_success"} = 0'
     - kube_deployment_status_replicas_available{deployment="inferadb-engine-primary"} = 0
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="5"} = 100
   standby:
     - probe_success = 0
     - fdb_dr_complete_copy = 0
@@ -92,63 +93,95 @@ database outage: # both regions notice it, with many alerts
   panels:
     fleet/Public name answers: "== 0"
     services/Failed requests: "== 1"
-# The next five leave the probe passing, which is the harder case: it has its own address and token.
+engine hangs:
+  duration: 15m
+  recorded: [engine-hangs]
+  page: EngineAvailabilityBudgetBurn
+  within: 5m
+  warnings: [ChecksFailing, EngineLatencyBudgetBurn, ServiceUnavailable]
+control refuses:
+  duration: 15m
+  recorded: [control-refuses]
+  page: ChecksFailing
+  within: 5m
+route is missing:
+  duration: 15m
+  recorded: [route-is-missing]
+  page: EngineAvailabilityBudgetBurn
+  within: 5m
+  warnings: [ChecksFailing, GatewayErrors]
+policy hangs:
+  duration: 15m
+  recorded: [policy-hangs]
+  page: ChecksFailing
+  within: 5m
+certificate is invalid:
+  duration: 15m
+  recorded: [certificate-is-invalid]
+  page: ChecksFailing
+  within: 5m
+gateway has no proxy:
+  duration: 15m
+  recorded: [gateway-has-no-proxy]
+  active:
+    - up{job="envoy-gateway-system/envoy-public"} = absent
+  page: ChecksFailing
+  within: 5m
+  warnings: [GatewayDown]
+rate limit service hangs, then fails:
+  duration: 15m
+  recorded: [rate-limit-service-hangs, rate-limit-service-fails at 8m]
+  warnings: [RateLimitsNotEnforced]
+# The next six leave the probe passing, which is the harder case: it has its own address and token.
 gateway answers 500 itself:
   duration: 15m
-  active:
-    - '{envoy_cluster_name=~".+/inferadb-engine.+", envoy_response_code=~"200|"} = 0'
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 21
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="5"} = 100
+  recorded: [100% policy-is-invalid]
   page: GatewayErrors
   within: 5m
 gateway refuses every client:
   duration: 180m
-  active:
-    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0'
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 1
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 120
+  recorded: [allow-list-refuses]
   page: RequestsRefused
   within: 5m
+rate limit refuses every check:
+  duration: 15m
+  recorded: [100% rate-limit-service-refuses]
+  page: RequestsRefused
+  within: 5m
+  panels:
+    region/Requests over a rate limit: "> 1"
 engine answers 401 to every token:
   duration: 15m
-  active:
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="401"} = 100
+  recorded: [100% engine-refuses]
   page: RequestsRefused
   within: 5m
 engine's own limiter answers 429:
   duration: 15m
-  active:
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 5
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="429"} = 95
+  recorded: [95% engine-throttles]
   page: RequestsRefused
   within: 5m
 clients give up before the deadline:
   duration: 15m
-  active:
-    - envoy_cluster_upstream_cx_destroy_local_with_active_rq = 100
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0
-  page: EngineAvailabilityBudgetBurn
+  recorded: [100% control-hangs]
+  page: ControlAvailabilityBudgetBurn
   within: 5m
 clients leave while a scanner is refused:
   duration: 15m
+  recorded: [2% allow-list-refuses]
   active:
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 2
-    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0 at 5m'
+    - '{envoy_cluster_name=~".+"} = 0 at 5m'
 no traffic reaches the gateway:
   duration: 15m
+  recorded: [100% certificate-is-for-another-name]
   active:
-    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0'
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 0
     - probe_success = 0
   page: PublicEndpointDown
   within: 5m
 expired certificate:
   duration: 25m
+  recorded: [certificate-is-for-another-name]
   active:
-    - '{envoy_cluster_name=~".+/inferadb-.+", envoy_response_code=~"200|"} = 0'
-    - envoy_http_downstream_rq_xx{envoy_response_code_class="2"} = 0
-    - '{__name__=~"inferadb_probe_success|probe_success"} = 0'
+    - probe_success = 0
     - certmanager_certificate_expiration_timestamp_seconds = now-1m
   page: ChecksFailing
   within: 5m
@@ -186,10 +219,9 @@ log queue at its limit:
   warnings: [FoundationDBLogQueueHigh]
 quiet day:
   duration: 24h
+  recorded: [0.01% engine-fails, canary-progresses at 2h for 10m, 10% engine-cannot-verify-vaults at 15h for 30s]
   active:
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="500"} = 0.01
     # A rollout.
-    - flagger_canary_status = 0 at 2h for 10m
     - flux_resource_info{ready="Unknown", suspended="False"} = 1 at 2h for 10m
     - kube_deployment_spec_replicas{deployment="inferadb-engine"} = 2 at 2h for 10m
     - kube_deployment_status_replicas_available{deployment="inferadb-engine"} = 2 at 2h1m for 9m
@@ -206,5 +238,4 @@ quiet day:
     - kube_node_status_condition{node="spot-a"} = 0 at 15h for 2m
     - '{node="spot-a"} = absent at 15h2m for 5m'
     - kube_deployment_status_replicas_available{deployment="inferadb-engine-primary"} = 1 at 15h for 2m
-    - envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="503"} = 10 at 15h for 30s
   warnings: [FoundationDBReadBudgetBurn, SpotNodeInterrupted]

@@ -7,12 +7,6 @@ patches:
       apiVersion: v1
       kind: Any
       metadata: { name: any }
-  - target: { group: policies.kyverno.io }
-    patch: |
-      $patch: delete
-      apiVersion: v1
-      kind: Any
-      metadata: { name: any }
   # The default has the digest of the published image.
   - target: { kind: EnvoyProxy }
     patch: |

@@ -8,7 +8,7 @@ patches:
       - { op: add, path: /spec/ref/tag, value: 1.0.0 }
       - { op: add, path: /spec/insecure, value: true }
   # These are stand-ins, or do not run.
-  - target: { kind: HelmRelease, name: cert-manager|cilium|external-secrets|flux-operator|kyverno|local-path-provisioner|metrics-server }
+  - target: { kind: HelmRelease, name: cert-manager|cilium|external-secrets|flux-operator|local-path-provisioner|metrics-server }
     patch: |
       $patch: delete
       apiVersion: v1

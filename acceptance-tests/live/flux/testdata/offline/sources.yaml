@@ -13,3 +13,9 @@ patches:
       - { op: add, path: /spec/url, value: "oci://127.0.0.1:5000/charts/monitoring" }
       - { op: add, path: /spec/ref/tag, value: 1.0.0 }
       - { op: add, path: /spec/insecure, value: true }
+  - target: { kind: OCIRepository, name: kyverno }
+    patch: |
+      - { op: add, path: /metadata/labels, value: { flux-live.inferadb.com/on-loopback: "true" } }
+      - { op: add, path: /spec/url, value: "oci://127.0.0.1:5000/charts/kyverno" }
+      - { op: add, path: /spec/ref/tag, value: 1.0.0 }
+      - { op: add, path: /spec/insecure, value: true }

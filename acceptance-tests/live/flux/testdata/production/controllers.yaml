@@ -21,6 +21,8 @@ patches:
           alertmanager:
             alertmanagerSpec:
               replicas: 1
+              additionalArgs: # a tenth of the default. Until it removes a resolved group, a new alert waits for `group_interval`
+                - { name: dispatch.maintenance-interval, value: 3s }
             config:
               receivers:
                 - name: heartbeat

@@ -2,7 +2,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: Alertmanager
 metadata: { name: monitoring }
 spec:
-  {{- pick .Values.alertmanager.alertmanagerSpec "replicas" "resources" | toYaml | nindent 2 }}
+  {{- pick .Values.alertmanager.alertmanagerSpec "additionalArgs" "replicas" "resources" | toYaml | nindent 2 }}
   version: v0.31.1
   securityContext: {{ include "podSecurity" . }}
 ---
