@@ -374,14 +374,11 @@ fn talconfig_has_the_node_pools_of_production() {
             .filter(|node| node["nodeLabels"]["inferadb.com/pool"] == pool)
             .count()
     };
-    let rows = table(
-        &read("docs/environment-parity.md"),
-        &["expression", "production"],
-    );
-    let documented = |expression: &str| -> usize {
+    let rows = table(&read("docs/environment-parity.md"), &["key", "production"]);
+    let documented = |key: &str| -> usize {
         let row = rows
             .iter()
-            .find(|row| without_backticks(&row[0]) == expression)
+            .find(|row| without_backticks(&row[0]) == key)
             .unwrap();
         row[1].parse().unwrap()
     };
@@ -390,15 +387,15 @@ fn talconfig_has_the_node_pools_of_production() {
             .iter()
             .filter(|node| node["controlPlane"] == true)
             .count(),
-        documented("var.control_plane.count")
+        documented("control_plane.count")
     );
     assert_eq!(
         pool_size("general"),
-        documented("var.worker_pools.general.count")
+        documented("worker_pools.general.count")
     );
     assert_eq!(
         pool_size("database"),
-        documented("var.worker_pools.database.count")
+        documented("worker_pools.database.count")
     );
     let is_tainted = |node: &&Json| node["patches"].to_string().contains("registerWithTaints");
     assert_eq!(
