@@ -22,6 +22,8 @@ fn seconds(duration: &Json) -> u64 {
 fn every_request_has_a_deadline_and_no_client_can_fill_a_pool() {
     let documented = table("flux/apps/README.md", "| policy | requests |");
     assert_eq!(documented.len(), POLICIES.len());
+    let listener = spec("prod-nyc1", "ClientTrafficPolicy", "public");
+    let default_duration = seconds(&listener["connection"]["connectionLimit"]["maxStreamDuration"]);
     for row in documented {
         let policy = spec(
             "prod-nyc1",
@@ -29,14 +31,18 @@ fn every_request_has_a_deadline_and_no_client_can_fill_a_pool() {
             &format!("inferadb-{}", row[0]),
         );
         let timeouts = &policy["timeout"]["http"];
-        let duration = seconds(&timeouts["maxStreamDuration"]);
+        let deadline = seconds(&timeouts["requestTimeout"]);
+        let duration = if let Some(own_duration) = timeouts.get("maxStreamDuration") {
+            // Envoy ignores the timeout of such a route.
+            assert_eq!(seconds(own_duration), deadline, "{row:?}");
+            deadline
+        } else {
+            default_duration
+        };
         let pool = policy["circuitBreaker"]["maxParallelRequests"]
             .as_u64()
             .unwrap();
-        assert!(
-            (1..=duration).contains(&seconds(&timeouts["requestTimeout"])),
-            "{row:?}"
-        );
+        assert!((1..=duration).contains(&deadline), "{row:?}");
         assert_eq!(timeouts["requestTimeout"], row[2]);
         assert_eq!(pool.to_string(), row[3]);
 

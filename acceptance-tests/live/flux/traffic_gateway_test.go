@@ -1,7 +1,9 @@
 package live
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -37,6 +39,26 @@ func (s scenario) testRoutes() {
 			s.Errorf("%v: got %s", c, response.Status)
 		}
 	}
+}
+
+// testSlowUpload never sends its body, so the timeout of the route never starts.
+func (s scenario) testSlowUpload() {
+	ctx, cancel := context.WithTimeout(s.Context(), 30*time.Second)
+	defer cancel()
+	body, writer := io.Pipe()
+	defer writer.Close()
+	request := s.client.request(ctx, "POST", "/login", "")
+	request.Body = body
+	request.ContentLength = 1
+	response, err := s.client.from("10.5.1.3").Do(request)
+	if err != nil {
+		s.Fatal(err)
+	}
+	response.Body.Close()
+	if response.StatusCode != http.StatusRequestTimeout {
+		s.Errorf("expected that the gateway ends the upload, but got %s", response.Status)
+	}
+	s.expectNoHarm()
 }
 
 func (s scenario) testProxyRollout() {

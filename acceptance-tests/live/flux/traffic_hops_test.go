@@ -39,8 +39,8 @@ var faults = []fault{
 	{name: "policy hangs", hop: "policy", service: "engine", cause: func(s scenario) {
 		s.change("apps", jsonPatch("BackendTrafficPolicy", "inferadb-engine",
 			"{op: add, path: /spec/faultInjection, value: {delay: {fixedDelay: 1m}}}",
-			// The probe waits for this deadline, whose ten seconds would count as 100. Clients still give up first.
-			"{op: replace, path: /spec/timeout/http/maxStreamDuration, value: 3500ms}"))
+			// The probe waits for the listener's deadline, whose 15 seconds would count as 150. Clients still give up first.
+			"{op: add, path: /spec/timeout/http/maxStreamDuration, value: 3500ms}"))
 	}},
 	{name: "policy is invalid", hop: "policy", service: "engine", cause: func(s scenario) {
 		s.create(newObject("gateway.envoyproxy.io/v1alpha1", "SecurityPolicy", "inferadb", "invalid", object{"spec": object{
@@ -53,7 +53,7 @@ var faults = []fault{
 	}},
 	{name: "control refuses", hop: "control", service: "control", cause: behave("control", "refuse")},
 	{name: "control hangs", hop: "control", service: "control", cause: behave("control", "hang")},
-	{name: "engine hangs", hop: "engine", service: "engine", cause: behave("engine", "hang")},
+	{name: "engine hangs", hop: "engine", service: "engine", cause: behave("engine", "hang"), then: scenario.expectDeadline},
 	{name: "engine refuses", hop: "engine", service: "engine", cause: behave("engine", "refuse"), then: scenario.changeSymptoms},
 	{name: "gateway has no proxy", hop: "gateway", service: "engine", then: scenario.expectCommitsToPass, cause: func(s scenario) {
 		s.change("configs", jsonPatch("EnvoyProxy", "public", "{op: replace, path: /spec/provider/kubernetes/envoyDeployment/replicas, value: 0}"))
@@ -85,6 +85,13 @@ func (s scenario) replaceCertificate(certificate, key []byte) {
 	}
 	secret := s.cluster.fetch(publicCertificate)
 	s.set(secret, object{"data": object{"tls.crt": certificate, "tls.key": key}}, pick(secret, "data"))
+}
+
+// expectDeadline requires that the gateway answers before the client gives up.
+func (s scenario) expectDeadline() {
+	if _, err := s.client.call("POST", "/access/v1/evaluation", evaluation); err == nil || err.Error() != "504 upstream request timeout" {
+		s.Errorf("expected the timeout of the route, but got: %v", err)
+	}
 }
 
 // changeSymptoms lets one outage of the engine fire other alerts, which must not page again.

@@ -157,9 +157,10 @@ func (s scenario) testReleaseThatHangsLater() {
 
 // unreadyEngine is repaired as in docs/runbooks/service-errors.md#if-the-revert-does-not-arrive.
 var unreadyEngine = fault{
-	name: "engine has no pod", hop: "engine", service: "engine",
+	name: "engine is not ready", hop: "engine", service: "engine",
 	cause: func(s scenario) { s.switchTo("engine-primary", "unready") },
 	then: func(s scenario) {
+		s.awaitAlert(`alertname="ServiceDown"`)
 		s.release("engine")
 		s.awaitPhase("engine", "Progressing") // by default, Flagger would wait for the old version
 		skipAnalysis := func(value string) {

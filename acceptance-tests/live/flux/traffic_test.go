@@ -77,13 +77,14 @@ func runScenarios(t *testing.T, kubeconfig, gateway, registry string) {
 		s.run(t, "policy violation", scenario.testViolation)
 		s.run(t, "hanging later", scenario.testReleaseThatHangsLater)
 		s.run(t, "fix for an outage", unreadyEngine.test)
-		s.run(t, "standby", scenario.testStandby)
 	})
 	t.Run("outages", func(t *testing.T) {
+		s.run(t, "slow upload", scenario.testSlowUpload)
 		s.run(t, "watches", scenario.testWatches)
 		for _, fault := range faults {
 			s.run(t, fault.name, fault.test)
 		}
+		s.run(t, "standby", scenario.testStandby)
 	})
 }
 

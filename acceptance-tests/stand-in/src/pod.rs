@@ -135,12 +135,13 @@ fn answer(client: &mut TcpStream, is_dashboard: bool) -> io::Result<()> {
             .write(client);
     }
     match behavior {
-        Behavior::Serve | Behavior::Unready => {}
+        Behavior::Serve => {}
         Behavior::Slow => thread::sleep(Duration::from_millis(1200)),
         Behavior::Fail => return Response::error(500, "The stand-in fails").write(client),
         Behavior::Refuse => return Response::text(401, "Missing or invalid token").write(client),
         Behavior::Throttle => return Response::text(429, "Too Many Requests!").write(client),
         Behavior::Unverified => return Response::text(503, "Unable to verify vault").write(client),
+        Behavior::Unready => return Response::error(503, "Not ready").write(client),
         Behavior::Hang => return io::copy(client, &mut io::sink()).map(drop),
     }
     if is_dashboard {

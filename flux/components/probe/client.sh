@@ -27,7 +27,7 @@ send() { # SERVICE CURL_ARGUMENT...
   [[ $1 != engine ]] || options+=(--header @token)
   [[ $1 != control || ! -s session ]] || options+=(--header @session)
   # Longer than the gateway's deadlines, whose answer says more.
-  curl "${options[@]}" --max-time 12 --header 'content-type: application/json' "${@:2}"
+  curl "${options[@]}" --max-time 16 --header 'content-type: application/json' "${@:2}"
 }
 
 # Writes the files `headers` and `body`. No message quotes them, because a service can repeat credentials.

@@ -10,7 +10,6 @@ spec:
   timeout:
     http:
       requestTimeout: 10s
-      maxStreamDuration: 20s # the timeout above only starts once the client has sent the whole request
   circuitBreaker:
     maxParallelRequests: 4096
     maxPendingRequests: 4096

@@ -10,7 +10,6 @@ spec:
   timeout:
     http:
       requestTimeout: 2s # shorter than clients wait, so that they get a 504 and can retry
-      maxStreamDuration: 10s # the timeout above only starts once the client has sent the whole request
   circuitBreaker:
     maxParallelRequests: 4096
     maxPendingRequests: 4096

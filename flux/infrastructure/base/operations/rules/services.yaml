@@ -48,7 +48,7 @@ spec:
               0
             ) < service:aborted:rate2m
             or service:aborted:rate2m
-        # Without a ready pod, a valid route or a valid policy, the gateway answers itself, and counts that for no route.
+        # Without a pod, a valid route or a valid policy, the gateway answers itself, and counts that for no route.
         - record: services:gateway_errors:rate2m
           expr: |
             clamp_min(
@@ -106,7 +106,7 @@ spec:
             incident: serving
           annotations:
             summary: No pod of {{ $labels.service }} is ready.
-            description: The gateway answers its requests with 503. Run `flux inferadb status`.
+            description: Its requests get 503, or reach a pod that is not ready. Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/service-errors.md
         # Not 500: the engine answers it for every denial (docs/images.md).
