@@ -81,10 +81,10 @@ func runScenarios(t *testing.T, kubeconfig, gateway, registry string) {
 	t.Run("outages", func(t *testing.T) {
 		s.run(t, "slow upload", scenario.testSlowUpload)
 		s.run(t, "watches", scenario.testWatches)
+		s.run(t, "standby", scenario.testStandby)
 		for _, fault := range faults {
 			s.run(t, fault.name, fault.test)
 		}
-		s.run(t, "standby", scenario.testStandby)
 	})
 }
 

@@ -18,6 +18,8 @@ patches:
             prometheusSpec: # the defaults, so that they are shortened too
               scrapeInterval: 30s
               evaluationInterval: 30s
+              additionalArgs: # a tenth of the default. The alerts of a deleted rule stay open four times as long
+                - { name: rules.alert.resend-delay, value: 6s }
           alertmanager:
             alertmanagerSpec:
               replicas: 1
