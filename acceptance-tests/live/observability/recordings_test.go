@@ -20,6 +20,10 @@ func recording(name string) map[string]float64 {
 	for line := range strings.Lines(read("testdata/recorded", name+".txt")) {
 		selector, _, _ := strings.Cut(line, " = ")
 		values[selector] = parseChange(strings.TrimSpace(line), onset).at(onset)
+		// A busy machine misses the rate limit service's 50 ms for a moment, which a replay would repeat for hours.
+		if strings.Contains(selector, "_failure_mode_allowed") && !strings.HasPrefix(name, "rate-limit-service-") {
+			values[selector] = 0
+		}
 	}
 	return values
 }

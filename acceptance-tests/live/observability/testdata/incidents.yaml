@@ -71,7 +71,7 @@ dead monitoring:
   within: 10m
 database outage: # both regions notice it, with many alerts
   duration: 20m
-  recorded: [engine-cannot-verify-vaults] # Envoy still sends requests when no pod is ready
+  recorded: [engine-is-not-ready] # Envoy still sends requests when no pod is ready
   active:
     - '{__name__=~"fdb_(data_|least|system|backup|dr).+"} = absent'
     - '{__name__=~"fdb_database_available|.*probe_success"} = 0'
@@ -87,9 +87,9 @@ database outage: # both regions notice it, with many alerts
     - FoundationDBReadBudgetBurn
     - FoundationDBUnavailable
     - FoundationDBWriteBudgetBurn
-    - GatewayErrors
     - PublicEndpointDown
     - ServiceDown
+    - ServiceUnavailable
   panels:
     fleet/Public name answers: "== 0"
     services/Failed requests: "== 1"
@@ -163,6 +163,9 @@ engine's own limiter answers 429:
 clients give up before the deadline:
   duration: 15m
   recorded: [100% control-hangs]
+  active: # without the probe's requests, which wait for it
+    - '{envoy_response_code="504"} = 0'
+    - '{envoy_response_code_class="5"} = 0'
   page: ControlAvailabilityBudgetBurn
   within: 5m
 clients leave while a scanner is refused:
