@@ -98,7 +98,7 @@ engine hangs:
   recorded: [engine-hangs]
   page: EngineAvailabilityBudgetBurn
   within: 5m
-  warnings: [ChecksFailing, EngineLatencyBudgetBurn, ServiceUnavailable]
+  warnings: [ChecksFailing, ServiceUnavailable] # Envoy measures no latency for a request that times out
 control refuses:
   duration: 15m
   recorded: [control-refuses]
