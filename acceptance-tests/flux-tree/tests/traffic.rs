@@ -157,6 +157,19 @@ fn the_probe_can_reach_every_canary_before_clients_do() {
     }
 }
 
+/// A proxy can get a new rule before its backends, and then answers 500 (ADR 0134).
+#[test]
+#[ignore = "needs flux-oracle"]
+fn a_release_only_changes_the_weights_of_its_route() {
+    let canaries = of_kind(built_objects(), "prod-nyc1", "Canary");
+    assert!(!canaries.is_empty());
+    for canary in canaries {
+        for option in ["sessionAffinity", "mirror"] {
+            assert!(canary["spec"]["analysis"][option].is_null(), "{option}");
+        }
+    }
+}
+
 /// By default, Flux waits while such an object is unhealthy, however long it has been installed.
 #[test]
 #[ignore = "needs flux-oracle"]

@@ -73,7 +73,6 @@ impl Control {
     }
 
     fn user_of(&self, request: &Request) -> Option<u64> {
-        // A canary of the dashboard adds its own cookies.
         let mut cookies = request.header("cookie")?.split("; ");
         let session = cookies.find_map(|cookie| cookie.strip_prefix("infera_session="))?;
         self.sessions.get(&session.parse().ok()?).copied()

@@ -21,6 +21,8 @@ spec:
       - uri: { prefix: /control/v1 }
       - uri: { exact: /.well-known/jwks.json }
   analysis:
+    stepWeight: 10
+    maxWeight: 50
     metrics:
       - name: success-percentage
         templateRef:

@@ -19,11 +19,9 @@ spec:
     match:
       - uri: { prefix: / }
   analysis:
-    # A page loads scripts that exist only in the version that served it.
-    sessionAffinity:
-      cookieName: dashboard-canary
-      primaryCookieName: dashboard-primary
-      maxAge: 1800
+    # Blue/green, because a page loads scripts that exist only in the version that served it. `sessionAffinity` would lose
+    # requests (ADR 0134).
+    iterations: 4
     metrics:
       - name: success-percentage
         templateRef:

@@ -16,8 +16,6 @@ spec:
         sectionName: https
   analysis:
     interval: 1m
-    stepWeight: 10
-    maxWeight: 50
     threshold: 5
     # By default, one unready pod of the promoted version keeps its fix from starting. A promotion still waits for its rollout.
     primaryReadyThreshold: 0

@@ -21,6 +21,8 @@ spec:
       - uri: { prefix: /access/v1 }
       - uri: { exact: /.well-known/authzen-configuration }
   analysis:
+    stepWeight: 10
+    maxWeight: 50
     metrics:
       - name: success-percentage
         templateRef:
