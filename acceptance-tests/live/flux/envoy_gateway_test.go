@@ -42,8 +42,11 @@ func (c *cluster) programGateway(gateway object) error {
 	c.note("Envoy Gateway", "its certificates, the proxies of a Gateway, and the references of listeners and routes")
 	settings := c.get(proxyKind, parameters.text("namespace"), parameters.text("name")).at("spec", "provider", "kubernetes", "envoyDeployment")
 	labels := merged(settings.at("pod", "labels"), object{"app.kubernetes.io/name": "envoy", "gateway.envoyproxy.io/owning-gateway-name": gateway.name()})
+	// From internal/infrastructure/kubernetes/proxy/resource.go in Envoy Gateway.
+	readiness := object{"httpGet": object{"path": "/ready", "port": 19003}}
+	envoy := object{"name": "envoy", "image": "docker.io/envoyproxy/envoy", "readinessProbe": readiness}
 	pod := restrictedPod(labels,
-		merged(object{"name": "envoy", "image": "docker.io/envoyproxy/envoy"}, pick(settings.at("container"), "image", "resources", "securityContext")),
+		merged(envoy, pick(settings.at("container"), "image", "resources", "securityContext")),
 		object{"name": "shutdown-manager", "image": "docker.io/envoyproxy/gateway", "resources": object{"requests": object{"cpu": "10m", "memory": "32Mi"}}})
 	pod = merged(pod, object{"spec": pick(settings.at("pod"), append(placement, "securityContext")...)})
 	deployment := newWorkload("Deployment", gateway.namespace(), cmp.Or(settings.text("name"), "envoy"), max(1, settings.number("replicas")), pod)
