@@ -115,6 +115,7 @@ policy hangs:
   recorded: [policy-hangs]
   page: ChecksFailing
   within: 5m
+  warnings: [EngineAvailabilityBudgetBurn]
 certificate is invalid:
   duration: 15m
   recorded: [certificate-is-invalid]
