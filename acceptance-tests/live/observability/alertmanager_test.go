@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/alertmanager/alert"
 	"github.com/prometheus/alertmanager/config"
 	"github.com/prometheus/alertmanager/config/receiver"
 	"github.com/prometheus/alertmanager/dispatch"
@@ -23,7 +22,6 @@ import (
 	"github.com/prometheus/alertmanager/timeinterval"
 	"github.com/prometheus/client_golang/prometheus"
 	commonconfig "github.com/prometheus/common/config"
-	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/assert"
 	"sigs.k8s.io/yaml"
 )
@@ -70,26 +68,6 @@ func startAlertmanager(t *testing.T, file string, registry *prometheus.Registry)
 		alerts.Close()
 	})
 	return alerts
-}
-
-// Prometheus repeats a resolved alert for 15 minutes (`resolvedRetention`), and each group of rules does so at its own time.
-func TestAnEarlierIncidentDoesNotDelayAPage(t *testing.T) {
-	for _, incident := range []model.LabelValue{"serving", "disk"} {
-		sent := sentAlerts{}
-		send := func(name model.LabelValue, now, start, end time.Time) {
-			labels := model.LabelSet{"alertname": name, "severity": "critical", "incident": incident}
-			message := &alert.Alert{UpdatedAt: now, Alert: model.Alert{Labels: labels, StartsAt: start, EndsAt: end}}
-			sent[now.Unix()] = append(sent[now.Unix()], message)
-		}
-		// The test ends before the heartbeat is missed.
-		repair := onset.Add(-10 * time.Minute)
-		outage := repair.Add(2 * time.Minute)
-		for now := repair; now.Before(outage); now = now.Add(20 * time.Second) {
-			send("Earlier", now, repair.Add(-time.Hour), repair)
-		}
-		send("Later", outage, outage, onset)
-		assert.Len(t, deliver(t, map[string]sentAlerts{active: sent}, outage.Add(time.Minute)).pages, 1, incident)
-	}
 }
 
 func TestRoutes(t *testing.T) {

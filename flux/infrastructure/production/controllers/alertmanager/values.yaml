@@ -69,13 +69,10 @@ spec:
             - receiver: page
               matchers: ['severity = "critical"', 'incident =~ "serving|replication|database-ca"']
               group_by: [environment, incident]
-              # Prometheus repeats resolved alerts for 15 minutes, which keeps their group. The next outage waits for this interval.
-              group_interval: 30s
               repeat_interval: 30m # reopens it if only the other region has resolved it
             - receiver: page
               matchers: ['severity = "critical"']
               group_by: [cluster, incident]
-              group_interval: 30s
               repeat_interval: 4h
         # A cause mutes its effects. Nothing mutes failing requests or a full disk.
         inhibit_rules:
