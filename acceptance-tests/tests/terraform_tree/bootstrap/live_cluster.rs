@@ -85,11 +85,14 @@ impl LiveCluster {
             }
         });
 
-        // Only for a cluster for which the real provider issues one.
+        // Only for a cluster for which the real provider issues one. With `--json`, it writes the
+        // user's file instead of printing a kubeconfig.
         let real = test_support::built("terraform-provider-inferadb");
         laptop.install_provider(&format!(
-            "if [ \"$1\" = kubeconfig ]; then {} \"$@\" > /dev/null && exec cat {kubeconfig}; \
-             exit 1; fi",
+            "case $* in
+               *--json*) ;;
+               kubeconfig*) {} \"$@\" > /dev/null && exec cat {kubeconfig}; exit 1 ;;
+             esac",
             real.display()
         ));
         let chart = laptop.home().join("chart");
