@@ -51,10 +51,12 @@ pub(super) fn flux_live(sh: &Shell) -> Result<()> {
         return Ok(run(root, &clusters)?);
     }
     run(root, "dev-local trial-nyc1 prod-nyc1")?;
-    Ok(run(
-        test_support::clouds::copy().path(),
-        "prod-sfo1 staging-nyc1",
-    )?)
+    let copy = test_support::clouds::copy();
+    // The suite reads the nodes and their patches from these.
+    for folder in ["docs", "environments", "terraform"] {
+        std::os::unix::fs::symlink(root.join(folder), copy.path().join(folder))?;
+    }
+    Ok(run(copy.path(), "prod-sfo1 staging-nyc1")?)
 }
 
 /// The scenarios mostly wait, so each of their two groups gets its own cluster.
