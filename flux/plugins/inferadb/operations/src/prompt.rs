@@ -59,17 +59,15 @@ fn terminal() -> std::io::Result<Term> {
     Ok(Term::read_write_pair(std::io::stdin(), device))
 }
 
+/// Returns whether the answer is yes. The default is no.
+pub(crate) async fn ask_yes_or_no(question: &str) -> Result<bool> {
+    let answer = ask(&format!("{question} [y/N]"), "--yes").await?;
+    Ok(matches!(answer.to_lowercase().as_str(), "y" | "yes"))
+}
+
 /// Asks for approval, and fails without it. `is_approved` is the option `--yes`.
 pub async fn confirm(question: &str, is_approved: bool) -> Result<()> {
-    if is_approved
-        || matches!(
-            ask(&format!("{question} [y/N]"), "--yes")
-                .await?
-                .to_lowercase()
-                .as_str(),
-            "y" | "yes"
-        )
-    {
+    if is_approved || ask_yes_or_no(question).await? {
         Ok(())
     } else {
         Err(Error::new("cancelled").next("Nothing was changed."))

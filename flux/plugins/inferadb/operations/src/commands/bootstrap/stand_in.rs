@@ -33,8 +33,7 @@ pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
     if run.args.yes || run.args.dry_run || !std::io::stdin().is_terminal() {
         return Ok(false);
     }
-    let answer = prompt::ask("Do that now? [y/N]", "--yes").await?;
-    if !matches!(answer.to_lowercase().as_str(), "y" | "yes") {
+    if !prompt::ask_yes_or_no("Do that now?").await? {
         return Ok(false);
     }
     let root = deployment.fleet.root.clone();
