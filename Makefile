@@ -89,10 +89,18 @@ drill-programs:
 	@mkdir -p .build/drill
 	cp .build/bin/helm target/debug/terraform-provider-inferadb target/debug/flux-inferadb .build/drill
 
-bench: ## Measure the speed of the provider and the Flux plugin; the first build takes half an hour
-	@$(XTASK) tools --optimized kustomize kubectl flate terraform-provider-time machinery
-	$(BUILD) --release --bins
-	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --bench '*'
+BENCH := startup configs upgrade scale fleet
+PEERS_startup := terraform-provider-time
+PEERS_configs := machinery
+PEERS_fleet := kustomize kubectl flate
+PEERS = $(strip $(foreach name,$(BENCH),$(PEERS_$(name))))
+# `startup` measures the provider as it is released, and `upgrade` runs on AWS. The others need no cloud's SDK.
+BENCH_FEATURES = $(if $(filter startup upgrade,$(BENCH)),,--no-default-features --features terraform-provider-inferadb/digitalocean)
+
+bench: ## Measure the speed of the provider and the Flux plugin; the first build takes half an hour (BENCH=scale runs one)
+	@$(if $(PEERS),$(XTASK) tools --optimized $(PEERS))
+	$(if $(filter startup upgrade scale,$(BENCH)),$(BUILD) --release $(BENCH_FEATURES) --bin terraform-provider-inferadb)
+	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --no-fail-fast $(BENCH_FEATURES) $(addprefix --bench=,$(BENCH))
 
 release: ## Package both programs for this platform, the modules and the GitOps tree into .build/release
 	@$(XTASK) release build
