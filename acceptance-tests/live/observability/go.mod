@@ -110,6 +110,7 @@ require (
 	github.com/go-openapi/swag/cmdutils v0.28.0 // indirect
 	github.com/go-openapi/swag/conv v0.28.0 // indirect
 	github.com/go-openapi/swag/fileutils v0.28.0 // indirect
+	github.com/go-openapi/swag/jsonname v0.26.1 // indirect
 	github.com/go-openapi/swag/jsonutils v0.28.0 // indirect
 	github.com/go-openapi/swag/loading v0.28.0 // indirect
 	github.com/go-openapi/swag/mangling v0.28.0 // indirect
@@ -311,4 +312,35 @@ require (
 	sigs.k8s.io/json v0.0.0-20250730193827-2d320260d730 // indirect
 	sigs.k8s.io/randfill v1.0.0 // indirect
 	sigs.k8s.io/structured-merge-diff/v6 v6.3.3 // indirect
+)
+
+// As in ../../tools/kubernetes/go.mod. Otherwise, Go would compile Kubernetes' client again.
+replace (
+	github.com/go-logr/logr => github.com/go-logr/logr v1.4.3
+	github.com/go-openapi/jsonpointer => github.com/go-openapi/jsonpointer v0.23.1
+	github.com/go-openapi/jsonreference => github.com/go-openapi/jsonreference v0.21.6
+	github.com/go-openapi/swag => github.com/go-openapi/swag v0.26.1
+	github.com/go-openapi/swag/cmdutils => github.com/go-openapi/swag/cmdutils v0.26.1
+	github.com/go-openapi/swag/conv => github.com/go-openapi/swag/conv v0.27.0
+	github.com/go-openapi/swag/fileutils => github.com/go-openapi/swag/fileutils v0.26.1
+	github.com/go-openapi/swag/jsonutils => github.com/go-openapi/swag/jsonutils v0.26.1
+	github.com/go-openapi/swag/loading => github.com/go-openapi/swag/loading v0.26.1
+	github.com/go-openapi/swag/mangling => github.com/go-openapi/swag/mangling v0.26.1
+	github.com/go-openapi/swag/netutils => github.com/go-openapi/swag/netutils v0.26.1
+	github.com/go-openapi/swag/stringutils => github.com/go-openapi/swag/stringutils v0.26.1
+	github.com/go-openapi/swag/typeutils => github.com/go-openapi/swag/typeutils v0.27.0
+	github.com/go-openapi/swag/yamlutils => github.com/go-openapi/swag/yamlutils v0.26.1
+	github.com/google/gnostic-models => github.com/google/gnostic-models v0.7.0
+	go.yaml.in/yaml/v2 => go.yaml.in/yaml/v2 v2.4.3
+	go.yaml.in/yaml/v3 => go.yaml.in/yaml/v3 v3.0.4
+	k8s.io/kube-openapi => k8s.io/kube-openapi v0.0.0-20260317180543-43fb72c5454a
+)
+
+// As in ../flux/go.mod. Newer versions do not compile with those above.
+replace (
+	github.com/go-openapi/analysis => github.com/go-openapi/analysis v0.25.2
+	github.com/go-openapi/loads => github.com/go-openapi/loads v0.23.3
+	github.com/go-openapi/runtime => github.com/go-openapi/runtime v0.32.3
+	github.com/go-openapi/spec => github.com/go-openapi/spec v0.22.5
+	github.com/go-openapi/validate => github.com/go-openapi/validate v0.25.3
 )

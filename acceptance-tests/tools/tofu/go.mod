@@ -272,3 +272,6 @@ require (
 replace github.com/hashicorp/hcl/v2 v2.20.1 => github.com/opentofu/hcl/v2 v2.20.2-0.20251021132045-587d123c2828
 
 tool github.com/opentofu/opentofu/cmd/tofu
+
+// As in ../kubernetes/go.mod. Otherwise, Go would compile Kubernetes' client again.
+replace go.yaml.in/yaml/v3 => go.yaml.in/yaml/v3 v3.0.4
