@@ -12,7 +12,7 @@ use super::needs::{self, BASIC_TOOLS};
 use super::nextest::{self, Test};
 use super::selection::Selection;
 use super::services::Services;
-use super::suites::{Content, Suite};
+use super::suites::{Content, Suite, suite_of};
 use crate::cargo::Build;
 use crate::report::Report;
 
@@ -76,20 +76,31 @@ impl<'a> Runner<'a> {
         // Each suite asks for its tools again, and reports the errors.
         provide_in_background(sh, &needs.flat_map(needs::tools_of).collect::<Vec<_>>());
 
-        for suite in selection.suites() {
-            let build = suite.build(&selection.tests(suite, &inventory.tests));
+        // Neighboring suites of Rust tests share one run. The tests that mostly wait then leave the
+        // cores to others, and no core is idle at the end of each suite.
+        let suites: Vec<&Suite> = selection.suites().collect();
+        for group in suites.chunk_by(|one, next| one.has_rust_tests() && next.has_rust_tests()) {
+            let build = group
+                .iter()
+                .map(|suite| suite.build(&selection.tests(suite, &inventory.tests)))
+                .fold(Build::WithoutSdks, Build::max);
             if build > inventory.build {
                 inventory = self.report.step("build with all clouds", || {
                     build.compile(sh, TARGETS)?;
                     Inventory::of(sh, build)
                 })?;
             }
-            match suite.content {
-                Content::RustTests => {
-                    self.rust_tests(suite, build, selection.tests(suite, &inventory.tests));
+            let mut pool = Vec::new();
+            for suite in group {
+                match suite.content {
+                    Content::RustTests => {
+                        let tests = selection.tests(suite, &inventory.tests);
+                        pool.extend(self.runnable(suite, tests));
+                    }
+                    Content::Check { needs, run } => self.check(suite.name, needs, run),
                 }
-                Content::Check { needs, run } => self.check(suite.name, needs, run),
             }
+            self.rust_tests(build, &pool);
         }
         Some(inventory)
     }
@@ -120,11 +131,9 @@ impl<'a> Runner<'a> {
         }
     }
 
-    fn rust_tests(&mut self, suite: &Suite, build: Build, mut tests: Vec<&Test>) {
-        let title = |count: usize| match count {
-            1 => format!("{}, 1 test", suite.name),
-            _ => format!("{}, {count} tests", suite.name),
-        };
+    /// Gets what a suite's tests need. Reports and leaves out those that have passed or cannot run.
+    fn runnable<'t>(&mut self, suite: &Suite, mut tests: Vec<&'t Test>) -> Vec<&'t Test> {
+        let title = |count| title(suite.name, count);
         if tests.is_empty() && self.selection.patterns.is_empty() {
             self.report.not_run(suite.name, "no test belongs to it");
         }
@@ -139,28 +148,44 @@ impl<'a> Runner<'a> {
                 self.report.not_run(&title(count), &format!("needs {need}"));
             }
         }
+        tests
+    }
+
+    fn rust_tests(&mut self, build: Build, tests: &[&Test]) {
         if tests.is_empty() {
             return;
         }
-        self.report.step(&title(tests.len()), || {
-            // Both builds put their provider at the same path.
-            build.compile(self.sh, &["--bins", "--quiet"])?;
-            let services = Services::start(self.sh, &needs_of(suite, &tests))?;
-            nextest::run(self.sh, build, &tests, &services.env, |id| {
-                self.journal.record(id)
-            })
-        });
+        let mut suites: Vec<&str> = tests.iter().filter_map(|test| suite_of(test)).collect();
+        suites.dedup();
+        self.report
+            .step(&title(&suites.join(", "), tests.len()), || {
+                // Both builds put their provider at the same path.
+                build.compile(self.sh, &["--bins", "--quiet"])?;
+                let services = Services::start(self.sh, &needs_of_tests(tests))?;
+                nextest::run(self.sh, build, tests, &services.env, |id| {
+                    self.journal.record(id)
+                })
+            });
+    }
+}
+
+fn title(suites: &str, count: usize) -> String {
+    match count {
+        1 => format!("{suites}, 1 test"),
+        _ => format!("{suites}, {count} tests"),
     }
 }
 
 fn needs_of<'t>(suite: &Suite, tests: &[&'t Test]) -> BTreeSet<&'t str> {
     match suite.content {
         Content::Check { needs, .. } => needs.iter().copied().collect(),
-        Content::RustTests => {
-            let needs = tests.iter().flat_map(|test| &test.declaration.needs);
-            needs.map(String::as_str).collect()
-        }
+        Content::RustTests => needs_of_tests(tests),
     }
+}
+
+fn needs_of_tests<'t>(tests: &[&'t Test]) -> BTreeSet<&'t str> {
+    let needs = tests.iter().flat_map(|test| &test.declaration.needs);
+    needs.map(String::as_str).collect()
 }
 
 /// Neither Cargo nor the tests keep all cores busy, so Go compiles beside them, at a low priority.
@@ -187,8 +212,8 @@ mod tests {
 
         let mut runner = Runner::new(&sh, &selection, &mut report, &mut journal);
         runner.check("images", &["docker"], |_| panic!("it cannot run"));
-        runner.rust_tests(&SUITES[0], Build::WithoutSdks, vec![&test]);
-        runner.rust_tests(&SUITES[0], Build::WithoutSdks, Vec::new());
+        assert!(runner.runnable(&SUITES[0], vec![&test]).is_empty());
+        runner.runnable(&SUITES[0], Vec::new());
 
         let expected = "── summary\n\
                         NOT RUN  images: needs docker\n\

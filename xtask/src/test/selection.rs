@@ -3,7 +3,7 @@
 use clap::builder::PossibleValuesParser;
 
 use super::nextest::Test;
-use super::suites::{Content, SUITES, Suite, Tier, suite_of};
+use super::suites::{SUITES, Suite, Tier, suite_of};
 
 #[derive(clap::Args, Default)]
 pub(crate) struct Selection {
@@ -84,8 +84,7 @@ impl Selection {
                 self.suite.iter().any(|name| name == suite.name)
             }
         });
-        selected
-            .filter(|suite| self.patterns.is_empty() || matches!(suite.content, Content::RustTests))
+        selected.filter(|suite| self.patterns.is_empty() || suite.has_rust_tests())
     }
 
     pub(super) fn tests<'t>(&self, suite: &Suite, all: &'t [Test]) -> Vec<&'t Test> {

@@ -239,6 +239,10 @@ pub(super) fn suite_of(test: &Test) -> Option<&'static str> {
 }
 
 impl Suite {
+    pub(super) fn has_rust_tests(&self) -> bool {
+        matches!(self.content, Content::RustTests)
+    }
+
     /// Returns the smallest build for this suite. `tests` are those of [`Build::WithoutSdks`].
     pub(super) fn build(&self, tests: &[&Test]) -> Build {
         let has_sdk_crate = SDK_CRATES.iter().any(|(_, suite)| *suite == self.name);
@@ -287,9 +291,7 @@ mod tests {
             .chain(&SDK_CRATES)
             .map(|(_, suite)| *suite);
         let assigned = by_table.chain(["main", "model-traces", "other-tools", "slow"]);
-        let existing = SUITES
-            .iter()
-            .filter(|suite| matches!(suite.content, Content::RustTests));
+        let existing = SUITES.iter().filter(|suite| suite.has_rust_tests());
         assert_eq!(
             assigned.collect::<BTreeSet<_>>(),
             existing.map(|suite| suite.name).collect()
