@@ -6,20 +6,22 @@ set -euo pipefail
 # has the name would decide what runs with your credentials.
 published_version=''
 published_releases=''
+published_key=''
 
 usage() {
   cat <<'TEXT'
 Installs flux-inferadb and terraform-provider-inferadb next to the releases that you already have. Links them into one directory,
-and the provider also into ~/.terraform.d, where Terraform and OpenTofu find it. Downloads the release and verifies its checksums.
+and the provider also into ~/.terraform.d, where Terraform and OpenTofu find it. Downloads the release and verifies its signature.
 In a checkout whose version has no release for this machine, builds the programs with Rust.
 
 usage: install.sh [DIRECTORY]    default: $FLUXCD_PLUGINS or ~/.fluxcd/plugins
 
 environment variables:
-  FROM               `source` builds even if there is a release, and `release` never builds
-  CLOUDS             clouds that a built provider supports: aws, digitalocean, docker, gcp. Default: `aws,docker`
-  INFERADB_HOME      where the releases are kept. Default: ~/.local/share/inferadb
-  INFERADB_RELEASES  where releases are published, such as https://github.com/OWNER/REPOSITORY/releases/download
+  FROM                  `source` builds even if there is a release, and `release` never builds
+  CLOUDS                clouds that a built provider supports: aws, digitalocean, docker, gcp. Default: `aws,docker`
+  INFERADB_HOME         where the releases are kept. Default: ~/.local/share/inferadb
+  INFERADB_RELEASES     where releases are published, such as https://github.com/OWNER/REPOSITORY/releases/download
+  INFERADB_SIGNING_KEY  file with the public GnuPG key of these releases, in ASCII armor
 TEXT
 }
 
@@ -41,6 +43,10 @@ if [ -z "$releases" ]; then
   [ "$from" != release ] || fail 'No release is published yet. Set INFERADB_RELEASES to your own, or build with FROM=source.'
   from=source
 fi
+key=$published_key
+if [ -n "${INFERADB_SIGNING_KEY:-}" ]; then
+  key=$(cat "$INFERADB_SIGNING_KEY") || fail 'Cannot read INFERADB_SIGNING_KEY. Set it to the path of a public key.'
+fi
 store=${INFERADB_HOME:-$HOME/.local/share/inferadb}/releases
 mkdir -p "$directory" "$store"
 directory=$(cd "$directory" && pwd)
@@ -53,6 +59,7 @@ if [ -n "$published_version" ]; then
 else
   cd "$(dirname "$0")/.."
   version=$(sed -n '/^version = "/ { s/^[^"]*"\(.*\)"$/\1/p; q; }' Cargo.toml)
+  [ -n "$key" ] || [ ! -f provider/package/signing-key.asc ] || key=$(cat provider/package/signing-key.asc)
 fi
 # What an environment pins: the version of a download, or the commit of a build.
 release=$version
@@ -83,6 +90,24 @@ sha256() { # FILE
   if command -v sha256sum >/dev/null; then sha256sum; else shasum --algorithm 256; fi <"$1" | cut -d ' ' -f 1
 }
 
+# The checksums come from the same server as the programs, so only their signature shows who made them.
+verify() { # URL_OF_CHECKSUMS
+  [ -n "$key" ] || fail 'No key can verify this release. Set INFERADB_SIGNING_KEY to its public key, or build with FROM=source.'
+  # Debian has either of them without the other.
+  local verifier=(gpgv)
+  command -v gpgv >/dev/null || verifier=(gpg --batch --no-default-keyring --no-autostart)
+  require "${verifier[0]}"
+  fetch "$1.sig" "$work/signature" || fail "$1 has no signature, so nothing was installed. Report it."
+  # gpgv reads only binary keys. In ASCII armor, they are the lines of Base64 (RFC 9580, section 6.2).
+  tr -d '\r' <<<"$key" | grep -E '^[A-Za-z0-9+/]+=*$' | base64 --decode >"$work/key.gpg" ||
+    fail 'The signing key is not in ASCII armor. Write it with "gpg --armor --export".'
+  verifier+=(--homedir "$work" --keyring "$work/key.gpg")
+  [ "${verifier[0]}" = gpgv ] || verifier+=(--verify)
+  "${verifier[@]}" "$work/signature" "$work/checksums" 2>"$work/verifier.log" ||
+    fail "$1 is not signed with the key of the releases, so nothing was installed. Report it.
+$(cat "$work/verifier.log")"
+}
+
 # The names are those of xtask/src/release. Returns 1 if the program has no release for this platform.
 download() { # PROGRAM
   local checksums=checksums.txt archive=$1_${version}_$platform.tar.gz
@@ -92,6 +117,7 @@ download() { # PROGRAM
   local url=${releases%/}/v$version expected
   fetch "$url/$1_${version}_$checksums" "$work/checksums" || return 1
   grep -Eq '^[0-9a-f]{64}  ' "$work/checksums" || fail "$url/$1_${version}_$checksums has no checksums. Check your proxy."
+  verify "$url/$1_${version}_$checksums"
   expected=$(awk -v name="$archive" '$2 == name { print $1 }' "$work/checksums")
   [ -n "$expected" ] || return 1
 

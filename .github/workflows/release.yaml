@@ -33,9 +33,9 @@ jobs:
           path: .build/programs
           include-hidden-files: true
 
-  # Build scripts and Trivy run here, without the signing key.
-  packaging:
-    if: github.repository == 'inferadb/deploy'
+  # xtask, build scripts and Trivy run here, without the signing key.
+  package:
+    needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
@@ -47,15 +47,57 @@ jobs:
           version: v0.72.0
       - run: make sbom
       - run: cargo build --locked --package xtask && mkdir .build/packaging && cp target/debug/xtask .build/sbom.cdx.json .build/packaging
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          pattern: programs-*
+          merge-multiple: true
+          path: .build/programs
+      - run: scripts/github.sh previous-catalog .build/previous.yaml
+        if: github.event_name == 'push' # the catalog may already have the version of a dry run
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - run: .build/packaging/xtask release package ${TAG:+--tag "$TAG"} ${PREVIOUS:+--previous "$PREVIOUS"}
+        env:
+          TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
+          PREVIOUS: ${{ hashFiles('.build/previous.yaml') && '.build/previous.yaml' || '' }}
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: packaging
           path: .build/packaging
           include-hidden-files: true
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: unsigned
+          path: .build/release
+          include-hidden-files: true
+
+  # Only this job gets the signing key, and it runs nothing that was compiled for the release.
+  sign:
+    needs: package
+    if: github.event_name == 'push'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    environment: release
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: unsigned
+          path: .build/release
+      - run: gpg --batch --import <<<"$GPG_PRIVATE_KEY"
+        env:
+          GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
+      - run: scripts/sign-release.sh
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: signed
+          path: .build/release
+          include-hidden-files: true
 
   publish:
-    needs: [build, packaging]
-    if: github.event_name == 'push'
+    needs: sign
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     environment: release
@@ -71,24 +113,13 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
-          pattern: programs-*
-          merge-multiple: true
-          path: .build/programs
+          name: signed
+          path: .build/release
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: packaging
           path: .build/packaging
       - run: chmod +x .build/packaging/xtask && cp .build/packaging/sbom.cdx.json .build
-      - run: scripts/github.sh previous-catalog .build/previous.yaml
-        env:
-          GH_TOKEN: ${{ github.token }}
-      - run: gpg --batch --import <<<"$GPG_PRIVATE_KEY"
-        env:
-          GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
-      - run: .build/packaging/xtask release package --tag "$TAG" --key "$GPG_FINGERPRINT" ${PREVIOUS:+--previous "$PREVIOUS"}
-        env:
-          GPG_FINGERPRINT: ${{ vars.GPG_FINGERPRINT }}
-          PREVIOUS: ${{ hashFiles('.build/previous.yaml') && '.build/previous.yaml' || '' }}
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
         with:
           cosign-release: v3.1.2

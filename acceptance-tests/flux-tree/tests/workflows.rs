@@ -138,6 +138,22 @@ fn credentials_reach_only_reviewed_code() {
     }
 }
 
+/// Otherwise, a dependency of xtask could read the key.
+#[test]
+fn the_job_with_the_signing_key_runs_only_gpg() {
+    let mut jobs = jobs();
+    jobs.retain(|(_, _, job)| job.to_string().contains("secrets.GPG_PRIVATE_KEY"));
+    assert_eq!(jobs.len(), 1);
+    for step in jobs[0].2["steps"].as_array().unwrap() {
+        let text = step["run"].as_str().or(step["uses"].as_str()).unwrap();
+        let allowed = ["actions/", "gpg ", "scripts/sign-release.sh"];
+        assert!(
+            allowed.iter().any(|start| text.starts_with(start)),
+            "{step}"
+        );
+    }
+}
+
 #[test]
 fn actions_are_pinned_by_commit() {
     let pinned = Regex::new(r"^\./|@[0-9a-f]{40}$").unwrap();

@@ -1,5 +1,7 @@
 //! What lets people install and pin a release without a checkout.
 
+use std::path::Path;
+
 use anyhow::{Result, ensure};
 use serde_json::json;
 use xshell::{Shell, cmd};
@@ -7,12 +9,30 @@ use xshell::{Shell, cmd};
 use super::artifact;
 use super::names::{TAG, VERSION};
 
+/// Reads the key for the installer. Returns `None` if the file does not exist.
+pub(super) fn public_key(shell: &Shell, file: &Path) -> Result<Option<String>> {
+    if !shell.path_exists(file) {
+        return Ok(None);
+    }
+    let key = String::from_utf8_lossy(&shell.read_binary_file(file)?).into_owned();
+    // The script is published, and has the key in single quotes.
+    ensure!(
+        key.starts_with("-----BEGIN PGP PUBLIC KEY BLOCK-----")
+            && !key.contains("PRIVATE KEY")
+            && !key.contains('\''),
+        "{} is not a public key. Write it with `gpg --armor --export FINGERPRINT`.",
+        file.display()
+    );
+    Ok(Some(key))
+}
+
 /// Returns `install.sh` for this version.
-pub(super) fn script(shell: &Shell, repository: &str) -> Result<String> {
+pub(super) fn script(shell: &Shell, repository: &str, public_key: Option<&str>) -> Result<String> {
     let mut script = shell.read_file("scripts/install.sh")?;
     for (name, value) in [
         ("published_version", VERSION),
         ("published_releases", &downloads(repository)),
+        ("published_key", public_key.unwrap_or_default()),
     ] {
         let start = format!("{name}=");
         ensure!(

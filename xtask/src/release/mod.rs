@@ -9,7 +9,6 @@ mod names;
 mod package;
 mod platform;
 mod publish;
-mod signature;
 
 use anyhow::Result;
 use xshell::Shell;

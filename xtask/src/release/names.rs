@@ -11,12 +11,20 @@ pub(super) const PLUGIN: &str = "flux-inferadb";
 
 pub(super) const REPOSITORY: &str = "inferadb/deploy";
 
+/// The public key of all releases.
+pub(super) const SIGNING_KEY: &str = "provider/package/signing-key.asc";
+
 pub(super) const PROGRAMS_FOLDER: &str = ".build/programs";
 pub(super) const RELEASE_FOLDER: &str = ".build/release";
 
 /// The checksums of the provider. Their signature has the same name with `.sig`.
 pub(super) fn provider_checksums() -> String {
     format!("{PROVIDER}_{VERSION}_SHA256SUMS")
+}
+
+/// The checksums of the plugin and the installer, which are signed in the same way.
+pub(super) fn plugin_checksums() -> String {
+    format!("{PLUGIN}_{VERSION}_checksums.txt")
 }
 
 /// The programs report the version in `Cargo.toml`, so a release cannot have another one.

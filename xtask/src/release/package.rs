@@ -11,11 +11,11 @@ use xshell::Shell;
 
 use super::archive::{self, Entry};
 use super::catalog::{self, Download, Release};
+use super::installer;
 use super::names::{
-    self, PLUGIN, PROGRAMS_FOLDER, PROVIDER, RELEASE_FOLDER, REPOSITORY, TAG, VERSION,
+    self, PLUGIN, PROGRAMS_FOLDER, PROVIDER, RELEASE_FOLDER, REPOSITORY, SIGNING_KEY, TAG, VERSION,
 };
 use super::platform::Platform;
-use super::{installer, signature};
 
 const REGISTRY_MANIFEST: &str =
     "{\"version\": 1, \"metadata\": {\"protocol_versions\": [\"5.0\"]}}\n";
@@ -32,10 +32,9 @@ pub(super) struct Args {
     /// Where the release goes. Its folders `provider` and `plugin` are replaced
     #[arg(long, value_name = "FOLDER", default_value = RELEASE_FOLDER)]
     release: PathBuf,
-    /// The GnuPG key that signs the provider's checksums. The registries refuse a release without a
-    /// signature
-    #[arg(long, value_name = "FINGERPRINT")]
-    key: Option<String>,
+    /// The public GnuPG key with which the installer verifies the release, in ASCII armor
+    #[arg(long, value_name = "FILE", default_value = SIGNING_KEY)]
+    public_key: PathBuf,
     /// The plugin's manifest from the previous release. The new manifest includes its versions
     #[arg(long, value_name = "FILE")]
     previous: Option<PathBuf>,
@@ -63,9 +62,7 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
         "`--repository` is `{}`. Use an https:// URL without a slash at the end.",
         args.repository
     );
-    if let Some(key) = &args.key {
-        signature::check_key(shell, key)?;
-    }
+    let public_key = installer::public_key(shell, &args.public_key)?;
     let earlier = match &args.previous {
         Some(file) => {
             catalog::earlier_releases(&shell.read_binary_file(file)?).with_context(|| {
@@ -87,7 +84,14 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
 
     // Nothing is written until both are complete.
     let provider = provider(shell, args, &platforms, license)?;
-    let plugin = plugin(shell, args, &platforms, license, earlier)?;
+    let plugin = plugin(
+        shell,
+        args,
+        &platforms,
+        license,
+        earlier,
+        public_key.as_deref(),
+    )?;
     for (folder, files) in [("provider", provider), ("plugin", plugin)] {
         let folder = args.release.join(folder);
         shell.remove_path(&folder)?;
@@ -96,10 +100,11 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
             println!("{}", folder.join(name).display());
         }
     }
-    if args.key.is_none() {
+    if public_key.is_none() {
         eprintln!(
-            "warning: The checksums are not signed, so the registries refuse this release. Pass \
-             `--key` to sign them."
+            "warning: {} does not exist, so the installer needs INFERADB_SIGNING_KEY. See \
+             docs/releasing.md.",
+            args.public_key.display()
         );
     }
     Ok(())
@@ -175,15 +180,7 @@ fn provider(
         format!("{PROVIDER}_{VERSION}_manifest.json"),
         REGISTRY_MANIFEST.into(),
     );
-    let name = names::provider_checksums();
-    let checksums = checksums(&files);
-    if let Some(key) = &args.key {
-        files.insert(
-            format!("{name}.sig"),
-            signature::sign(shell, key, &checksums)?,
-        );
-    }
-    files.insert(name, checksums);
+    files.insert(names::provider_checksums(), checksums(&files));
     Ok(files)
 }
 
@@ -193,6 +190,7 @@ fn plugin(
     platforms: &[Platform],
     license: Entry<'_>,
     earlier: Vec<Release>,
+    public_key: Option<&str>,
 ) -> Result<Files> {
     let mut files = Files::new();
     let companions = installer::companions(shell, &args.repository, &args.registry)?;
@@ -232,13 +230,10 @@ fn plugin(
         files.insert(file, content);
     }
     files.insert(
-        format!("{PLUGIN}_{VERSION}_checksums.txt"),
-        checksums(&files),
-    );
-    files.insert(
         "install.sh".to_owned(),
-        installer::script(shell, &args.repository)?.into(),
+        installer::script(shell, &args.repository, public_key)?.into(),
     );
+    files.insert(names::plugin_checksums(), checksums(&files));
     files.insert(
         "inferadb.yaml".to_owned(),
         catalog::manifest(&args.repository, downloads, earlier)?.into(),

@@ -24,11 +24,17 @@ pub(super) struct Args {
 pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     names::check_tag(&args.tag)?;
     let provider = args.release.join("provider");
-    ensure!(
-        shell.path_exists(provider.join(format!("{}.sig", names::provider_checksums()))),
-        "{} has no signature for {TAG}. Run `cargo xtask release package --key FINGERPRINT`.",
-        provider.display()
-    );
+    let plugin = args.release.join("plugin");
+    for checksums in [
+        provider.join(names::provider_checksums()),
+        plugin.join(names::plugin_checksums()),
+    ] {
+        ensure!(
+            shell.path_exists(checksums.with_added_extension("sig")),
+            "{} has no signature. Run `scripts/sign-release.sh`.",
+            checksums.display()
+        );
+    }
     ensure!(
         shell.path_exists(&args.sbom),
         "{} does not exist. Run `make sbom`.",
@@ -36,7 +42,7 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     );
     let provider = shell.read_dir(provider)?;
     let mut files = provider.clone();
-    files.extend(shell.read_dir(args.release.join("plugin"))?);
+    files.extend(shell.read_dir(plugin)?);
     files.push(args.sbom.clone());
 
     if let Some(repository) = registry_repository(&provider_address(shell)?) {

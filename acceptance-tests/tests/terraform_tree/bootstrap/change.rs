@@ -14,7 +14,7 @@ const GUIDE: &str = "changing-an-environment.md";
 const MAX_REPLICAS: &str = "get hpa -n inferadb -o jsonpath={..maxReplicas}";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, unzip"]
+#[ignore = "needs terraform, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip"]
 async fn a_plan_changes_nothing_and_a_second_clone_applies_it() {
     let mut running = Running::start(Kind::Terraform).await;
     let Running {

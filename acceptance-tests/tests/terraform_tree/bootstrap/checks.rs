@@ -30,7 +30,7 @@ async fn with_trial() -> Laptop {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
+#[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
 async fn files_and_tools() {
     let laptop = with_trial().await;
     assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap prod").await, @"unknown environment `prod`. Use one of: trial. [2]");
@@ -54,7 +54,7 @@ async fn files_and_tools() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
+#[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
 async fn credentials_account_and_quota() {
     let laptop = with_trial().await;
     assert_snapshot!(refusal(&laptop, &format!("unset AWS_ACCESS_KEY_ID; {TRIAL}")).await, @r"
@@ -91,7 +91,7 @@ async fn credentials_account_and_quota() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
+#[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
 async fn git_and_images() {
     let laptop = with_trial().await;
     assert_snapshot!(refusal(&laptop, &format!("GIT_PASSWORD= {TRIAL}")).await, @"Flux needs a token to read http://HOST/deploy.git. Set `GIT_PASSWORD` to a read-only token. [2]");
@@ -128,7 +128,7 @@ async fn git_and_images() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
+#[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
 async fn delegation_and_secrets() {
     let laptop = Laptop::without_terraform().await;
     let resolver = Resolver::start();

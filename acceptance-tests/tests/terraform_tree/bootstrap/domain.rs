@@ -157,19 +157,19 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str, region: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery, kustomize, unzip"]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery, kustomize, gpg, unzip"]
 async fn staging_waits_for_its_delegation() {
     create_and_destroy_staging(Kind::Terraform, "aws", "us-east-1").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery, kustomize, unzip"]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery, kustomize, gpg, unzip"]
 async fn staging_on_digitalocean() {
     create_and_destroy_staging(Kind::Terraform, "digitalocean", "nyc1").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, terraform-provider-aws, gcp, terraform-provider-google, helm, machinery, kustomize, unzip"]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, gcp, terraform-provider-google, helm, machinery, kustomize, gpg, unzip"]
 async fn staging_on_google() {
     create_and_destroy_staging(Kind::Terraform, "gcp", "us-east4").await;
 }

@@ -26,7 +26,7 @@ async fn stale_files(laptop: &Laptop, cluster: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, kustomize, aws, unzip"]
+#[ignore = "needs terraform, helm, kustomize, aws, gpg, unzip"]
 async fn generates_everything_from_one_file() {
     let laptop = Laptop::without_terraform().await;
     let options = "--require-signatures=false \
@@ -89,7 +89,7 @@ async fn generates_everything_from_one_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, kustomize, aws, unzip"]
+#[ignore = "needs terraform, helm, kustomize, aws, gpg, unzip"]
 async fn validate_finds_each_stale_file() {
     let laptop = Laptop::without_terraform().await;
     laptop.init("trial", "").await;
@@ -127,7 +127,7 @@ async fn validate_finds_each_stale_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
+#[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
 async fn writes_nothing_unless_all_values_are_valid() {
     let laptop = Laptop::without_terraform().await;
     let values = "--image-repository ghcr.io/example --allowed-client-cidrs 203.0.113.7/32 \
@@ -167,7 +167,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
+#[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
 async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     let laptop = Laptop::without_terraform().await;
     let refuses = async |command: &str, message: &str| {
@@ -228,7 +228,7 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, aws, kustomize, unzip"]
+#[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
 async fn enter_keeps_each_tag_and_opens_nothing() {
     let laptop = Laptop::without_terraform().await;
     let init = "flux inferadb init trial --account 123456789012 --git-url https://example.com/a.git \

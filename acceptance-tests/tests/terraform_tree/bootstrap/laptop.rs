@@ -106,7 +106,7 @@ impl Laptop {
 
         fs::create_dir(&bin).unwrap();
         symlink(Tool::find(kind).unwrap().program, bin.join(kind.program())).unwrap();
-        for tool in ["helm", "kustomize", "unzip"] {
+        for tool in ["gpg", "gpgconf", "helm", "kustomize", "unzip"] {
             symlink(program(tool), bin.join(tool)).unwrap();
         }
         laptop.install("flux", "shift; exec ~/.fluxcd/plugins/flux-inferadb \"$@\"");

@@ -334,13 +334,13 @@ async fn resume_after_each_kill(kind: Kind) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, unzip"]
+#[ignore = "needs terraform, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip"]
 async fn the_guide_works() {
     follow_the_guide(Kind::Terraform).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs tofu, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, unzip"]
+#[ignore = "slow, needs tofu, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip"]
 async fn resumes_after_a_kill_in_each_phase() {
     resume_after_each_kill(Kind::OpenTofu).await;
 }

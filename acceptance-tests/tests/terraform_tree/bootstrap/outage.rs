@@ -42,7 +42,7 @@ async fn replace_node(laptop: &Laptop, generation: u32, heading: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, kustomize, machinery, unzip"]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, kustomize, machinery, gpg, unzip"]
 async fn a_third_region_and_a_repair_without_us_east_1() {
     let mut laptop = Laptop::start(Kind::Terraform).await;
     laptop.provide_secrets();

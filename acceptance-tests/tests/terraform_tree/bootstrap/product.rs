@@ -28,7 +28,13 @@ for program in flux-inferadb terraform-provider-inferadb; do
   install -D "$(type -P true)" ~/target/laptop/$program
 done
 "$XTASK" release artifact --release ~/published
-"$XTASK" release package --release ~/published --programs ~/programs --repository "http://$HOST/product" --registry "$HOST/product"
+export GNUPGHOME=$(mktemp -d)
+trap 'gpgconf --kill gpg-agent; rm -rf "$GNUPGHOME"' EXIT
+gpg --batch --quiet --passphrase '' --quick-generate-key releases@example.com rsa2048 sign
+gpg --armor --export >~/key.asc
+"$XTASK" release package --release ~/published --programs ~/programs --repository "http://$HOST/product" --registry "$HOST/product" \
+  --public-key ~/key.asc
+scripts/sign-release.sh ~/published ~/key.asc
 "#;
 
 impl Laptop {

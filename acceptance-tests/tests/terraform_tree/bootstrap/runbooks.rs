@@ -77,7 +77,7 @@ pub(super) async fn assert_can_investigate(laptop: &Laptop, smoke: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, helm, kustomize, aws, unzip"]
+#[ignore = "needs terraform, helm, kustomize, aws, gpg, unzip"]
 async fn each_command_reaches_the_cloud_from_a_new_clone() {
     let mut laptop = Laptop::without_terraform().await;
     for (environment, standby) in [("production", ""), ("staging", "--drill")] {

@@ -8,58 +8,35 @@ use std::process::Command;
 use test_support::{built, repository};
 
 use super::fixture::{Fixture, PLUGIN, PROVIDER, VERSION};
+use super::signing_key::SigningKey;
 use crate::provider_address::address;
 use crate::task::{fails, succeeds};
-
-/// Stops the agent that gpg starts, also if the test fails.
-struct Agent<'a>(&'a Path);
-
-impl Drop for Agent<'_> {
-    fn drop(&mut self) {
-        let _ = Command::new("gpgconf")
-            .args(["--kill", "gpg-agent"])
-            .env("GNUPGHOME", self.0)
-            .status();
-    }
-}
 
 #[test]
 #[ignore = "needs gpg"]
 fn signs_the_checksums_with_a_key_that_the_registries_accept() {
     let fixture = Fixture::with_three_platforms();
-    let home = tempfile::tempdir().unwrap();
-    let _agent = Agent(home.path());
-    let gpg = |arguments: &[&str]| {
-        let mut gpg = Command::new("gpg");
-        succeeds(
-            gpg.arg("--batch")
-                .args(arguments)
-                .env("GNUPGHOME", home.path())
-                .current_dir(fixture.path("")),
-        )
-    };
-    for algorithm in ["rsa2048", "ed25519"] {
-        gpg(&[
-            "--passphrase",
-            "",
-            "--quick-generate-key",
-            &format!("{algorithm}@example.com"),
-            algorithm,
-            "sign",
-        ]);
-    }
-    let package = |key: &str| {
-        let mut command = fixture.package();
-        command.args(["--key", key]).env("GNUPGHOME", home.path());
-        command
-    };
-    fails(&mut package("ed25519@example.com"), "Use an RSA key");
-    fails(&mut package("example.com"), "matches 2 secret keys");
-    succeeds(&mut package("rsa2048@example.com"));
+    let key = SigningKey::generate("rsa2048");
+    fails(&mut key.sign(&fixture), "has no release");
+    succeeds(&mut fixture.package());
+    fails(
+        &mut SigningKey::generate("ed25519").sign(&fixture),
+        "Use one RSA key",
+    );
+    let without_keys = tempfile::tempdir().unwrap();
+    fails(
+        key.sign(&fixture).env("GNUPGHOME", without_keys.path()),
+        "Import its secret key",
+    );
+    succeeds(&mut key.sign(&fixture));
 
     let checksums = format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS");
     let signature = format!("{checksums}.sig");
-    gpg(&["--verify", &signature, &checksums]);
+    succeeds(
+        key.gpg()
+            .arg("--verify")
+            .args([&signature, &checksums].map(|file| fixture.path(file))),
+    );
     assert!(
         !fs::read(fixture.path(&signature))
             .unwrap()

@@ -6,3 +6,4 @@ mod install;
 mod package;
 mod publish;
 mod script;
+mod signing_key;

@@ -74,7 +74,10 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
     );
     assert_eq!(
         fs::read_to_string(folder.join(file("checksums.txt"))).unwrap(),
-        checksums(&folder, &archives)
+        checksums(
+            &folder,
+            &[&archives[..], &["install.sh".to_owned()]].concat()
+        )
     );
 
     let download = |os: &str, arch: &str, archive: &str| {
@@ -223,15 +226,9 @@ fn refuses_invalid_options_and_writes_nothing() {
             same.to_str().unwrap(),
             "already has the version",
         ),
-        ("--key", "nobody@example.invalid", "no secret key"),
+        ("--public-key", other.to_str().unwrap(), "not a public key"),
     ] {
-        fails(
-            fixture
-                .package()
-                .args([option, value])
-                .env("GNUPGHOME", fixture.path("nowhere")),
-            message,
-        );
+        fails(fixture.package().args([option, value]), message);
         assert!(!fixture.path("release").exists(), "{option} {value}");
     }
 }

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 use std::{env, fs};
 
-use super::fixture::{Fixture, PROVIDER, VERSION, names};
+use super::fixture::{Fixture, PLUGIN, PROVIDER, VERSION, names};
 use crate::checkout::git;
 use crate::task::{fails, succeeds, xtask};
 
@@ -69,11 +69,16 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
     git(&clone, &["commit", "--quiet", "--message", "Add files"]);
 
     succeeds(&mut fixture.package());
-    fails(&mut publish(&fixture), "has no signature");
-    fixture.write(
-        &format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS.sig"),
-        "signature",
-    );
+    for checksums in [
+        format!("provider/{PROVIDER}_{VERSION}_SHA256SUMS"),
+        format!("plugin/{PLUGIN}_{VERSION}_checksums.txt"),
+    ] {
+        fails(
+            &mut publish(&fixture),
+            &format!("{checksums} has no signature"),
+        );
+        fixture.write(&format!("release/{checksums}.sig"), "signature");
+    }
     fails(&mut publish(&fixture), "make sbom");
     fixture.write("sbom.json", "{}");
     fails(

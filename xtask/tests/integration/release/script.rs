@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 use test_support::repository;
 
 use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION, names};
+use super::signing_key::SigningKey;
 use crate::checkout::git;
 use crate::task::{fails, succeeds, xtask};
 
@@ -26,13 +27,16 @@ for program in flux-inferadb terraform-provider-inferadb; do echo built >"$CARGO
 /// A release for `linux_amd64` and `darwin_arm64`, and a server with GitHub's paths.
 struct Release {
     fixture: Fixture,
+    key: SigningKey,
     url: String,
 }
 
 impl Release {
     fn serve() -> Self {
         let fixture = Fixture::with_three_platforms();
-        succeeds(&mut fixture.package());
+        let key = SigningKey::generate("rsa2048");
+        succeeds(fixture.package().arg("--public-key").arg(key.public()));
+        succeeds(&mut key.sign(&fixture));
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let root = fixture.path("release");
@@ -63,7 +67,7 @@ impl Release {
                 stream.write_all(&body).unwrap();
             }
         });
-        Self { fixture, url }
+        Self { fixture, key, url }
     }
 
     /// Returns the command that installs into the folder `my programs`, on a machine for which
@@ -97,6 +101,7 @@ impl Release {
         command
             .env("HOME", self.fixture.path("home"))
             .env("INFERADB_RELEASES", &self.url)
+            .env("INFERADB_SIGNING_KEY", self.key.public())
             .env("CARGO_TARGET_DIR", self.fixture.path("target"));
         command
     }
@@ -136,7 +141,7 @@ fn both(content: &[u8]) -> [(String, Vec<u8>); 2] {
 }
 
 #[test]
-#[ignore = "needs unzip"]
+#[ignore = "needs gpg, unzip"]
 fn installs_the_release_for_the_platform_without_rust() {
     let release = Release::serve();
     for (machine, program) in [
@@ -163,7 +168,7 @@ fn installs_the_release_for_the_platform_without_rust() {
 }
 
 #[test]
-#[ignore = "needs unzip"]
+#[ignore = "needs gpg, unzip"]
 fn a_damaged_release_or_an_outage_changes_nothing() {
     let release = Release::serve();
     for program in [PLUGIN, PROVIDER] {
@@ -215,7 +220,39 @@ fn a_damaged_release_or_an_outage_changes_nothing() {
 }
 
 #[test]
-#[ignore = "needs unzip"]
+#[ignore = "needs gpg, unzip"]
+fn whoever_controls_the_server_cannot_install_other_programs() {
+    let release = Release::serve();
+    let fixture = &release.fixture;
+    let signatures = [
+        format!("release/plugin/{PLUGIN}_{VERSION}_checksums.txt.sig"),
+        format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS.sig"),
+    ];
+    let read = |file: &String| fs::read(fixture.path(file)).unwrap();
+    let earlier = signatures.each_ref().map(read);
+    for program in [PLUGIN, PROVIDER] {
+        let other = [ELF_AMD64, b" with a back door"].concat();
+        fixture.write(&format!("programs/linux_amd64/{program}"), other);
+    }
+    succeeds(&mut fixture.package());
+    succeeds(&mut SigningKey::generate("rsa2048").sign(fixture));
+    let foreign = signatures.each_ref().map(read);
+
+    // Each file alone must be enough to stop the installation.
+    for ((file, earlier), foreign) in signatures.iter().zip(earlier).zip(foreign) {
+        succeeds(&mut release.key.sign(fixture));
+        for signature in [earlier, foreign, Vec::new()] {
+            fixture.write(file, signature);
+            fails(&mut release.install(), "is not signed with the key");
+        }
+        fs::remove_file(fixture.path(file)).unwrap();
+        fails(&mut release.install(), "has no signature");
+    }
+    assert!(release.installed().is_empty() && release.cargo_calls().is_empty());
+}
+
+#[test]
+#[ignore = "needs gpg, unzip"]
 fn builds_the_default_clouds_if_there_is_no_release() {
     let release = Release::serve();
     let build = format!(
@@ -253,6 +290,7 @@ fn builds_the_default_clouds_if_there_is_no_release() {
 }
 
 #[test]
+#[ignore = "needs gpg"]
 fn downloads_nothing_unless_it_is_told_where_releases_are() {
     let release = Release::serve();
     let mut install = release.install();
@@ -266,7 +304,7 @@ fn downloads_nothing_unless_it_is_told_where_releases_are() {
 }
 
 #[test]
-#[ignore = "needs unzip"]
+#[ignore = "needs gpg, unzip"]
 fn the_published_script_needs_no_checkout_and_pins_the_signed_artifact() {
     let release = Release::serve();
     let fixture = &release.fixture;
@@ -280,7 +318,8 @@ fn the_published_script_needs_no_checkout_and_pins_the_signed_artifact() {
             .stdin(script)
             .current_dir(fixture.path(""))
             .env_clear()
-            .envs(variables),
+            .envs(variables)
+            .env_remove("INFERADB_SIGNING_KEY"),
     );
     assert_eq!(
         fs::read(fixture.path("home/.fluxcd/plugins").join(PLUGIN)).unwrap(),
@@ -299,6 +338,7 @@ fn the_published_script_needs_no_checkout_and_pins_the_signed_artifact() {
 }
 
 #[test]
+#[ignore = "needs gpg"]
 fn each_build_keeps_its_commit_and_never_the_credentials_of_its_remote() {
     let release = Release::serve();
     let clone = release.fixture.path("clone");
