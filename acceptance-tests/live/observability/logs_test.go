@@ -120,7 +120,7 @@ func TestAlloyGetsThePortsAndFilesOfTalos(t *testing.T) {
 	assert.Equal(t, captures(`__path__ = "([^*"]+)/`, settings), mounted)
 }
 
-func TestOnlyRecentRequestsOfTheBreakGlassGroupAreCounted(t *testing.T) {
+func TestOnlyRecentBreakGlassRequestsOfPeopleAreCounted(t *testing.T) {
 	counted := func(age time.Duration, fields string) string {
 		line := fmt.Sprintf(`{"stageTimestamp":%q,%s}`, time.Now().Add(-age).Format(time.RFC3339Nano), fields)
 		return process(t, "break_glass", line, process(t, "audit", line, entry{time: time.Now()})).counted
@@ -128,5 +128,14 @@ func TestOnlyRecentRequestsOfTheBreakGlassGroupAreCounted(t *testing.T) {
 	member := `"user":{"groups":["system:authenticated","inferadb:break-glass"]}`
 	assert.Contains(t, catalog["alloy"].Counters, counted(0, member))
 	assert.Empty(t, counted(time.Hour, member))
+	master := func(name string) string { return fmt.Sprintf(`"user":{"username":%q,"groups":["system:masters"]}`, name) }
+	for _, person := range []string{"ada@example.com", "admin"} { // `talosctl kubeconfig` issues the second
+		assert.Contains(t, catalog["alloy"].Counters, counted(0, master(person)))
+	}
+	provider := captures(`PROVIDER_USER: &str = "(.+)"`, read(repository, "provider/talos/src/credentials/mod.rs"))[0]
+	for _, program := range []string{"system:apiserver", "talos:admin", provider} {
+		assert.Empty(t, counted(0, master(program)))
+	}
+	assert.Empty(t, counted(0, `"user":{"username":"ada@example.com","groups":["inferadb:admins"]}`))
 	assert.Empty(t, counted(0, `"user":{"groups":["flux"]},"requestObject":{"subjects":[{"name":"inferadb:break-glass"}]}`))
 }

@@ -78,6 +78,7 @@ impl Server {
     pub(crate) fn administrator() -> CertificateAndKey {
         credentials::kubernetes_certificate(
             &SECRETS,
+            "ada",
             &["system:masters".to_owned()],
             time::Duration::minutes(10),
         )

@@ -44,6 +44,15 @@ cases:
     observability_retention_days.logs: [1100, aws_s3_bucket_lifecycle_configuration/rule, '"days":11']
     observability_retention_days.metrics: [2200, aws_s3_bucket_lifecycle_configuration/rule, '"days":22']
     observability_retention_days.traces: [2500, aws_s3_bucket_lifecycle_configuration/rule, '"days":25']
+    oidc:
+      - issuer_url: https://login.example.org
+        client_id: acme-kubernetes
+        username_claim: upn
+        groups_claim: teams
+        certificate_authority: acme-ca
+        roles: { admins: [team-a], database_admins: [team-b], operators: [team-c], viewers: [team-d] }
+      - inferadb_cluster/control_plane/config_patches
+      - https://login.example.org
     permissions_boundary: ["arn:aws:iam::123456789012:policy/own", aws_iam_role/permissions_boundary]
     public_endpoint: [true, inferadb_cluster/public_endpoint]
     region_timeouts: [{ create: 5h, read: 6h, update: 7h, delete: 8h }, inferadb_region/timeouts]

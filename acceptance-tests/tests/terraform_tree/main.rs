@@ -8,6 +8,7 @@
     reason = "a failed assumption fails the test and names the line"
 )]
 
+mod access;
 mod account;
 mod adding_regions;
 mod attributes;

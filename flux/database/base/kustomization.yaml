@@ -4,6 +4,7 @@ kind: Kustomization
 namespace: inferadb
 resources:
   - ../scripts
+  - admins.yaml
   - alerts.yaml
   - certificates.yaml
   - cluster.yaml

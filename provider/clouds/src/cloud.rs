@@ -32,6 +32,10 @@ pub trait Cloud:
     /// to check them.
     async fn account(&self) -> Result<String>;
 
+    /// Returns the person or role that the credentials belong to, as the cloud's audit log names
+    /// them. Returns `None` if the cloud does not say.
+    async fn caller(&self) -> Result<Option<String>>;
+
     /// Returns the API for networks that the provider has not created.
     fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi>;
 

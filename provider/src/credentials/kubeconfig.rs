@@ -1,9 +1,9 @@
 //! The ephemeral resource `inferadb_kubeconfig`.
 
-use talos::credentials::ADMIN_GROUP;
 use tf_provider::{EphemeralResource, Lease, Model, OpenResult, ReadContext, Value};
 
 use super::{Issuer, validators};
+use crate::cluster::ADMIN_GROUP;
 use crate::ids;
 use crate::provider_data::ProviderData;
 use crate::values::{strings, unknown_at_apply};
@@ -15,8 +15,8 @@ pub(crate) struct Kubeconfig {
     /// `id` of the `inferadb_cluster`.
     #[attr(required, validate = ids::check_member)]
     cluster_id: Value<String>,
-    /// Kubernetes groups of the user. Members of `system:masters` have all permissions. Others have
-    /// those that role bindings give them.
+    /// Kubernetes groups of the user. Every cluster binds `inferadb:admins` to the role
+    /// `cluster-admin`. The user's name is that of the provider's credentials in the cloud.
     #[attr(optional, default = vec![ADMIN_GROUP.into()], validate = validators::groups)]
     groups: Value<Vec<Value<String>>>,
     /// How long the credentials are valid, such as `90m` or `3h`. They are not renewed during a
@@ -61,10 +61,8 @@ impl EphemeralResource for KubeconfigResource {
         )
         .await?;
         let ttl = super::ttl(&config.ttl)?;
-        let credentials = issuer.kubernetes(
-            &strings(&config.groups).ok_or_else(|| unknown_at_apply("groups"))?,
-            ttl,
-        )?;
+        let groups = strings(&config.groups).ok_or_else(|| unknown_at_apply("groups"))?;
+        let credentials = issuer.kubernetes(None, &groups, ttl).await?;
         config.host = credentials.host.into();
         config.cluster_ca_certificate = credentials.ca_certificate.into();
         config.client_certificate = credentials.client_certificate.into();

@@ -5,6 +5,7 @@
 
 mod kubeconfig;
 mod talosconfig;
+mod user;
 mod validators;
 
 use clouds::{MachineRole, MachineStatus};
@@ -68,15 +69,20 @@ impl Issuer {
         &self.cluster.id.name
     }
 
-    /// Issues credentials for the Kubernetes API.
-    pub(crate) fn kubernetes(
+    /// Issues credentials for the Kubernetes API. The user defaults to the caller.
+    pub(crate) async fn kubernetes(
         &self,
+        user: Option<&str>,
         groups: &[String],
         ttl: time::Duration,
     ) -> Result<KubernetesCredentials, Diagnostics> {
         let Self { cluster, secrets } = self;
         let host = cluster.endpoint().ok_or_else(|| self.no_load_balancer())?;
-        let client = credentials::kubernetes_certificate(secrets, groups, ttl)
+        let user = match user {
+            Some(user) => user.to_owned(),
+            None => user::name(cluster.cloud.as_ref()).await,
+        };
+        let client = credentials::kubernetes_certificate(secrets, &user, groups, ttl)
             .map_err(|error| self.failed(&error))?;
         Ok(KubernetesCredentials {
             kubeconfig: credentials::kubeconfig(secrets, &cluster.id.name, &host, &client),

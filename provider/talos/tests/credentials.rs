@@ -15,7 +15,7 @@ use std::sync::LazyLock;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
-use talos::credentials::{admin_kubeconfig, admin_talosconfig};
+use talos::credentials::{admin_talosconfig, kubeconfig, kubernetes_certificate};
 use talos::secrets::SecretsBundle;
 use talos::yaml::{self, Node};
 use test_support::machinery::Machinery;
@@ -111,13 +111,11 @@ fn talosconfig_has_a_valid_client_certificate() {
 #[test]
 #[ignore = "needs openssl"]
 fn kubeconfig_has_a_valid_client_certificate() {
-    let text = admin_kubeconfig(
-        &BUNDLE,
-        "prod",
-        "https://api.example.com:6443",
-        Duration::hours(1),
-    )
-    .unwrap();
+    // Longer than the 64 characters that X.520 allows. Go accepts it.
+    let name = "arn:aws:sts::123456789012:assumed-role/AWSReservedSSO_Admin_0123456789abcdef/ada";
+    let groups = ["inferadb:admins".to_owned()];
+    let client = kubernetes_certificate(&BUNDLE, name, &groups, Duration::HOUR).unwrap();
+    let text = kubeconfig(&BUNDLE, "prod", "https://api.example.com:6443", &client);
     let config = &yaml::parse(&text).unwrap()[0];
     assert_eq!(
         config.get("current-context").and_then(Node::scalar),
@@ -134,7 +132,7 @@ fn kubeconfig_has_a_valid_client_certificate() {
         &user("client-key-data"),
     );
     assert!(
-        certificate.contains("system:masters") && certificate.contains("admin"),
+        certificate.contains("inferadb:admins") && certificate.contains(name),
         "{certificate}"
     );
     assert!(certificate.contains("Digital Signature, Key Encipherment"));

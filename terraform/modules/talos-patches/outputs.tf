@@ -15,6 +15,7 @@ output "control_plane" {
   description = "Patches for control-plane nodes, for `control_plane_patches` of the module `regional-stack`."
   value = concat(
     [for name in local.control_plane : file("${local.patches}/${name}")],
+    local.oidc,
     [for name in local.own : file("${var.directory}/${name}") if dirname(name) == "control-plane"],
   )
 }

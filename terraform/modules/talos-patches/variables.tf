@@ -20,6 +20,39 @@ variable "variant" {
   }
 }
 
+variable "oidc" {
+  description = "OpenID Connect provider with which people log in to Kubernetes. `roles` lists the issuer's groups for `admins`, `database_admins`, `operators` and `viewers`. Needs the variant `since-v1.14`."
+  type = object({
+    issuer_url            = string
+    client_id             = string
+    username_claim        = optional(string, "email")
+    groups_claim          = optional(string, "groups")
+    certificate_authority = optional(string)
+    roles                 = map(list(string))
+  })
+  default = null
+
+  validation {
+    condition     = var.oidc == null || var.variant == "since-v1.14"
+    error_message = "`oidc` needs a cluster that was created with Talos v1.14 or later. Remove it."
+  }
+
+  validation {
+    condition     = try(startswith(var.oidc.issuer_url, "https://"), true)
+    error_message = "`oidc.issuer_url` must start with `https://`."
+  }
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.oidc.roles), []), ["admins", "database_admins", "operators", "viewers"])) == 0
+    error_message = "`oidc.roles` can only have `admins`, `database_admins`, `operators` and `viewers`."
+  }
+
+  validation {
+    condition     = try(length(flatten(values(var.oidc.roles))) > 0, true)
+    error_message = "Nobody would get a role. Add a group to `oidc.roles`."
+  }
+}
+
 variable "directory" {
   description = "Directory with your own patches: `*.yaml` for all nodes, and `control-plane/*.yaml`. They are applied in the order of their names. It need not exist."
   type        = string

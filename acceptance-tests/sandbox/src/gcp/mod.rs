@@ -133,6 +133,7 @@ impl Sandbox {
                 "IAM",
                 "IAM_BETA",
                 "IAM_CREDENTIALS",
+                "OPENID_CONNECT",
                 "RESOURCE_MANAGER",
                 "SECRET_MANAGER",
             ]

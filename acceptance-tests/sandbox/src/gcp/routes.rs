@@ -28,7 +28,10 @@ type Methods = &'static [(&'static str, &'static str, &'static str, Method)];
 /// Service, start of the paths, and methods.
 #[rustfmt::skip]
 const ROUTES: &[(&str, &str, Methods)] = &[
-    ("oauth2", "", &[("token", "POST", "/token", Json(tokens::refresh))]),
+    ("oauth2", "", &[
+        ("token", "POST", "/token", Json(tokens::refresh)),
+        ("userinfo", "GET", "/v1/userinfo", Json(tokens::user_info)),
+    ]),
     ("sts", "/v1", &[("v1.token", "POST", "/token", Json(tokens::exchange))]),
     ("iamcredentials", "/v1/projects/-/serviceAccounts", &[
         ("serviceAccounts.generateAccessToken", "POST", "/*:generateAccessToken", Json(tokens::impersonate)),

@@ -56,6 +56,12 @@ pub(super) fn refresh(_: &mut State, request: &Request, _: &str) -> Outcome {
     ))
 }
 
+/// Names the owner of a token (docs, "OpenID Connect").
+pub(super) fn user_info(_: &mut State, request: &Request, _: &str) -> Outcome {
+    check(request)?;
+    Ok(json!({ "sub": "1", "email": "sandbox@example.com", "email_verified": true }))
+}
+
 pub(super) fn impersonate(state: &mut State, request: &Request, key: &str) -> Outcome {
     state.get(key)?;
     require(!items(&request.body["scope"]).is_empty(), "Scope required.")?;

@@ -1,4 +1,5 @@
-//! Authentication with client certificates, and authorization with the default RBAC rules.
+//! Authentication with client certificates, and authorization with the default RBAC rules and
+//! the bindings of groups to `cluster-admin`.
 
 use std::sync::Arc;
 
@@ -8,6 +9,8 @@ use rustls_pki_types::{CertificateDer, UnixTime};
 
 use super::error::{StatusError, qualified};
 use super::request::{Request, Target};
+use super::store::{Resource, Store};
+use crate::json::items;
 
 /// Members have all permissions.
 const MASTERS: &str = "system:masters";
@@ -50,12 +53,27 @@ impl User {
             .collect();
         Some(Self { name, groups })
     }
+
+    fn has_all_permissions(&self, store: &Store) -> bool {
+        let is_member = |name: &str| self.groups.iter().any(|group| group == name);
+        is_member(MASTERS)
+            || store
+                .list(Resource::ClusterRoleBindings, None)
+                .filter(|(_, binding)| binding["roleRef"]["name"] == "cluster-admin")
+                .flat_map(|(_, binding)| items(&binding["subjects"]))
+                .filter(|subject| subject["kind"] == "Group")
+                .any(|subject| subject["name"].as_str().is_some_and(is_member))
+    }
 }
 
 /// Returns 401 for unauthenticated requests and 403 for missing permissions.
-pub(super) fn check(user: Option<&User>, request: &Request) -> Result<(), StatusError> {
+pub(super) fn check(
+    user: Option<&User>,
+    request: &Request,
+    store: &Store,
+) -> Result<(), StatusError> {
     let user = user.ok_or_else(StatusError::unauthorized)?;
-    if user.groups.iter().any(|group| group == MASTERS) {
+    if user.has_all_permissions(store) {
         return Ok(());
     }
     let path = request.path();

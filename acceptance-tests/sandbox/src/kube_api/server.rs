@@ -157,8 +157,12 @@ async fn handle(
         }
         let result = match fault {
             Some(fault) => Err(StatusError::from_fault(&fault)),
-            None => access::check(user, &request)
-                .and_then(|()| verbs::execute(&connection.cluster, &connection.version, &request)),
+            None => {
+                let access = access::check(user, &request, &connection.cluster.store());
+                access.and_then(|()| {
+                    verbs::execute(&connection.cluster, &connection.version, &request)
+                })
+            }
         };
         let answer = match result {
             Ok(Reply::Text(code, text)) => {

@@ -73,7 +73,12 @@ impl ApiServer {
         set("enable-admission-plugins", "NodeRestriction");
         set("authorization-mode", "Node,RBAC");
         set("allow-privileged", "true");
-        set("anonymous-auth", "false");
+        if options
+            .iter()
+            .all(|(option, _)| *option != "authentication-config")
+        {
+            set("anonymous-auth", "false");
+        }
         for (option, value) in options {
             set(option, value);
         }

@@ -7,7 +7,7 @@ use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value as Json, json};
-use talos::credentials::{admin_kubeconfig, expiry};
+use talos::credentials::{expiry, kubeconfig, kubernetes_certificate};
 use talos::secrets::SecretsBundle;
 
 use crate::harness::assertions::cluster;
@@ -245,13 +245,8 @@ async fn renews_credentials_that_expire_soon(kind: Kind) {
     let bundle: SecretsBundle =
         serde_json::from_value(private["private"]["bundle"].clone()).unwrap();
     let endpoint = before["endpoint"].as_str().unwrap();
-    let kubeconfig = admin_kubeconfig(
-        &bundle,
-        "demo",
-        endpoint,
-        std::time::Duration::from_hours(24).try_into().unwrap(),
-    )
-    .unwrap();
+    let client = kubernetes_certificate(&bundle, "ada", &[], time::Duration::DAY).unwrap();
+    let kubeconfig = kubeconfig(&bundle, "demo", endpoint, &client);
     instance["attributes"]["kubeconfig"] = kubeconfig.as_str().into();
     fs::write(&path, state.to_string()).unwrap();
 

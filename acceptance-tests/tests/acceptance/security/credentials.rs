@@ -82,7 +82,7 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
         openssl(&["x509", "-in", &certificate, "-noout", "-pubkey"])
     );
     assert!(
-        openssl(&["x509", "-in", &certificate, "-noout", "-subject"]).contains("system:masters")
+        openssl(&["x509", "-in", &certificate, "-noout", "-subject"]).contains("inferadb:admins")
     );
 
     let talosconfig: Json =

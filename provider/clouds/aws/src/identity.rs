@@ -1,5 +1,6 @@
-//! Account and partition of the credentials.
+//! Account, partition and owner of the credentials.
 
+use aws_sdk_sts::operation::get_caller_identity::GetCallerIdentityOutput;
 use clouds::aws::arn::Arn;
 use clouds::{Error, Result};
 
@@ -23,11 +24,7 @@ impl Aws {
                         partition: partition(self.region()).to_owned(),
                     });
                 }
-                let client = &self.clients().sts;
-                let answer = self
-                    .call(Api::Sts, "sts:GetCallerIdentity", "the credentials")
-                    .send(|| client.get_caller_identity().send())
-                    .await?;
+                let answer = self.get_caller_identity().await?;
                 let account = answer.account().unwrap_or_default().to_owned();
                 let partition = answer
                     .arn()
@@ -37,6 +34,18 @@ impl Aws {
                 Ok(Identity { account, partition })
             })
             .await
+    }
+
+    /// Returns the ARN of the user or of the role's session. With IAM Identity Center, the session
+    /// has the person's name.
+    pub(crate) async fn caller_arn(&self) -> Result<Option<String>> {
+        Ok(self.get_caller_identity().await?.arn)
+    }
+
+    async fn get_caller_identity(&self) -> Result<GetCallerIdentityOutput> {
+        let client = &self.clients().sts;
+        let call = self.call(Api::Sts, "sts:GetCallerIdentity", "the credentials");
+        Ok(call.send(|| client.get_caller_identity().send()).await?)
     }
 
     /// Explains missing credentials here, because the SDK reports a profile's error only to the

@@ -88,6 +88,10 @@ impl Cloud for Aws {
         Ok(self.identity().await?.account.clone())
     }
 
+    async fn caller(&self) -> Result<Option<String>> {
+        self.caller_arn().await
+    }
+
     fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {
         Some(self)
     }

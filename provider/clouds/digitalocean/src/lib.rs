@@ -47,6 +47,15 @@ pub fn connect(region: &str, settings: DigitalOceanSettings) -> Result<Arc<dyn C
     Ok(Arc::new(DigitalOcean::new(region, settings)?))
 }
 
+impl DigitalOcean {
+    async fn read_account(&self) -> Result<Account> {
+        Ok(self
+            .api
+            .get("account:read", "/v2/account", "account")
+            .await?)
+    }
+}
+
 #[async_trait]
 impl Cloud for DigitalOcean {
     fn cloud_region(&self) -> &CloudRegion {
@@ -55,11 +64,12 @@ impl Cloud for DigitalOcean {
 
     /// Returns the UUID of the team, which is the same for all its members.
     async fn account(&self) -> Result<String> {
-        let account: Account = self
-            .api
-            .get("account:read", "/v2/account", "account")
-            .await?;
+        let account = self.read_account().await?;
         Ok(account.team.map_or(account.uuid, |team| team.uuid))
+    }
+
+    async fn caller(&self) -> Result<Option<String>> {
+        Ok(self.read_account().await?.email)
     }
 
     fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use clouds::{Demand, Need, Quota, QuotaApi, Result};
 
 use crate::api::CACHED;
-use crate::api::types::{Account, Droplet, Resource, Volume};
+use crate::api::types::{Droplet, Resource, Volume};
 use crate::client::DigitalOcean;
 
 #[async_trait]
@@ -18,10 +18,7 @@ impl QuotaApi for DigitalOcean {
         if droplets.is_zero() && volumes.is_zero() {
             return Ok(Vec::new());
         }
-        let account: Account = self
-            .api
-            .get("account:read", "/v2/account", "account")
-            .await?;
+        let account = self.read_account().await?;
         let quotas = [
             quota::<Droplet>(self, "Droplet limit", account.droplet_limit, droplets).await?,
             quota::<Volume>(self, "Volume limit", account.volume_limit, volumes).await?,

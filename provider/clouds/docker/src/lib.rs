@@ -81,6 +81,11 @@ impl Cloud for Docker {
         Ok(self.engine().facts().await?.id.clone())
     }
 
+    /// An engine has no users.
+    async fn caller(&self) -> Result<Option<String>> {
+        Ok(None)
+    }
+
     fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {
         None
     }

@@ -10,6 +10,7 @@ use http::Method;
 use reqwest::Url;
 use tokio::sync::{Mutex, OnceCell};
 
+use crate::caller::Caller;
 use crate::compute::Compute;
 use crate::credentials::{self, variable};
 use crate::failure::causes;
@@ -18,6 +19,7 @@ use crate::secrets::Secrets;
 
 pub(crate) struct Gcp {
     pub(crate) cloud_region: CloudRegion,
+    pub(crate) caller: Caller,
     pub(crate) compute: Compute,
     /// For the quotas. Google's client for projects would add much to the build for one call.
     pub(crate) compute_rest: Rest,
@@ -61,8 +63,8 @@ impl Gcp {
                     message,
                 }
             })?;
-        let credentials =
-            credentials::with_quota_project(credentials::find(settings)?, settings, &project)?;
+        let (source, service_account) = credentials::find(settings)?;
+        let credentials = credentials::with_quota_project(source.clone(), settings, &project)?;
         let http = reqwest::Client::builder()
             .user_agent(concat!(
                 "terraform-provider-inferadb/",
@@ -91,7 +93,15 @@ impl Gcp {
             &settings.secret_manager_custom_endpoint,
             "secretmanager.googleapis.com",
         )?;
+        let caller = if let Some(email) = service_account {
+            Caller::ServiceAccount(email)
+        } else {
+            let default = "openidconnect.googleapis.com";
+            let url = endpoint("openid_connect_custom_endpoint", None, default)?;
+            Caller::Token(Rest::new(http.clone(), source, url))
+        };
         Ok(Self {
+            caller,
             compute: Compute::new(
                 &project,
                 region,

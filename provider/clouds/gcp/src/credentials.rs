@@ -23,7 +23,8 @@ pub(crate) fn variable(names: &[&str]) -> Option<String> {
         .find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
 }
 
-pub(crate) fn find(settings: &GcpSettings) -> Result<Credentials> {
+/// Returns the credentials, and their service account if they name one.
+pub(crate) fn find(settings: &GcpSettings) -> Result<(Credentials, Option<String>)> {
     // Either setting takes precedence over both variables.
     let (token, key) = match (&settings.access_token, &settings.credentials) {
         (None, None) => (
@@ -37,25 +38,43 @@ pub(crate) fn find(settings: &GcpSettings) -> Result<Credentials> {
         ),
         (token, key) => (token.clone(), key.clone()),
     };
-    let source = match (token, key) {
-        (Some(token), _) => AccessToken::new(&token)?.into(),
-        (None, Some(key)) => from_key(&key)?,
-        (None, None) => Builder::default()
-            .build()
-            .map_err(|error| missing_credentials(&error.to_string()))?,
+    let (source, source_account) = match (token, key) {
+        (Some(token), _) => (AccessToken::new(&token)?.into(), None),
+        (None, Some(key)) => {
+            let key = read_key(&key)?;
+            let account = service_account_of(&key);
+            (from_key(key)?, account)
+        }
+        (None, None) => {
+            let default = Builder::default().build();
+            let default = default.map_err(|error| missing_credentials(&error.to_string()))?;
+            let file = variable(&["GOOGLE_APPLICATION_CREDENTIALS"]);
+            let key = file.and_then(|file| read_key(&file).ok());
+            (default, key.as_ref().and_then(service_account_of))
+        }
     };
     let account = settings
         .impersonate_service_account
         .clone()
         .or_else(|| variable(&["GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"]));
     let Some(account) = account else {
-        return Ok(source);
+        return Ok((source, source_account));
     };
-    let builder =
-        impersonated::Builder::from_source_credentials(source).with_target_principal(account);
-    builder
+    let impersonated = impersonated::Builder::from_source_credentials(source)
+        .with_target_principal(&account)
         .build()
-        .map_err(|error| invalid("impersonate_service_account", error))
+        .map_err(|error| invalid("impersonate_service_account", error))?;
+    Ok((impersonated, Some(account)))
+}
+
+/// Returns the service account that a credentials file belongs to or impersonates.
+fn service_account_of(key: &Value) -> Option<String> {
+    let impersonated = || {
+        let url = key["service_account_impersonation_url"].as_str()?;
+        url.rsplit('/').next()?.strip_suffix(":generateAccessToken")
+    };
+    let email = key["client_email"].as_str().or_else(impersonated);
+    email.map(str::to_owned)
 }
 
 /// Applies `user_project_override`. Without it, `billing_project` has no effect, as in
@@ -100,7 +119,7 @@ fn invalid(setting: &'static str, message: impl Display) -> Error {
 }
 
 /// `key` is JSON, or the path of a file with it. No message quotes it.
-fn from_key(key: &str) -> Result<Credentials> {
+fn read_key(key: &str) -> Result<Value> {
     let path = key
         .strip_prefix("~/")
         .zip(std::env::home_dir())
@@ -110,13 +129,15 @@ fn from_key(key: &str) -> Result<Credentials> {
     } else {
         std::fs::read_to_string(path).ok().map(Zeroizing::new)
     };
-    let json: Value =
-        serde_json::from_str(file.as_deref().map_or(key, String::as_str)).map_err(|_| {
-            invalid(
-                "credentials",
-                "it must be JSON, or the path of a readable file with JSON",
-            )
-        })?;
+    serde_json::from_str(file.as_deref().map_or(key, String::as_str)).map_err(|_| {
+        invalid(
+            "credentials",
+            "it must be JSON, or the path of a readable file with JSON",
+        )
+    })
+}
+
+fn from_key(json: Value) -> Result<Credentials> {
     let credentials = match json["type"].as_str() {
         Some("service_account") => service_account::Builder::new(json).build(),
         Some("authorized_user") => user_account::Builder::new(json).build(),
@@ -199,7 +220,7 @@ mod tests {
             r#"{"private_key": "hunter2"#,
             r#"{"type": "hunter2"}"#,
         ] {
-            let message = from_key(key).unwrap_err().to_string();
+            let message = read_key(key).and_then(from_key).unwrap_err().to_string();
             assert!(
                 message.starts_with("`credentials`: it must") && !message.contains("hunter2"),
                 "{message}"

@@ -11,6 +11,7 @@
 mod anchors;
 mod backup;
 mod balancer;
+mod caller;
 mod client;
 mod cluster;
 mod compute;
@@ -59,6 +60,10 @@ impl Cloud for Gcp {
     async fn account(&self) -> Result<String> {
         self.project_number().await?;
         Ok(self.project().to_owned())
+    }
+
+    async fn caller(&self) -> Result<Option<String>> {
+        self.caller.email().await
     }
 
     fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {

@@ -7,13 +7,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::{Value as Json, json};
-use talos::credentials::{ADMIN_GROUP, ADMIN_ROLE, expiry};
+use talos::credentials::{ADMIN_ROLE, PROVIDER_USER, expiry};
 use tf_provider::{Diagnostic, Diagnostics};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use zeroize::Zeroizing;
 
 use super::{cluster_id, print};
+use crate::cluster::ADMIN_GROUP;
 use crate::credentials::{Issuer, check_role, parse_ttl};
 use crate::provider_data::ProviderData;
 use config_file::Format;
@@ -31,16 +32,25 @@ pub(super) use renewal::{CredentialArgs, credential};
   terraform-provider-inferadb kubeconfig production/aws/us-east-1/nyc1/prod-nyc1 --renew --output ~/.kube/config
 
   # Give somebody the permissions of the group `viewers` for 8 hours
-  terraform-provider-inferadb kubeconfig production/aws/us-east-1/nyc1/prod-nyc1 --group viewers --ttl 8h > kubeconfig")]
+  terraform-provider-inferadb kubeconfig production/aws/us-east-1/nyc1/prod-nyc1 --user ada@example.com --group viewers --ttl 8h > kubeconfig")]
 pub(super) struct KubeconfigArgs {
     #[command(flatten)]
     common: CommonArgs,
     /// Kubernetes group of the user; can be repeated
     #[arg(long = "group", value_name = "GROUP", default_value = ADMIN_GROUP, value_parser = clap::builder::NonEmptyStringValueParser::new())]
     groups: Vec<String>,
+    /// Name of the user in the audit log [default: your name in the cloud]
+    #[arg(long, value_name = "NAME", value_parser = user)]
+    user: Option<String>,
     /// Let kubectl get a new certificate from this program whenever the last one expires
-    #[arg(long, conflicts_with = "groups")]
+    #[arg(long, conflicts_with_all = ["groups", "user"])]
     renew: bool,
+    /// Write no certificate, and let the kubectl plugin `oidc-login` log in at this issuer
+    #[arg(long, value_name = "URL", requires = "oidc_client_id", conflicts_with_all = ["groups", "user", "renew"])]
+    oidc_issuer_url: Option<String>,
+    /// ID of the client at that issuer
+    #[arg(long, value_name = "ID", requires = "oidc_issuer_url")]
+    oidc_client_id: Option<String>,
 }
 
 /// Print a short-lived talosconfig for a cluster, or merge it into a file.
@@ -79,6 +89,15 @@ struct CommonArgs {
     json: bool,
 }
 
+fn user(text: &str) -> Result<String, &'static str> {
+    let is_reserved =
+        text == PROVIDER_USER || text.starts_with("system:") || text.starts_with("talos:");
+    if text.is_empty() || is_reserved {
+        return Err("expected the name of a person, such as `ada@example.com`");
+    }
+    Ok(text.to_owned())
+}
+
 fn role(text: &str) -> Result<String, String> {
     check_role(text).map(|()| text.to_owned())
 }
@@ -91,19 +110,27 @@ pub(super) async fn kubeconfig(
     let KubeconfigArgs {
         common,
         groups,
+        user,
         renew,
+        oidc_issuer_url,
+        oidc_client_id,
     } = args;
+    let oidc = oidc_issuer_url.as_ref().zip(oidc_client_id.as_ref());
     let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
-    let credentials = issuer.kubernetes(groups, common.ttl)?;
+    let credentials = issuer
+        .kubernetes(user.as_deref(), groups, common.ttl)
+        .await?;
     let mut config = parse_issued(&credentials.kubeconfig)?;
     // Each set of groups has its own context, so that a viewer's certificate does not replace an
     // admin's.
-    let user = if groups == &[ADMIN_GROUP] {
+    let role = if oidc.is_some() {
+        "oidc".to_owned()
+    } else if groups == &[ADMIN_GROUP] {
         "admin".to_owned()
     } else {
         groups.join("+")
     };
-    let context = format!("{user}@{}", issuer.cluster_name());
+    let context = format!("{role}@{}", issuer.cluster_name());
     for pointer in [
         "/users/0/name",
         "/contexts/0/name",
@@ -112,21 +139,37 @@ pub(super) async fn kubeconfig(
     ] {
         set(&mut config, pointer, json!(context));
     }
-    if *renew {
+    let lifetime = if let Some((issuer_url, client_id)) = oidc {
         set(
             &mut config,
             "/users/0/user",
-            renewal::start(&common.cluster_id, common.ttl, &credentials).await?,
+            oidc_login(issuer_url, client_id),
         );
-    }
-    deliver(
-        common,
-        Format::Kubeconfig,
-        config,
-        &context,
-        expiry(&credentials.kubeconfig).filter(|_| !renew),
-    )
-    .await
+        None
+    } else if *renew {
+        let renewal = renewal::start(&common.cluster_id, common.ttl, &credentials).await?;
+        set(&mut config, "/users/0/user", renewal);
+        None
+    } else {
+        expiry(&credentials.kubeconfig)
+    };
+    deliver(common, Format::Kubeconfig, config, &context, lifetime).await
+}
+
+/// Returns the user of a kubeconfig who logs in with int128/kubelogin.
+fn oidc_login(issuer_url: &str, client_id: &str) -> Json {
+    json!({ "exec": {
+        "apiVersion": renewal::API_VERSION,
+        "command": "kubectl",
+        "args": [
+            "oidc-login",
+            "get-token",
+            format!("--oidc-issuer-url={issuer_url}"),
+            format!("--oidc-client-id={client_id}"),
+            "--oidc-extra-scope=email",
+        ],
+        "interactiveMode": "IfAvailable",
+    } })
 }
 
 /// Returns what to print.

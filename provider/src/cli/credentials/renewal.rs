@@ -6,21 +6,33 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
-use talos::credentials::{ADMIN_GROUP, expiry};
+use talos::credentials::expiry;
 use tf_provider::{Diagnostic, Diagnostics};
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime};
 use zeroize::Zeroizing;
 
 use super::{cluster_id, config_file, off_runtime};
+use crate::cluster::ADMIN_GROUP;
 use crate::credentials::{Issuer, KubernetesCredentials, parse_ttl};
 use crate::provider_data::ProviderData;
 
-const API_VERSION: &str = "client.authentication.k8s.io/v1";
+pub(super) const API_VERSION: &str = "client.authentication.k8s.io/v1";
 
 /// Variables that select an account or an engine. They are no secrets, so the kubeconfig can keep
 /// them.
-const SELECTORS: &[&str] = &["AWS_PROFILE", "DOCKER_CONTEXT", "DOCKER_HOST"];
+const SELECTORS: &[&str] = &[
+    "AWS_PROFILE",
+    "CLOUDSDK_CORE_PROJECT",
+    "DOCKER_CONTEXT",
+    "DOCKER_HOST",
+    "GCLOUD_PROJECT",
+    "GOOGLE_BILLING_PROJECT",
+    "GOOGLE_CLOUD_PROJECT",
+    "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
+    "GOOGLE_PROJECT",
+    "USER_PROJECT_OVERRIDE",
+];
 
 /// Print an admin's certificate for kubectl. The entries of `kubeconfig --renew` run this command.
 #[derive(Args, Debug)]
@@ -75,7 +87,9 @@ pub(in crate::cli) async fn credential(
         return Ok(cached);
     }
     let issuer = Issuer::open(provider, &args.cluster_id, "`CLUSTER_ID`").await?;
-    let credentials = issuer.kubernetes(&[ADMIN_GROUP.to_owned()], args.ttl)?;
+    let credentials = issuer
+        .kubernetes(None, &[ADMIN_GROUP.to_owned()], args.ttl)
+        .await?;
     if fingerprint(&credentials.ca_certificate) != args.ca {
         return Err(Diagnostic::error(format!(
             "The kubeconfig is for another cluster `{}`",

@@ -8,6 +8,7 @@ use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use crate::cluster::model::ClusterModel;
+use crate::cluster::spec::admins::ADMIN_GROUP;
 use crate::cluster::spec::endpoints::host;
 
 /// Lifetime of the certificates that the provider uses itself. It is longer than any operation.
@@ -15,6 +16,9 @@ pub(crate) const RUN_LIFETIME: time::Duration = time::Duration::hours(24);
 
 /// Lifetime of the certificates in the state. Talos uses the same.
 const STATE_LIFETIME: time::Duration = time::Duration::days(365);
+
+/// The Kubernetes user of the kubeconfig in the state, which every reader of the state shares.
+const STATE_USER: &str = "terraform-state";
 
 /// Returns credentials for the Talos API with the role `os:admin`.
 pub(crate) fn talos_identity(secrets: &SecretsBundle) -> Result<Identity, Diagnostics> {
@@ -42,8 +46,10 @@ pub(crate) fn for_state(
         .filter(|node| node.role.as_str() == Some(MachineRole::ControlPlane.as_str()))
         .filter_map(|node| node.private_ip.as_str().map(str::to_owned))
         .collect();
-    let kubeconfig = credentials::admin_kubeconfig(secrets, name, endpoint, STATE_LIFETIME)
+    let groups = [ADMIN_GROUP.to_owned()];
+    let client = credentials::kubernetes_certificate(secrets, STATE_USER, &groups, STATE_LIFETIME)
         .map_err(|error| invalid(&error.to_string()))?;
+    let kubeconfig = credentials::kubeconfig(secrets, name, endpoint, &client);
     let talosconfig =
         credentials::admin_talosconfig(secrets, name, &[talos_endpoint], &nodes, STATE_LIFETIME)
             .map_err(|error| invalid(&error.to_string()))?;

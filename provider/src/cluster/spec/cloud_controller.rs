@@ -6,11 +6,8 @@ use serde_json::{Value as Json, json};
 use talos::config::MachineConfig;
 use talos::version::{KubernetesVersion, TalosVersion};
 
+use super::inline_manifest::{self, SEPARATE_DOCUMENTS_SINCE};
 use crate::cluster::model::ClusterModel;
-
-/// Since this config contract, inline manifests and credential providers have documents of their
-/// own.
-const SEPARATE_DOCUMENTS_SINCE: u16 = 14;
 
 /// Stands for an account that is still unknown, so that the plan of a new cluster can check configs.
 const PLACEHOLDER_ACCOUNT: &str = "unknown-account";
@@ -69,14 +66,8 @@ impl Controller {
         let Self {
             cloud, manifest, ..
         } = self;
-        let manifest = (role == MachineRole::ControlPlane).then(|| {
-            let patch = if contract.minor() >= SEPARATE_DOCUMENTS_SINCE {
-                json!({ "apiVersion": "v1alpha1", "kind": "KubeInlineManifestConfig", "name": cloud.name, "manifest": manifest })
-            } else {
-                json!({ "cluster": { "inlineManifests": [{ "name": cloud.name, "contents": manifest }] } })
-            };
-            patch.to_string()
-        });
+        let manifest = (role == MachineRole::ControlPlane)
+            .then(|| inline_manifest::patch(cloud.name, manifest, contract));
         let provider = cloud
             .credential_provider
             .as_ref()

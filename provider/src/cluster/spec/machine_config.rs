@@ -13,6 +13,7 @@ use talos::validate::{
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
+use super::admins;
 use super::cloud_controller::Controller;
 use super::endpoints::{endpoint, host};
 use super::nodes::{DesiredNode, is_reserved};
@@ -214,8 +215,8 @@ impl<'a> ConfigGenerator<'a> {
         )
     }
 
-    /// Returns the patches for the cloud and its controller.
-    fn cloud_patches(&self, node: &DesiredNode) -> Vec<String> {
+    /// Returns the patches for the cloud, its controller and the admins.
+    fn own_patches(&self, node: &DesiredNode) -> Vec<String> {
         let input = ConfigPatchInput {
             is_control_plane: node.is_control_plane(),
             contract_minor: self.contract().minor(),
@@ -235,10 +236,14 @@ impl<'a> ConfigGenerator<'a> {
         let of_controller = self
             .controller()
             .map(|controller| controller.patches(node.role, self.contract()));
+        let of_admins = node
+            .is_control_plane()
+            .then(|| admins::patch(self.contract()));
         of_cloud
             .into_iter()
             .chain(of_controller)
             .flatten()
+            .chain(of_admins)
             .collect()
     }
 
@@ -249,7 +254,7 @@ impl<'a> ConfigGenerator<'a> {
         zone: &str,
         machine_type: &str,
     ) -> Result<MachineConfig, Diagnostics> {
-        let own = self.cloud_patches(node);
+        let own = self.own_patches(node);
         let mut patches = Vec::new();
         for text in &own {
             patches.push(

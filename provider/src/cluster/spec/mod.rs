@@ -1,10 +1,12 @@
 //! What a cluster should be. Start with `cluster`, which parses the configuration once.
 
+pub(crate) mod admins;
 pub(crate) mod cloud_controller;
 pub(crate) mod cluster;
 pub(crate) mod endpoints;
 pub(crate) mod extensions;
 pub(crate) mod groups;
+mod inline_manifest;
 pub(crate) mod installation;
 pub(crate) mod machine_config;
 pub(crate) mod nodes;

@@ -73,7 +73,7 @@ impl Identity {
         bundle: &SecretsBundle,
         lifetime: time::Duration,
     ) -> Result<Self, PkiError> {
-        let admin = credentials::kubernetes_admin_certificate(bundle, lifetime)?;
+        let admin = credentials::provider_certificate(bundle, lifetime)?;
         Ok(Self::new(
             bundle.kubernetes.crt.clone(),
             admin.crt,

@@ -44,7 +44,7 @@ fn context(document: &Node) -> Option<&Node> {
 mod tests {
     use time::Duration;
 
-    use super::super::{admin_kubeconfig, admin_talosconfig};
+    use super::super::{admin_talosconfig, kubeconfig, provider_certificate};
     use super::*;
     use crate::secrets::SecretsBundle;
 
@@ -60,8 +60,8 @@ mod tests {
             Duration::HOUR,
         )
         .unwrap();
-        let kubeconfig =
-            admin_kubeconfig(&bundle, "demo", "https://example.com:6443", Duration::HOUR).unwrap();
+        let client = provider_certificate(&bundle, Duration::HOUR).unwrap();
+        let kubeconfig = kubeconfig(&bundle, "demo", "https://example.com:6443", &client);
         assert_eq!(talosconfig_nodes(&talosconfig).unwrap(), nodes);
         for config in [talosconfig, kubeconfig] {
             let remaining = expiry(&config).unwrap() - OffsetDateTime::now_utc();

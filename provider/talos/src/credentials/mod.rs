@@ -17,8 +17,12 @@ use crate::yaml;
 /// The role with access to the whole Talos API.
 pub const ADMIN_ROLE: &str = "os:admin";
 
-/// The Kubernetes group with all permissions.
-pub const ADMIN_GROUP: &str = "system:masters";
+/// The Kubernetes group that bypasses RBAC, so that nothing can withdraw its access.
+pub const MASTERS_GROUP: &str = "system:masters";
+
+/// The provider's own name in Kubernetes' audit log. Anybody else in [`MASTERS_GROUP`] raises an
+/// alert in the GitOps tree.
+pub const PROVIDER_USER: &str = "terraform-provider-inferadb";
 
 /// Creates an administrator certificate for the Talos API that is valid for `lifetime`.
 pub(crate) fn talos_admin_certificate(
@@ -87,18 +91,19 @@ pub fn talosconfig(
     yaml::emit([&value!({ "context": cluster_name, "contexts": contexts })])
 }
 
-/// Creates an administrator certificate for Kubernetes that is valid for `lifetime`.
-pub(crate) fn kubernetes_admin_certificate(
+/// Creates the provider's own certificate for Kubernetes, valid for `lifetime`. It must work before
+/// any role binding exists.
+pub(crate) fn provider_certificate(
     bundle: &SecretsBundle,
     lifetime: Duration,
 ) -> Result<CertificateAndKey, PkiError> {
-    kubernetes_certificate(bundle, &[ADMIN_GROUP.to_owned()], lifetime)
+    kubernetes_certificate(bundle, PROVIDER_USER, &[MASTERS_GROUP.to_owned()], lifetime)
 }
 
-/// Creates a client certificate for the Kubernetes user `admin` in these groups, valid for
-/// `lifetime`.
+/// Creates a client certificate for a Kubernetes user in these groups, valid for `lifetime`.
 pub fn kubernetes_certificate(
     bundle: &SecretsBundle,
+    user: &str,
     groups: &[String],
     lifetime: Duration,
 ) -> Result<CertificateAndKey, PkiError> {
@@ -106,7 +111,7 @@ pub fn kubernetes_certificate(
     pki::sign_client_certificate(
         &bundle.kubernetes,
         &ClientCertificate {
-            common_name: Some("admin"),
+            common_name: Some(user),
             organizations: groups,
             not_before: now - CLOCK_SKEW,
             not_after: now + lifetime,
@@ -116,23 +121,8 @@ pub fn kubernetes_certificate(
     )
 }
 
-/// Creates a `kubeconfig` like `talosctl kubeconfig`: user and context are named `admin@CLUSTER`.
-/// `server` is the URL of the Kubernetes API.
-pub fn admin_kubeconfig(
-    bundle: &SecretsBundle,
-    cluster_name: &str,
-    server: &str,
-    lifetime: Duration,
-) -> Result<Zeroizing<String>, PkiError> {
-    Ok(kubeconfig(
-        bundle,
-        cluster_name,
-        server,
-        &kubernetes_admin_certificate(bundle, lifetime)?,
-    ))
-}
-
-/// Returns a `kubeconfig` with this client certificate.
+/// Returns a `kubeconfig` with this client certificate. As with `talosctl kubeconfig`, its user and
+/// context are named `admin@CLUSTER`. `server` is the URL of the Kubernetes API.
 pub fn kubeconfig(
     bundle: &SecretsBundle,
     cluster_name: &str,
@@ -174,7 +164,7 @@ mod tests {
     fn a_node_whose_clock_is_minutes_behind_accepts_new_certificates() {
         let bundle = SecretsBundle::placeholder().unwrap();
         let talos = talos_admin_certificate(&bundle, Duration::HOUR).unwrap();
-        let kubernetes = kubernetes_admin_certificate(&bundle, Duration::HOUR).unwrap();
+        let kubernetes = provider_certificate(&bundle, Duration::HOUR).unwrap();
         let on_node = OffsetDateTime::now_utc() - Duration::minutes(4);
         for pair in [&talos, &kubernetes, &bundle.os, &bundle.kubernetes] {
             let (_, pem) = x509_parser::pem::parse_x509_pem(pair.crt.as_bytes()).unwrap();

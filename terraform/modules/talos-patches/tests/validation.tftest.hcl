@@ -19,3 +19,20 @@ run "refuses_an_unknown_variant" {
   }
   expect_failures = [var.variant]
 }
+
+run "refuses_an_unknown_role" {
+  command = plan
+  variables {
+    oidc = { issuer_url = "https://example.com", client_id = "a", roles = { admin = ["a"] } }
+  }
+  expect_failures = [var.oidc]
+}
+
+run "refuses_oidc_for_an_older_cluster" {
+  command = plan
+  variables {
+    variant = "until-v1.13"
+    oidc    = { issuer_url = "https://example.com", client_id = "a", roles = { admins = ["a"] } }
+  }
+  expect_failures = [var.oidc]
+}

@@ -40,6 +40,9 @@ subjects:
   - apiGroup: rbac.authorization.k8s.io
     kind: Group
     name: inferadb:operators
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: inferadb:database-admins
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -56,3 +59,6 @@ subjects:
   - apiGroup: rbac.authorization.k8s.io
     kind: Group
     name: inferadb:operators
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: inferadb:database-admins

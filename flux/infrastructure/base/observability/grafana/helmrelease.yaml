@@ -42,7 +42,10 @@ spec:
       GF_AUTH_DISABLE_LOGIN_FORM: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/inferadb/fleet.json
       GF_PLUGINS_PREINSTALL_AUTO_UPDATE: "false" # it cannot reach the internet
+      # The proxy forwards any request, so it must not reach Loki. Queries of logs use another path.
+      GF_SECURITY_DATA_SOURCE_PROXY_WHITELIST: thanos-fleet.monitoring:10902 tempo.monitoring:3200
       GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: "true"
+      GF_UNIFIED_ALERTING_ENABLED: "false" # a webhook could write to Loki
       GF_USERS_VIEWERS_CAN_EDIT: "true" # keeps Explore once anonymous users can only be viewers
     dashboardProviders:
       dashboardproviders.yaml:

@@ -30,7 +30,9 @@ spec:
       commonConfig: { replication_factor: 1 }
       compactor: { retention_enabled: true }
       structuredConfig:
-        limits_config: { retention_period: "${LOGS_RETENTION}" }
+        limits_config:
+          retention_period: "${LOGS_RETENTION}"
+          deletion_mode: disabled # or whoever reaches Loki could erase the audit log
     singleBinary:
       replicas: 1
       priorityClassName: infrastructure

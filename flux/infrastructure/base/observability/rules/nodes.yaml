@@ -142,7 +142,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: The group inferadb:break-glass has sent {{ $value | humanize }} requests.
-            description: Find out who has the certificate.
+            summary: People in inferadb:break-glass or system:masters have sent {{ $value | humanize }} requests.
+            description: The audit log has their names.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/break-glass.md#clean-up

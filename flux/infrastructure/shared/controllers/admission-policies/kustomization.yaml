@@ -2,6 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - cilium-nodes.yaml
   - fdb-layout.yaml
   - fdb-volume-size.yaml
   - host-network.yaml

@@ -26,9 +26,9 @@ fn chooses_the_file_and_renews_only_for_admins() {
             "/first".to_owned(),
         ),
         (
-            "kubeconfig --group a --group b --file mine",
+            "kubeconfig --group a --group b --user ada --file mine",
             "KUBECONFIG",
-            "--group=a --group=b --ttl=3600s",
+            "--group=a --group=b --user=ada --ttl=3600s",
             format!("{here}mine"),
         ),
         (

@@ -70,6 +70,8 @@ resources! {
 #[derive(Deserialize)]
 pub(crate) struct Account {
     pub(crate) uuid: String,
+    /// Address of the token's owner.
+    pub(crate) email: Option<String>,
     pub(crate) team: Option<Team>,
     pub(crate) droplet_limit: Option<u64>,
     /// Only digitalocean/godo describes it.

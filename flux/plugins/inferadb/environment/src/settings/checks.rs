@@ -168,6 +168,17 @@ fn check_access(settings: &Settings) -> Checked {
         &["gcp_billing_account"],
         "the budget on Google Cloud needs a project. Set `gcp_project`.",
     )?;
+    for region in &settings.regions {
+        require(
+            settings.oidc.is_none() || region.talos_patches.as_deref() != Some("until-v1.13"),
+            &["oidc"],
+            format!(
+                "the cluster of `{}` was created before Talos v1.14, and has no authentication \
+                 config. Remove `oidc`, or replace the cluster.",
+                region.name
+            ),
+        )?;
+    }
     let domain = settings.domain.as_deref().unwrap_or_default();
     settings.delegations.keys().try_for_each(|subdomain| {
         require(

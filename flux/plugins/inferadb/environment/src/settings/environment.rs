@@ -8,6 +8,7 @@ use serde::Deserialize;
 
 use super::cloud::{Backup, Ci, Costs, EtcdSnapshots, RetentionDays, enabled};
 use super::formats;
+use super::oidc::Oidc;
 use super::options::SharedOptions;
 use super::profile::Profile;
 use super::region::{self, Region};
@@ -107,6 +108,8 @@ pub struct Settings {
     #[serde(default = "enabled")]
     #[schemars(extend("x-scope" = [Scope::Full]))]
     pub tailscale: bool,
+    /// Identity provider with which people log in to Kubernetes. Defaults to none.
+    pub oidc: Option<Oidc>,
     /// ARN of the policy that limits all IAM roles. Defaults to the one in terraform/accounts.
     #[schemars(pattern("^arn:[a-z-]+:iam::[0-9]{12}:policy/[A-Za-z0-9+=,.@_/-]+$"))]
     #[schemars(example = &"arn:aws:iam::123456789012:policy/example")]

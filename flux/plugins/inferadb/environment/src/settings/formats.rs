@@ -15,6 +15,8 @@ pub(super) const TALOS_VERSION: &str = r"^v[0-9]+\.[0-9]+\.[0-9]+(-[a-z0-9.]+)?$
 pub(super) const VERSION: &str = r"^[0-9]+\.[0-9]+\.[0-9]+(-[A-Za-z0-9.-]+)?$";
 pub(super) const URL: &str =
     r"^(https://[A-Za-z0-9.-]+|http://127\.0\.0\.1)(:[0-9]+)?(/[A-Za-z0-9._~%/-]*)?$";
+pub(super) const HTTPS_URL: &str = r"^https://[A-Za-z0-9.-]+(:[0-9]+)?(/[A-Za-z0-9._~%/-]*)?$";
+pub(super) const CLAIM: &str = "^[A-Za-z0-9][A-Za-z0-9._:@/-]*$";
 pub(super) const SIGNER: &str =
     r"^(https://|[A-Za-z0-9][A-Za-z0-9._+-]*@)[A-Za-z0-9._~:@+/-]*[A-Za-z0-9]$";
 

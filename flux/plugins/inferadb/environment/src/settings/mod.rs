@@ -8,6 +8,7 @@ mod cloud;
 mod environment;
 mod formats;
 mod nodes;
+mod oidc;
 mod options;
 mod parse;
 mod profile;
@@ -20,6 +21,7 @@ mod workload;
 pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
 pub use environment::Settings;
 pub use nodes::{Autoscaling, ControlPlane, Spot, WorkerPool};
+pub use oidc::{Oidc, OidcRoles};
 pub use options::{
     AwsOptions, FirewallRule, GcpOptions, RegionOptions, RestoreFrom, SharedOptions, Timeouts,
 };

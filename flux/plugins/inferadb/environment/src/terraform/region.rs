@@ -97,6 +97,7 @@ fn patches(environment: &Environment, region: &Region) -> Body {
     module(environment, region, "talos-patches").values(&json!({
         "profile": environment.profile(),
         "variant": region.talos_patches,
+        "oidc": environment.settings().oidc,
         "directory": format!("../../../../patches/{}/talos", environment.name()),
     }))
 }

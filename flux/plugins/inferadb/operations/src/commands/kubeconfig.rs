@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::{Deserialize, Serialize};
@@ -19,8 +20,8 @@ use crate::provider::Provider;
 /// Add a cluster to your kubeconfig, and make it the current context.
 ///
 /// The file keeps its other contexts. An admin's context does not expire: kubectl renews its
-/// certificate with your credentials for the cloud. With `--group` or `--static`, the file contains
-/// the certificate, and needs no such credentials.
+/// certificate with your credentials for the cloud. With `--group`, `--user` or `--static`, the file
+/// contains the certificate, and needs no such credentials.
 ///
 /// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
@@ -29,16 +30,25 @@ use crate::provider::Provider;
   flux inferadb kubeconfig prod-nyc1
 
   # Give a colleague read access for a working day
-  flux inferadb kubeconfig prod-nyc1 --group inferadb:viewers --ttl 8h --file viewer.kubeconfig")]
+  flux inferadb kubeconfig prod-nyc1 --user ada@example.com --group inferadb:viewers --ttl 8h --file viewer.kubeconfig
+
+  # Write a file without secrets, with which everybody logs in at your identity provider
+  flux inferadb kubeconfig prod-nyc1 --oidc --file team.kubeconfig")]
 pub struct KubeconfigArgs {
     #[command(flatten)]
     common: CommonArgs,
-    /// Kubernetes group of the user; can be repeated [default: an admin]
+    /// Kubernetes group of the user; can be repeated [default: inferadb:admins]
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
+    /// Name of the user in the audit log [default: your name in the cloud]
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
     /// Store an admin's certificate in the file, instead of renewing it
     #[arg(long = "static")]
     is_static: bool,
+    /// Log in with the environment's `oidc`. kubectl needs the plugin `oidc-login`
+    #[arg(long, conflicts_with_all = ["groups", "user", "is_static", "ttl"])]
+    oidc: bool,
     /// File to merge into [default: the first in $KUBECONFIG, or ~/.kube/config]
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
@@ -103,6 +113,9 @@ impl Report for Merged {
         };
         let lifetime = match &self.expires {
             Some(time) => format!("It expires at {time}."),
+            None if self.context.starts_with("oidc@") => {
+                "kubectl logs you in with its plugin `oidc-login`.".to_owned()
+            }
             None => "kubectl renews it with your credentials for the cloud.".to_owned(),
         };
         format!(
@@ -117,8 +130,11 @@ pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
         .groups
         .iter()
         .map(|group| format!("--group={group}"))
+        .chain(args.user.iter().map(|user| format!("--user={user}")))
         .collect();
-    if options.is_empty() && !args.is_static {
+    if args.oidc {
+        options.extend(oidc_options(&args.common)?);
+    } else if options.is_empty() && !args.is_static {
         options.push("--renew".to_owned());
     }
     run(
@@ -128,6 +144,22 @@ pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
         &kubeconfig_file(args.file.as_deref())?,
     )
     .await
+}
+
+fn oidc_options(args: &CommonArgs) -> Result<[String; 2]> {
+    let fleet = Fleet::open(&args.repository)?;
+    let name = &fleet.cluster(&args.cluster)?.environment;
+    let environment = Environment::open(&args.repository.root()?, name)?;
+    let oidc = environment.settings().oidc.as_ref().ok_or_else(|| {
+        Error::new(format!("the environment `{name}` has no identity provider")).next(format!(
+            "Set `oidc` in {}, and run `flux inferadb apply {name}`.",
+            environment.file()
+        ))
+    })?;
+    Ok([
+        format!("--oidc-issuer-url={}", oidc.issuer_url),
+        format!("--oidc-client-id={}", oidc.client_id),
+    ])
 }
 
 pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {

@@ -1,0 +1,195 @@
+//! A real API server with production's audit policy, and the roles and policies of `flux/`.
+
+use std::fs;
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+
+use serde_json::{Value as Json, json};
+use talos::credentials::{MASTERS_GROUP, kubernetes_certificate};
+use talos::secrets::SecretsBundle;
+use test_support::api_server::{ApiServer, wait_until};
+use test_support::{program, repository, schemas};
+
+use crate::tree::read_yaml;
+
+pub(super) struct Cluster {
+    server: ApiServer,
+    secrets: SecretsBundle,
+}
+
+/// kubectl with a user's credentials.
+pub(super) struct User {
+    options: Vec<String>,
+}
+
+impl Cluster {
+    /// `authentication` is the configuration of a `KubeAuthenticationConfig`.
+    pub(super) fn start(authentication: &Json) -> Self {
+        // Talos adds the version and the kind.
+        let mut authentication = authentication.clone();
+        authentication["apiVersion"] = json!("apiserver.config.k8s.io/v1");
+        authentication["kind"] = json!("AuthenticationConfiguration");
+        let audit = read_yaml("terraform/talos/patches/since-v1.14/production/audit.yaml");
+        let secrets = SecretsBundle::generate().unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let files = [
+            ("audit-log-path", String::new()),
+            ("audit-policy-file", audit["configuration"].to_string()),
+            ("authentication-config", authentication.to_string()),
+            ("client-ca-file", secrets.kubernetes_ca().to_owned()),
+        ]
+        .map(|(option, content)| {
+            let path = folder.path().join(option);
+            fs::write(&path, content).unwrap();
+            (option, path.display().to_string())
+        });
+        let options = files
+            .each_ref()
+            .map(|(option, path)| (*option, path.as_str()));
+        let cluster = Self {
+            server: ApiServer::start(folder, &options),
+            secrets,
+        };
+        cluster.install();
+        cluster
+    }
+
+    fn install(&self) {
+        let master = self.master();
+        wait_until("the API server is ready", || {
+            master.run("get --raw /readyz").map(drop)
+        });
+        for namespace in ["inferadb", "monitoring"] {
+            master
+                .run(&format!("create namespace {namespace}"))
+                .unwrap();
+        }
+        for (namespace, account) in [
+            ("inferadb", "default"),
+            ("monitoring", "default"),
+            ("kube-system", "cilium"),
+        ] {
+            master
+                .run(&format!("-n {namespace} create serviceaccount {account}"))
+                .unwrap();
+        }
+        let definitions = schemas().join("crd-manifests");
+        let flux = repository().join("flux");
+        for (option, path) in [
+            (
+                "-f",
+                definitions.join("apps.foundationdb.org/foundationdbclusters.yaml"),
+            ),
+            ("-f", definitions.join("cilium.io/ciliumnodes.yaml")),
+            ("-f", flux.join("database/base/admins.yaml")),
+            ("-k", flux.join("infrastructure/base/controllers/access")),
+            (
+                "-f",
+                flux.join("infrastructure/shared/controllers/admission-policies/cilium-nodes.yaml"),
+            ),
+        ] {
+            let mut apply = master.kubectl("apply --server-side");
+            if path.starts_with(flux.join("database")) {
+                apply.arg("--namespace=inferadb");
+            }
+            finish(apply.arg(option).arg(path), "").unwrap();
+        }
+        master
+            .run("wait crd --all --for=condition=Established")
+            .unwrap();
+
+        // The controller manager would aggregate the role.
+        let part = master.json("get clusterrole system:aggregate-to-view");
+        let mut view = master.json("get clusterrole view");
+        view["rules"] = part["rules"].clone();
+        master.send("replace", &view).unwrap();
+    }
+
+    pub(super) fn master(&self) -> User {
+        self.user_with_certificate("test", MASTERS_GROUP)
+    }
+
+    pub(super) fn user_with_certificate(&self, name: &str, group: &str) -> User {
+        let groups = [group.to_owned()];
+        let pair =
+            kubernetes_certificate(&self.secrets, name, &groups, time::Duration::HOUR).unwrap();
+        let file = tempfile::NamedTempFile::new_in(self.server.folder()).unwrap();
+        let (mut file, path) = file.keep().unwrap();
+        write!(file, "{}{}", pair.crt, pair.key.as_str()).unwrap();
+        self.user(["certificate", "key"].map(|part| format!("--client-{part}={}", path.display())))
+    }
+
+    pub(super) fn user_with_token(&self, token: &str) -> User {
+        self.user([format!("--token={}", token.trim())])
+    }
+
+    fn user(&self, credentials: impl IntoIterator<Item = String>) -> User {
+        let folder = self.server.folder().display();
+        let mut options = vec![
+            format!("--server={}", self.server.url()),
+            format!("--certificate-authority={folder}/certificates/apiserver.crt"),
+            format!("--cache-dir={folder}/cache"),
+        ];
+        options.extend(credentials);
+        User { options }
+    }
+
+    /// Waits until the audit log has a request of this user.
+    pub(super) fn wait_until_logged(&self, name: &str) {
+        wait_until("the audit log has the user", || {
+            let log = fs::read_to_string(self.server.folder().join("audit-log-path")).unwrap();
+            let mut events = log.lines().flat_map(serde_json::from_str::<Json>);
+            let found = events.find(|event| event["user"]["username"] == name);
+            found.map(drop).ok_or_else(|| name.to_owned())
+        });
+    }
+}
+
+impl User {
+    fn kubectl(&self, arguments: &str) -> Command {
+        let mut kubectl = Command::new(program("kubectl"));
+        kubectl
+            .env_clear()
+            .args(&self.options)
+            .args(arguments.split(' '));
+        kubectl
+    }
+
+    /// Returns the standard output, or the standard error if kubectl fails.
+    pub(super) fn run(&self, arguments: &str) -> Result<String, String> {
+        finish(&mut self.kubectl(arguments), "")
+    }
+
+    pub(super) fn json(&self, arguments: &str) -> Json {
+        self.run(&format!("{arguments} --output=json"))
+            .unwrap()
+            .parse()
+            .unwrap()
+    }
+
+    /// Runs a command, such as `create`, for an object.
+    pub(super) fn send(&self, arguments: &str, object: &Json) -> Result<String, String> {
+        finish(
+            self.kubectl(arguments).arg("--filename=-"),
+            &object.to_string(),
+        )
+    }
+}
+
+fn finish(command: &mut Command, input: &str) -> Result<String, String> {
+    let piped = command.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut child = piped.stderr(Stdio::piped()).spawn().unwrap();
+    child
+        .stdin
+        .take()
+        .unwrap()
+        .write_all(input.as_bytes())
+        .unwrap();
+    let output = child.wait_with_output().unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    if output.status.success() {
+        Ok(text(output.stdout))
+    } else {
+        Err(text(output.stderr))
+    }
+}

@@ -1,0 +1,42 @@
+//! The key `oidc`, which is a variable of the module `talos-patches`.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::formats;
+
+/// An OpenID Connect provider.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Oidc {
+    /// URL of the issuer, as in the claim `iss`.
+    #[schemars(pattern(formats::HTTPS_URL), example = &"https://example.okta.com")]
+    pub issuer_url: String,
+    /// ID of the client, as in the claim `aud`.
+    #[schemars(pattern(formats::CLAIM), example = &"kubernetes")]
+    pub client_id: String,
+    /// Claim with the person's name. Defaults to `email`.
+    #[schemars(pattern(formats::CLAIM), example = &"preferred_username")]
+    pub username_claim: Option<String>,
+    /// Claim with the person's groups. Defaults to `groups`.
+    #[schemars(pattern(formats::CLAIM), example = &"roles")]
+    pub groups_claim: Option<String>,
+    /// Certificates of the issuer's CA, in PEM format. Defaults to the public CAs.
+    pub certificate_authority: Option<String>,
+    /// The issuer's groups that get each role. Other groups give no permissions.
+    pub roles: OidcRoles,
+}
+
+/// The issuer's groups for each role.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct OidcRoles {
+    /// Groups with all permissions.
+    pub admins: Option<Vec<String>>,
+    /// Groups that can view, run `fdbcli` and repair the database.
+    pub database_admins: Option<Vec<String>>,
+    /// Groups that can view, delete pods, drain nodes and use Grafana.
+    pub operators: Option<Vec<String>>,
+    /// Groups that can read objects and logs, but not Secrets.
+    pub viewers: Option<Vec<String>>,
+}
