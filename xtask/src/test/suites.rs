@@ -125,7 +125,7 @@ pub(super) const SUITES: &[Suite] = &[
     Suite {
         name: "bootstrap",
         tier: Tier::Ci,
-        description: "`bootstrap`, `plan`, `apply` and `upgrade` with real Flux",
+        description: "`bootstrap`, `plan` and `apply` with real Flux",
         content: Content::RustTests,
     },
     Suite {

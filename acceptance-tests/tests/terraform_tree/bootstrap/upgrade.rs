@@ -15,7 +15,7 @@ sed -i 's/^resources:$/&\n  - second.yaml/' flux/apps/trial/kustomization.yaml"#
 const OBJECT: &str = "get configmap second -n inferadb --ignore-not-found -o name";
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs tofu, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip"]
+#[ignore = "slow, needs tofu, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip"]
 async fn one_environment_moves_to_a_second_release_and_back() {
     let mut running = Running::start(Kind::OpenTofu).await;
     let Running {
