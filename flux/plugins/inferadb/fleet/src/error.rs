@@ -63,6 +63,18 @@ pub enum Error {
         synced: String,
         folder: String,
     },
+    /// The same, if the path exists from a folder that may be a repository of its own.
+    #[error(
+        "{path}:{line}: the cluster syncs `{synced}`, which exists only in `{root}`. If that folder \
+         is the root of the repository that Flux syncs, pass `--repo {root}`. Otherwise, put \
+         `{root}/` before the path."
+    )]
+    OtherRoot {
+        path: String,
+        line: usize,
+        synced: String,
+        root: String,
+    },
     /// The same, if it is not known which folder is the cluster's own.
     #[error(
         "{path}:{line}: the cluster syncs `{synced}`, which does not exist in the repository. \
@@ -228,6 +240,7 @@ impl Error {
             | Error::KustomizeAt { path, line, .. }
             | Error::Outside { path, line, .. }
             | Error::OtherFolder { path, line, .. }
+            | Error::OtherRoot { path, line, .. }
             | Error::NoSyncedFolder { path, line, .. }
             | Error::Remote { path, line, .. } => Some((path, *line)),
             Error::Encoding(path) | Error::Type { path, .. } => Some((path, 1)),

@@ -63,7 +63,7 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
             object,
         }));
     }
-    // A folder of `--source` can be part of the repository too.
+    // Another source can have a copy of a file of the repository.
     let from_folders: Vec<&Object> = clusters.iter().flat_map(from_other_folders).collect();
     unreached.retain(|one| {
         !from_folders.iter().any(|built| {

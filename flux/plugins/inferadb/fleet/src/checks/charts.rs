@@ -86,13 +86,8 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
                         .push(checker.violation(subject, &path, message));
                 }
                 let errors = chart.schema_errors(subject);
-                if errors.is_none() {
-                    checker.not_checked(
-                        "chart-schema",
-                        subject.cluster,
-                        subject.object,
-                        "only the cluster knows some of its values",
-                    );
+                if let Err(why) = &errors {
+                    checker.not_checked("chart-schema", subject.cluster, subject.object, *why);
                 }
                 for (path, message) in errors.into_iter().flatten() {
                     let field = if path.is_empty() {
@@ -162,7 +157,8 @@ struct Chart {
     values_text: String,
     /// Dependencies by the key of their values. `None` if the chart does not include their files.
     dependencies: HashMap<String, Option<Chart>>,
-    schema: Option<jsonschema::Validator>,
+    /// The error says why it cannot be used offline.
+    schema: Option<Result<jsonschema::Validator, String>>,
 }
 
 impl Chart {
@@ -193,10 +189,10 @@ impl Chart {
             values_text,
             dependencies,
             schema: if files.has_file(schema) {
-                Some(schemas::parse_schema(
-                    &files.text(schema)?,
-                    &format!("{schema} of {title}"),
-                )?)
+                match schemas::parse_schema(&files.text(schema)?, &format!("{schema} of {title}")) {
+                    Err(Error::NotRendered(why)) => Some(Err(why)),
+                    parsed => Some(Ok(parsed?)),
+                }
             } else {
                 None
             },
@@ -282,13 +278,16 @@ impl Chart {
             })
     }
 
-    /// Returns the values of a release that do not match the schema, with messages. Returns `None`
-    /// if they are unknown.
-    fn schema_errors(&self, release: Subject<'_>) -> Option<Vec<(Vec<PathSegment>, String)>> {
+    /// Returns the values of a release that do not match the schema, with messages, or why they
+    /// cannot be checked.
+    fn schema_errors(&self, release: Subject<'_>) -> Result<Vec<(Vec<PathSegment>, String)>, &str> {
         let Some(schema) = &self.schema else {
-            return Some(Vec::new());
+            return Ok(Vec::new());
         };
-        let values = self.merged_values(release)?;
+        let schema = schema.as_ref().map_err(String::as_str)?;
+        let values = self
+            .merged_values(release)
+            .ok_or("only the cluster knows some of its values")?;
         let error = |error: jsonschema::ValidationError<'_>| {
             (
                 error.instance_path().to_string(),
@@ -297,12 +296,10 @@ impl Chart {
         };
         let mut errors: Vec<(String, String)> = schema.iter_errors(&values).map(error).collect();
         errors.sort();
-        Some(
-            errors
-                .into_iter()
-                .map(|(pointer, message)| (schemas::parse_pointer(&pointer), message))
-                .collect(),
-        )
+        Ok(errors
+            .into_iter()
+            .map(|(pointer, message)| (schemas::parse_pointer(&pointer), message))
+            .collect())
     }
 
     /// Returns the default values with the values of a release, or nothing if some of them are

@@ -119,6 +119,13 @@ impl UnbuiltCluster {
         let folder = self.folder.clone();
         Some(if join_secure(&synced) == folder {
             Error::NoSyncedFolder { path, line, synced }
+        } else if let Some(root) = folder.strip_suffix(&format!("/{}", join_secure(&synced))) {
+            Error::OtherRoot {
+                path,
+                line,
+                synced,
+                root: root.to_owned(),
+            }
         } else {
             Error::OtherFolder {
                 path,

@@ -128,6 +128,10 @@ fn check_kustomize(args: &RenderArgs) -> Check {
             format!("$KUSTOMIZE does not work: {error}"),
             "unset KUSTOMIZE, or set it to a working kustomize",
         ),
+        Err(error) if find_on_path("kustomize").is_some() => missing(
+            error.to_string(),
+            "set KUSTOMIZE to the program itself, instead of a shim or wrapper",
+        ),
         Err(error) => missing(error.to_string(), fix),
     }
 }
@@ -149,7 +153,11 @@ fn check_helm() -> Check {
             None => check_confinement(&format!("helm {}", helm.version), &helm.tool),
             Some(warning) => warn(warning, fix),
         },
-        _ => warn(
+        Err(error) => warn(
+            format!("helm does not work, so Helm releases are not rendered: {error}"),
+            "set HELM to the program itself, instead of a shim or wrapper",
+        ),
+        Ok(None) => warn(
             "helm is not installed, so Helm releases are not rendered",
             fix,
         ),
@@ -229,7 +237,7 @@ fn check_clusters(args: &RenderArgs, repository: &Path) -> Vec<Check> {
 }
 
 fn build(args: &RenderArgs, repository: &Path) -> Result<(Tree, Vec<Cluster>)> {
-    let tree = Tree::from_folder(repository)?;
+    let tree = super::working_tree::read(repository, None)?;
     let clusters = FleetBuilder::new(args)?.build(&tree, &[], None)?;
     Ok((tree, clusters))
 }

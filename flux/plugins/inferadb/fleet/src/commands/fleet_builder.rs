@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 
 use inferadb_terminal::output::{print_note, print_warning};
 
@@ -13,9 +13,10 @@ use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
 use crate::helm::ReleaseRenderer;
 use crate::render::kustomization::{Kustomize, Renderer};
-use crate::render::sources::{SourceOverride, SourceOverrides};
+use crate::render::sources::{SourceFolder, SourceOverrides};
 use crate::render::variables::ExternalValues;
 use crate::repository::git::{enclosing_repository, is_committed};
+use crate::repository::settings_file::{is_source_name, source_folders};
 use crate::repository::tree::Tree;
 use crate::runtime::cache::Cache;
 
@@ -137,7 +138,7 @@ impl<'a> FleetBuilder<'a> {
     ) -> Result<BuiltFleet<R>> {
         let tree = &tree.with_contents(&self.external_values.secret_files);
         let external_values = &self.external_values.with_settings(tree)?;
-        let source_overrides = &self.source_overrides()?;
+        let source_overrides = &self.source_overrides(tree)?;
         let input = Input {
             tree,
             external: external_values,
@@ -158,14 +159,17 @@ impl<'a> FleetBuilder<'a> {
         })
     }
 
-    pub(super) fn source_overrides(&self) -> Result<SourceOverrides> {
-        let mut overrides = SourceOverrides::new();
+    /// Returns the folders of the setting `sources` and of `--source`, which takes precedence.
+    pub(super) fn source_overrides(&self, tree: &Tree) -> Result<SourceOverrides> {
+        let mut overrides: SourceOverrides = source_folders(tree)?
+            .into_iter()
+            .map(|(source, folder)| (source, SourceFolder::Repository(folder).into()))
+            .collect();
         for option in &self.args.source {
             let invalid = |why: &str| Error::Usage(format!("invalid `--source {option}`: {why}"));
             let format = "use the format KIND/NAMESPACE/NAME=DIR";
             let (key, path) = option.split_once('=').ok_or_else(|| invalid(format))?;
-            let parts: Vec<&str> = key.split('/').collect();
-            if parts.len() != 3 || parts.iter().any(|part| part.is_empty()) {
+            if !is_source_name(key) {
                 return Err(invalid(format));
             }
             let path = PathBuf::from(path);
@@ -175,17 +179,24 @@ impl<'a> FleetBuilder<'a> {
                     path.display()
                 )));
             }
-            let secret_files = self.external_values.secret_files.clone();
-            overrides.insert(
-                key.to_owned(),
-                SourceOverride {
+            let folder = match self.path_in_repository(&path) {
+                Some(folder) => SourceFolder::Repository(folder),
+                None => SourceFolder::Disk {
                     path,
-                    secret_files,
-                    is_used: AtomicBool::new(false),
+                    secret_files: self.external_values.secret_files.clone(),
                 },
-            );
+            };
+            overrides.insert(key.to_owned(), folder.into());
         }
         Ok(overrides)
+    }
+
+    /// Returns nothing for a folder outside of the repository, or in another one inside of it.
+    fn path_in_repository(&self, folder: &Path) -> Option<String> {
+        let folder = folder.canonicalize().ok()?;
+        let path = folder.strip_prefix(&self.repository).ok()?.to_str()?;
+        (enclosing_repository(&folder) == enclosing_repository(&self.repository))
+            .then(|| path.replace(std::path::MAIN_SEPARATOR, "/"))
     }
 
     /// Finds options that change nothing, which may be misspelled.
@@ -211,10 +222,14 @@ impl<'a> FleetBuilder<'a> {
             };
             Some((format!("--set {name}"), why))
         });
+        let is_option = |key: &str| {
+            let mut options = self.args.source.iter();
+            options.any(|option| option.split('=').next() == Some(key))
+        };
         let sources = input
             .source_overrides
             .iter()
-            .filter(|(_, source)| !source.is_used.load(Ordering::Relaxed));
+            .filter(|(key, source)| is_option(key) && !source.is_used.load(Ordering::Relaxed));
         let sources =
             sources.map(|(key, _)| (format!("--source {key}"), "nothing uses this source"));
         let warning = |(option, why): (String, &str)| {

@@ -8,6 +8,7 @@ mod graph;
 mod releases;
 mod schemas;
 mod validate;
+mod working_tree;
 
 use inferadb_terminal::{Status, output, process};
 

@@ -34,7 +34,7 @@ pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
     })?;
     folder.check_writable()?;
     let client = Client::new(&mirrors(args))?;
-    let tree = Tree::from_folder(&builder.repository)?;
+    let tree = super::working_tree::read(&builder.repository, None)?;
     let settings = Settings::read(&tree, args.kube_version.as_deref())?;
     let clusters = builder.build(&tree, &args.clusters.names(), None)?;
     let pins: BTreeSet<Pin> = clusters

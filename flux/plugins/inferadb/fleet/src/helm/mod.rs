@@ -21,7 +21,7 @@ pub(crate) use chart_source::{
     ChartOrigin, ChartReference, chart_origin, chart_reference, chart_repository,
 };
 pub(crate) use charts::{Charts, has_default_values, unpack};
-pub(crate) use names::{check_chart, is_api_version, is_version};
+pub(crate) use names::{check_chart, is_api_version, is_exact, is_version};
 pub(crate) use release_renderer::{ReleaseRenderer, Settings, release_name, release_namespace};
 pub(crate) use template::{Helm, VERSION};
 pub(crate) use values::{SecretValues, compose_values};

@@ -18,7 +18,7 @@ const MAX_DEPTH: usize = 8;
 const IDS: [&str; 2] = ["$id", "id"];
 const REFERENCES: [&str; 3] = ["$ref", "$dynamicRef", "$recursiveRef"];
 
-/// Returns an equivalent chart. Fails if a schema refers to anything outside of itself.
+/// Returns an equivalent chart. Fails if a schema refers to another file.
 pub(super) fn rewrite(chart: &Tree) -> Result<Tree> {
     let rewrite = |path: &str| Ok((path.to_owned(), rewrite_file(path, chart.bytes(path)?, 0)?));
     Ok(Tree::from_memory(
@@ -51,6 +51,10 @@ fn rewrite_file(path: &str, content: Vec<u8>, depth: usize) -> Result<Vec<u8>> {
             .into_iter()
             .for_each(|root| root.retain(|key, _| !IDS.contains(&key.as_str())));
         return match find_outside_reference(&schema) {
+            // Without the other schema, the values cannot be checked.
+            Some(url) if url.starts_with("https://") || url.starts_with("http://") => {
+                Ok(b"{}".to_vec())
+            }
             Some(reference) => Err(refuse(&format!("refers to `{reference}`"))),
             None => Ok(schema.to_string().into_bytes()),
         };

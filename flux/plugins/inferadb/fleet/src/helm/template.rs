@@ -100,6 +100,8 @@ impl Helm {
         scratch.write("values.json", yaml::emit_json(request.values).as_bytes())?;
         let output = self.tool.run(&scratch, |command| {
             command
+                // No file at the top of this folder has a name from the repository.
+                .current_dir(root)
                 .args(["template", "--include-crds", "--values=values.json"])
                 .arg(format!("--namespace={}", request.namespace))
                 .arg(format!("--kube-version={}", request.kube_version))
@@ -126,6 +128,15 @@ impl Helm {
         match output {
             Ok(output) => String::from_utf8(output)
                 .map_err(|_| Error::Helm("the output is not UTF-8".to_owned())),
+            // Flux downloads a schema that another one refers to, and helm cannot do that here.
+            Err(Error::Process(ProcessError::Failed { message, .. }))
+                if request.checks_schema && message.contains("failing loading \"http") =>
+            {
+                self.template(&Request {
+                    checks_schema: false,
+                    ..*request
+                })
+            }
             Err(Error::Process(ProcessError::Failed { message, .. })) => {
                 Err(Error::Helm(clean_up(&message, root)))
             }

@@ -131,7 +131,7 @@ pub(crate) fn list_files(root: &Path) -> Result<Option<String>> {
 
 /// Splits the output of `-z`. Leaves out names that are not UTF-8: no manifest can refer to them,
 /// and with replacement characters they would stand in for another file.
-fn records(listed: &[u8]) -> impl Iterator<Item = &str> {
+pub(super) fn records(listed: &[u8]) -> impl Iterator<Item = &str> {
     listed
         .split(|byte| *byte == 0)
         .filter_map(|record| str::from_utf8(record).ok())
@@ -187,6 +187,16 @@ pub(crate) struct Commit {
 
 /// Reads a commit below a folder (empty for all).
 pub(crate) fn read_commit(repository: &Path, commit: &str, folder: &str) -> Result<Commit> {
+    read_files(repository, commit, folder, |_| true)
+}
+
+/// Reads the files of a commit that `is_wanted` accepts, by their path in the repository.
+pub(super) fn read_files(
+    repository: &Path,
+    commit: &str,
+    folder: &str,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Result<Commit> {
     let pathspec = if folder.is_empty() { "." } else { folder };
     let listed = git(
         repository,
@@ -198,6 +208,7 @@ pub(crate) fn read_commit(repository: &Path, commit: &str, folder: &str) -> Resu
     let entries: Vec<(&str, &str, bool)> = records(&listed)
         .filter(|line| line.starts_with("100") || line.starts_with("120"))
         .filter_map(|line| line.split_once('\t'))
+        .filter(|(_, path)| is_wanted(path))
         .filter_map(|(meta, path)| Some((meta.rsplit(' ').next()?, path, meta.starts_with("120"))))
         .collect();
     if let Some((_, path, _)) = entries.iter().find(|(_, path, _)| !is_valid_path(path)) {

@@ -6,3 +6,4 @@ pub mod location;
 pub(crate) mod settings_file;
 pub(crate) mod source_ignore;
 pub mod tree;
+pub(crate) mod untracked;

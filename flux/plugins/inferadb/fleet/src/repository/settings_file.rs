@@ -21,7 +21,14 @@ pub(crate) fn read(repository: &Tree) -> Result<Node> {
     })?;
     check_keys(
         &settings,
-        &["strict", "skip-rules", "schemas", "vars", "data-kinds"],
+        &[
+            "strict",
+            "skip-rules",
+            "schemas",
+            "vars",
+            "data-kinds",
+            "sources",
+        ],
     )?;
     Ok(settings)
 }
@@ -47,6 +54,33 @@ pub(crate) fn vars_files(repository: &Tree) -> Result<Vec<String>> {
             .ok_or_else(|| invalid(item.line, why))
     };
     items.iter().map(file).collect()
+}
+
+/// Returns the folders of the repository in `sources`, each with the name of its source.
+pub(crate) fn source_folders(repository: &Tree) -> Result<Vec<(String, String)>> {
+    let settings = read(repository)?;
+    let Some(entry) = settings.entry("sources") else {
+        return Ok(Vec::new());
+    };
+    let why = "`sources` must map KIND/NAMESPACE/NAME to a folder, relative to the root of the \
+               repository. For other folders, use `--source`.";
+    let Kind::Map(entries) = &entry.value.kind else {
+        return Err(invalid(entry.line, why));
+    };
+    let folders = entries.iter().map(|entry| {
+        let folder = entry.value.text().filter(|path| !path.starts_with('/'));
+        folder
+            .and_then(|path| join("", path))
+            .filter(|_| is_source_name(&entry.key))
+            .map(|folder| (entry.key.clone(), folder))
+            .ok_or_else(|| invalid(entry.line, why))
+    });
+    folders.collect()
+}
+
+/// Whether a text has the format `KIND/NAMESPACE/NAME`.
+pub(crate) fn is_source_name(text: &str) -> bool {
+    text.split('/').count() == 3 && !text.split('/').any(str::is_empty)
 }
 
 /// Fails unless a node is empty, or a mapping with only these keys.

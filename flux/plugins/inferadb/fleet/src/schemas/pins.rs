@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 use super::settings::{Settings, VERSION};
 use crate::builder::{Applier, Cluster};
 use crate::clusters::FluxInstance;
-use crate::helm::{ChartReference, chart_reference, chart_repository, check_chart, is_version};
+use crate::helm::{ChartReference, chart_reference, chart_repository, check_chart, is_exact};
 use crate::kubernetes::object::{FLUX_KUSTOMIZE_GROUP, FLUX_SOURCE_GROUP, Object};
 
 /// Schemas of one version of one project. They never change, so they are downloaded once.
@@ -213,10 +213,4 @@ fn version_of(cluster: &Cluster, id: &str) -> Option<String> {
 
 fn objects(cluster: &Cluster) -> impl Iterator<Item = &Object> {
     cluster.kustomizations.iter().flat_map(Applier::objects)
-}
-
-/// Whether a text is one version. For Flux, `1.2` is a range.
-fn is_exact(version: &str) -> bool {
-    let numbers = version.split(['-', '+', '_']).next().unwrap_or_default();
-    is_version(&version.replace('_', "+")) && numbers.split('.').count() == 3
 }

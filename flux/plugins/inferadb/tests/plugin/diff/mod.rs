@@ -8,6 +8,7 @@ mod mutations;
 mod network;
 mod output;
 mod pruning;
+mod published;
 pub(crate) mod rejections;
 mod release_guide;
 mod sync;

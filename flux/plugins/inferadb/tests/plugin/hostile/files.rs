@@ -210,13 +210,14 @@ fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
             pack_subchart(&repo, packed);
             let [confined, resolved] = machine.run_both_ways(&repo, &["build"]);
             assert_no_canary(&confined, &schema);
-            assert!(
-                resolved
-                    .err
-                    .contains(&format!("in its chart refers to `{reference}`")),
-                "{}",
-                resolved.err
-            );
+            if reference.starts_with("http") {
+                for ran in [confined, resolved] {
+                    assert!(ran.out.contains("name: from-subchart"), "{ran:?}");
+                }
+            } else {
+                let refusal = format!("in its chart refers to `{reference}`");
+                assert!(resolved.err.contains(&refusal), "{}", resolved.err);
+            }
         }
     }
     assert!(connections.try_recv().is_err());

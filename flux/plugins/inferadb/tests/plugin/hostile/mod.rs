@@ -4,6 +4,8 @@
 mod files;
 mod programs;
 mod secrets;
+mod shims;
+mod untracked;
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};

@@ -5,7 +5,8 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use jsonschema::Validator;
+use jsonschema::error::ValidationErrorKind;
+use jsonschema::{ReferencingError, Validator};
 use serde_json::{Value, json};
 
 use super::is_misspelled;
@@ -172,5 +173,12 @@ fn read_schema(path: &Path) -> Result<Validator> {
 pub(in crate::checks) fn parse_schema(text: &str, path: &str) -> Result<Validator> {
     let invalid = |why: String| Error::Usage(format!("`{path}` is not a valid JSON schema: {why}"));
     let schema: Value = serde_json::from_str(text).map_err(|error| invalid(error.to_string()))?;
-    jsonschema::validator_for(&schema).map_err(|error| invalid(error.to_string()))
+    jsonschema::validator_for(&schema).map_err(|error| match error.kind() {
+        ValidationErrorKind::Referencing(ReferencingError::Unretrievable { uri, .. })
+            if uri.starts_with("http") =>
+        {
+            Error::NotRendered(format!("`{path}` refers to {uri}, which is not downloaded"))
+        }
+        _ => invalid(error.to_string()),
+    })
 }

@@ -27,7 +27,7 @@ use inferadb_terminal::output::{escape_line, print, print_error, print_note, pri
 use inferadb_terminal::process::ProcessError;
 
 use super::fleet_builder::{BuiltFleet, FleetBuilder, print_skipped};
-use super::releases;
+use super::{releases, working_tree};
 use crate::analysis::network::Detail;
 use crate::builder::Cluster;
 use crate::cli::{DiffArgs, RenderReleases};
@@ -57,7 +57,7 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
     let old_tree = read_revision(&builder.repository, &args.old)?;
     let new_tree = match &args.new {
         Some(revision) => read_revision(&builder.repository, revision)?,
-        None => Tree::from_folder(&builder.repository)?,
+        None => working_tree::read(&builder.repository, Some(&args.old))?,
     };
     let old_clusters = builder.find_clusters(&old_tree);
     let mut new_clusters = builder.find_clusters(&new_tree);
@@ -107,8 +107,12 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
             "there is nothing to compare: all clusters are empty in both revisions".to_owned(),
         ));
     }
-    let old = Revision::new(old_tree, old);
-    let new = Revision::new(new_tree, new);
+    let revision = |tree: Tree, clusters| {
+        let overrides = builder.source_overrides(&tree)?;
+        Ok::<_, Error>(Revision::new(tree, clusters, overrides))
+    };
+    let old = revision(old_tree, old)?;
+    let new = revision(new_tree, new)?;
     let mut inputs = Inputs::new(&old, &new);
     let mut clusters = Vec::new();
     for (name, before, after) in pair_clusters(&old.clusters, &new.clusters) {

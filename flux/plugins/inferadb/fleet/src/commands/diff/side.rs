@@ -8,38 +8,55 @@ use serde_json::Value;
 use crate::builder::{Applier, Cluster};
 use crate::clusters::FluxInstance;
 use crate::kubernetes::object::{Object, ObjectId};
-use crate::render::sources::{Artifact, Artifacts, SourceOverrides};
+use crate::render::sources::{Artifact, Artifacts, SourceFolder, SourceOverrides};
 use crate::repository::tree::Tree;
 
 /// The repository before or after the change.
 pub(super) struct Revision {
     pub(super) tree: Tree,
     pub(super) clusters: Vec<Cluster>,
+    /// The sources that are folders of this revision.
+    folders: SourceOverrides,
+    /// The sources that are folders elsewhere, and so the same in both revisions.
+    outside: SourceOverrides,
     artifacts: Artifacts,
 }
 
 impl Revision {
-    pub(super) fn new(tree: Tree, clusters: Vec<Cluster>) -> Self {
+    pub(super) fn new(tree: Tree, clusters: Vec<Cluster>, overrides: SourceOverrides) -> Self {
+        let (folders, outside) = overrides
+            .into_iter()
+            .partition(|(_, one)| matches!(one.folder, SourceFolder::Repository(_)));
         Revision {
             tree,
             clusters,
+            folders,
+            outside,
             artifacts: Artifacts::default(),
         }
     }
 
-    /// Returns the artifact of a source, if it comes from this revision. A folder of `--source`
-    /// does not.
+    /// Returns the artifact of a source, if this revision determines it. A folder outside of the
+    /// repository is not.
     pub(super) fn artifact(&self, cluster: &Cluster, source: &str) -> Option<Arc<Artifact>> {
+        if self.outside.contains_key(source) {
+            return None;
+        }
         cluster
             .sources
-            .artifact(source, &self.tree, &SourceOverrides::new(), &self.artifacts)
+            .artifact(source, &self.tree, &self.folders, &self.artifacts)
             .ok()
+    }
+
+    /// Whether the files of a source can only change together with this revision.
+    pub(super) fn determines(&self, cluster: &Cluster, source: &str) -> bool {
+        self.artifact(cluster, source).is_some()
     }
 
     pub(super) fn copied_files(&self, cluster: &Cluster, source: &str) -> Vec<String> {
         cluster
             .sources
-            .copied_files(source, &self.tree, &self.artifacts)
+            .copied_files(source, &self.tree, &self.folders, &self.artifacts)
     }
 }
 

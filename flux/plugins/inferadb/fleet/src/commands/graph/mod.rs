@@ -13,11 +13,10 @@ use crate::analysis::graph::{Graph, Node, describe_cycle, describe_missing};
 use crate::builder::Applier;
 use crate::cli::{GraphArgs, GraphOutput};
 use crate::error::{Error, Result};
-use crate::repository::tree::Tree;
 
 pub(super) fn run(args: &GraphArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let tree = Tree::from_folder(&builder.repository)?;
+    let tree = super::working_tree::read(&builder.repository, None)?;
     let clusters = builder.build(&tree, &args.clusters.names(), None)?;
     let graphs: Vec<Graph> = clusters.iter().map(Graph::new).collect();
     if args.output == GraphOutput::Svg && graphs.len() != 1 {

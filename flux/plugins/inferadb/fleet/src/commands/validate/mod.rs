@@ -14,7 +14,6 @@ use crate::checks::{self, Context, Rule, RuleSelection};
 use crate::cli::{RenderReleases, ValidateArgs, ValidateOutput};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
-use crate::repository::tree::Tree;
 use crate::schemas::{SchemaFolder, Settings};
 
 pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<Status> {
@@ -30,7 +29,7 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
         return Ok(Status::Success);
     }
     let builder = FleetBuilder::new(&args.render)?;
-    let tree = Tree::from_folder(&builder.repository)?
+    let tree = super::working_tree::read(&builder.repository, None)?
         .with_contents(&builder.external_values.secret_files);
     let rules = RuleSelection::new(all_rules, args.strict, &args.skip_rule, &tree)?;
     let releases = releases::renderer(
@@ -71,7 +70,7 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
         require_schemas: args.require_schemas,
         settings: &settings,
         external: &builder.external_values.with_settings(&tree)?,
-        source_overrides: &builder.source_overrides()?,
+        source_overrides: &builder.source_overrides(&tree)?,
         unreached: &if has_all_clusters {
             unreached::find(&tree, &clusters)
         } else {

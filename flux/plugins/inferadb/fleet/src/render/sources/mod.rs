@@ -33,11 +33,29 @@ const MAX_INCLUDES: usize = 64;
 /// A local folder that replaces a source.
 #[derive(Debug)]
 pub(crate) struct SourceOverride {
-    pub(crate) path: PathBuf,
-    /// The files of `--vars` with Secrets, and their content with placeholders.
-    pub(crate) secret_files: Vec<(PathBuf, String)>,
+    pub(crate) folder: SourceFolder,
     /// Whether any build used it.
     pub(crate) is_used: AtomicBool,
+}
+
+#[derive(Debug)]
+pub(crate) enum SourceFolder {
+    /// A folder of this repository, which each revision has its own version of.
+    Repository(String),
+    Disk {
+        path: PathBuf,
+        /// The files of `--vars` with Secrets, and their content with placeholders.
+        secret_files: Vec<(PathBuf, String)>,
+    },
+}
+
+impl From<SourceFolder> for SourceOverride {
+    fn from(folder: SourceFolder) -> Self {
+        SourceOverride {
+            folder,
+            is_used: AtomicBool::new(false),
+        }
+    }
 }
 
 /// Overrides by `KIND/NAMESPACE/NAME` of the source.
@@ -156,13 +174,14 @@ impl Sources {
         &self,
         source: &str,
         repository: &Tree,
+        overrides: &SourceOverrides,
         artifacts: &Artifacts,
     ) -> Vec<String> {
         let name = source.rsplit('/').next().unwrap_or_default();
         let artifact = |(alias, used): (String, String)| {
             Some((
                 alias,
-                self.artifact(&used, repository, &SourceOverrides::new(), artifacts)
+                self.artifact(&used, repository, overrides, artifacts)
                     .ok()?,
             ))
         };
@@ -248,29 +267,24 @@ impl Sources {
             included.push(artifact);
         }
         let select = |revision: &Tree| checkout::select(revision, &selection, &included);
-        if let Some(SourceOverride {
+        let other = |path: String| ArtifactKey::Folder {
             path,
-            secret_files,
-            is_used,
-        }) = local
-        {
-            is_used.store(true, Ordering::Relaxed);
-            let key = ArtifactKey::Folder {
-                path: path.display().to_string(),
-                selection: selection.clone(),
-            };
-            return artifacts.get_or_create(key, || {
-                select(&Tree::from_folder(path)?.with_contents(secret_files))
-            });
-        }
-        if let Some(release) = release {
-            let key = ArtifactKey::Folder {
-                path: release.name(),
-                selection: selection.clone(),
-            };
-            return artifacts.get_or_create(key, || select(&release.files()?));
-        }
-        let folder = &self.root_folder;
+            selection: selection.clone(),
+        };
+        local.inspect(|local| local.is_used.store(true, Ordering::Relaxed));
+        let folder = match (local.map(|local| &local.folder), release) {
+            (Some(SourceFolder::Disk { path, secret_files }), _) => {
+                return artifacts.get_or_create(other(path.display().to_string()), || {
+                    select(&Tree::from_folder(path)?.with_contents(secret_files))
+                });
+            }
+            (Some(SourceFolder::Repository(folder)), _) => folder,
+            (None, Some(release)) => {
+                return artifacts
+                    .get_or_create(other(release.name()), || select(&release.files()?));
+            }
+            (None, None) => &self.root_folder,
+        };
         let key = ArtifactKey::Repository {
             folder: folder.clone(),
             selection: selection.clone(),

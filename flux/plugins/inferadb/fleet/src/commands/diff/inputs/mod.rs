@@ -5,8 +5,9 @@
 //! | --- | --- |
 //! | something whose result is known (`readers`) | has the objects that change, or says that the file has no effect |
 //! | something whose result is not known, or that no cluster includes | names the file as not compared |
-//! | nothing | names the file if it is a manifest, or part of one |
+//! | nothing | names the file if it is a manifest, or part of one: as not compared if an artifact may contain it (`published`) |
 
+mod published;
 mod readers;
 mod settings;
 mod submodules;
@@ -231,19 +232,20 @@ impl<'r> Inputs<'r> {
             releases.into_iter().collect(),
         );
         // Otherwise, another cluster may read them.
-        if report.has_all_clusters && !self.changed.is_empty() {
+        let sees_all = report.has_all_clusters && !self.changed.is_empty();
+        if sees_all {
             report.not_compared.extend(self.unreached());
-            unread.retain(|file| {
-                !report
-                    .not_compared
-                    .iter()
-                    .any(|one| one.inputs.contains(file))
-            });
-            unread.retain(|file| {
-                self.revisions
-                    .iter()
-                    .any(|revision| is_for_kubernetes(revision, file))
-            });
+        }
+        let is_reported =
+            |all: &[NotCompared], file| all.iter().any(|one| one.inputs.contains(file));
+        unread.retain(|file| {
+            let is_manifest = |revision: &&Revision| is_for_kubernetes(revision, file);
+            !is_reported(&report.not_compared, *file) && self.revisions.iter().any(is_manifest)
+        });
+        let published = published::find(self.revisions, &unread);
+        unread.retain(|file| !is_reported(&published, *file));
+        report.not_compared.extend(published);
+        if sees_all {
             note(
                 "no cluster includes these changed files",
                 unread.into_iter().cloned().collect(),

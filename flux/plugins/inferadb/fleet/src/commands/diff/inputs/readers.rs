@@ -250,7 +250,7 @@ fn add_source(
         );
         return true;
     }
-    // Every repository has the path `./`, so that says nothing about where an artifact comes from.
+    // Every folder has the path `./`, so `published` accounts for that one.
     let is_root = join_secure(path).is_empty();
     if cluster.sources.has_own_url(source)
         || (!is_root && cluster.sources.may_be_this_repository(source))

@@ -1,0 +1,108 @@
+//! Artifacts that CI may build from a folder of this repository. Nothing says from which one, so a
+//! changed manifest that no cluster reads may be in them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::not_compared;
+use crate::analysis::referenced_files::documents;
+use crate::builder::{Applier, Cluster, namespaced_name, source_of};
+use crate::commands::diff::changes::NotCompared;
+use crate::commands::diff::side::Revision;
+use crate::helm::{ChartReference, chart_reference, is_exact};
+use crate::kubernetes::object::Object;
+use crate::repository::tree::{Tree, join, join_secure, parent_of};
+
+/// How to recognize the folder that an artifact is built from.
+enum Content {
+    /// It has this path. Every folder has the empty one.
+    Path { source: String, path: String },
+    /// It is the chart with this name.
+    Chart(String),
+}
+
+/// Returns the Kustomizations and releases that may get one of the `unread` files through an
+/// artifact.
+pub(super) fn find(revisions: [&Revision; 2], unread: &[&String]) -> Vec<NotCompared> {
+    let mut affected: BTreeMap<String, (String, BTreeSet<String>)> = BTreeMap::new();
+    for revision in revisions.into_iter().filter(|_| !unread.is_empty()) {
+        for cluster in &revision.clusters {
+            for object in cluster.kustomizations.iter().flat_map(Applier::objects) {
+                let Some(content) = content(revision, cluster, object) else {
+                    continue;
+                };
+                for file in unread {
+                    if content.may_include(&revision.tree, file) {
+                        let title = format!("{} {}", object.kind(), namespaced_name(object));
+                        let entry = affected.entry(title);
+                        let (_, files) = entry.or_insert((content.advice(), BTreeSet::new()));
+                        files.insert((*file).clone());
+                    }
+                }
+            }
+        }
+    }
+    let problem = "uses an artifact that may be built from this repository";
+    affected
+        .into_iter()
+        .map(|(title, (advice, files))| {
+            not_compared(title, problem, &advice, Vec::from_iter(files))
+        })
+        .collect()
+}
+
+/// Returns what an object reads from an artifact that this revision does not determine.
+fn content(revision: &Revision, cluster: &Cluster, object: &Object) -> Option<Content> {
+    let (source, path) = if object.is_flux_kustomization() {
+        let path = object.0["spec"]["path"].as_str().unwrap_or_default();
+        (source_of(object), path.to_owned())
+    } else if object.is_helm_release() {
+        match chart_reference(cluster, object).ok()? {
+            ChartReference::Path { source, path } => (source, path),
+            ChartReference::Repository { version, .. } if is_exact(&version) => return None,
+            ChartReference::Repository { name, .. } => {
+                return Some(Content::Chart(name.rsplit('/').next()?.to_owned()));
+            }
+        }
+    } else {
+        return None;
+    };
+    // A Git repository starts at its root, so `readers` knows its paths.
+    let is_unknown =
+        !source.starts_with("GitRepository/") && !revision.determines(cluster, &source);
+    is_unknown.then(|| Content::Path {
+        source,
+        path: join_secure(&path),
+    })
+}
+
+impl Content {
+    fn may_include(&self, tree: &Tree, file: &str) -> bool {
+        let mut folders = std::iter::successors(Some(parent_of(file)), |folder| {
+            (!folder.is_empty()).then(|| parent_of(folder))
+        });
+        folders.any(|folder| match self {
+            Content::Path { path, .. } => {
+                // `readers` follows a path that exists from the root.
+                (path.is_empty() || !folder.is_empty())
+                    && join(folder, path).is_some_and(|path| tree.has_folder(&path))
+            }
+            Content::Chart(name) => join(folder, "Chart.yaml").is_some_and(|file| {
+                let metadata = documents(tree, &file);
+                metadata.iter().any(|chart| chart["name"] == **name)
+            }),
+        })
+    }
+
+    fn advice(&self) -> String {
+        match self {
+            Content::Path { source, .. } => format!(
+                "If {source} is built from a folder, pass `--source {source}=DIR`, or add it to \
+                 `sources` in `.flux-inferadb.yaml`."
+            ),
+            Content::Chart(name) => format!(
+                "The chart {name} is not pinned to a version, so Flux installs it once it is \
+                 published. Review the changed files."
+            ),
+        }
+    }
+}

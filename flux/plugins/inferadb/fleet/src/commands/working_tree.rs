@@ -1,0 +1,32 @@
+//! Reads the files of the checkout.
+
+use std::path::Path;
+
+use inferadb_terminal::output::{count, escape_line, print_warning};
+
+use crate::error::Result;
+use crate::repository::git::list_files;
+use crate::repository::tree::Tree;
+use crate::repository::untracked::ignored_by;
+
+/// The default branch of the remote. Somebody has reviewed its rules.
+const UPSTREAM: &str = "refs/remotes/origin/HEAD";
+
+/// Returns the files that Git tracks or would track, without the untracked ones that `base` or the
+/// default branch ignores.
+pub(super) fn read(repository: &Path, base: Option<&str>) -> Result<Tree> {
+    let Some(listing) = list_files(repository)? else {
+        return Tree::from_listing(repository, None);
+    };
+    let revisions: Vec<&str> = base.into_iter().chain([UPSTREAM]).collect();
+    let ignored = ignored_by(repository, &revisions)?;
+    if let Some(first) = ignored.first() {
+        print_warning(&escape_line(&format!(
+            "leaving out {} that `.gitignore` excludes on the base branch, such as `{first}`. To \
+             include a file, run `git add`.",
+            count(ignored.len(), "untracked file")
+        )));
+    }
+    let files = listing.split('\0').filter(|file| !ignored.contains(*file));
+    Tree::from_listing(repository, Some(&files.collect::<Vec<_>>().join("\0")))
+}
