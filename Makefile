@@ -80,7 +80,7 @@ flux: ## Build and validate all clusters in flux/
 
 flux-diff: ## Show what changed in each cluster since main (BASE=revision, OUTPUT=markdown)
 	@$(XTASK) tools kustomize helm charts >&2
-	@$(PLUGIN) diff $(RENDER) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
+	@$(PLUGIN) diff $(RENDER) $(if $(INFERADB_SCHEMA_DIR),,--download) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
 
 # For the drill's workflow, which compiles nothing where it has credentials.
 drill-programs:

@@ -60,7 +60,7 @@ jobs:
       - run: make flux # downloads the schemas with `flux inferadb schemas`
       - run: make flux-diff BASE=HEAD^1 OUTPUT=markdown | tee "$RUNNER_TEMP/diff.md" >>"$GITHUB_STEP_SUMMARY"
         shell: bash # with pipefail
-        continue-on-error: true # after a chart upgrade, only one version can be rendered. The pull request comment lists what is not compared
+        continue-on-error: true # the pull request comment lists what is not compared
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: diff

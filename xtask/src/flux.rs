@@ -52,7 +52,7 @@ pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
 
 /// Fails if a chart is not in `schemas`, or does not render with the values of a cluster.
 fn render(sh: &Shell, plugin: &Path, schemas: &Path) -> Result<()> {
-    // This chart is only in Git, from which the plugin downloads nothing.
+    // This chart is only in Git.
     let url = "https://github.com/FoundationDB/fdb-kubernetes-operator";
     let tag = preferred(sh, "fdb_operator")?;
     let clone = sh.create_temp_dir()?;

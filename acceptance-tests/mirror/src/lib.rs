@@ -1,4 +1,4 @@
-//! Stands in for the internet in tests of `flux inferadb schemas`.
+//! Stands in for the internet in tests of `flux inferadb schemas` and `--download`.
 //!
 //! [`registry`] is the server. [`publish`] fills it with what the GitOps tree pins, from the charts
 //! and schemas on this machine. It cannot tell whether the real servers have these versions.
@@ -11,6 +11,8 @@
 )]
 
 mod charts;
+mod git;
+mod http;
 mod openapi;
 mod pins;
 pub mod registry;

@@ -1,10 +1,10 @@
-//! A server on loopback that plays Helm repositories, OCI registries and GitHub. The first part of
-//! a path is the real host.
+//! A server on loopback that plays Helm repositories, OCI registries and Git servers. The first part
+//! of a path is the real host.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::io::{BufRead as _, BufReader, Read, Write};
 use std::net::TcpListener;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
@@ -15,6 +15,9 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tempfile::NamedTempFile;
+
+use crate::git;
+use crate::http::{Request, Response, serve};
 
 const TOKEN: &str = "anonymous-token";
 
@@ -29,12 +32,20 @@ pub enum Answer {
     Challenge(String),
     /// HTTP 503 once, and then the content.
     Unavailable(Vec<u8>),
+    /// HTTP 200, with the URL of the next page.
+    Page(Vec<u8>, String),
 }
 
 #[derive(Default)]
 struct State {
     answers: BTreeMap<String, Answer>,
+    /// Git repositories by path.
+    repositories: BTreeMap<String, PathBuf>,
+    /// The header `Authorization` that the paths with a prefix need.
+    logins: BTreeMap<String, String>,
     requests: Vec<String>,
+    /// The paths of the requests that had a password.
+    with_password: Vec<String>,
 }
 
 /// Serves HTTPS until the test ends.
@@ -72,8 +83,11 @@ impl Registry {
                     ServerConnection::new(Arc::clone(&config)).unwrap(),
                     connection.unwrap(),
                 );
+                let state = Arc::clone(&state);
                 // A client that does not trust the certificate ends the connection.
-                let _ = serve(stream, &state);
+                std::thread::spawn(move || {
+                    serve(stream, |request| state.lock().unwrap().answer(request))
+                });
             }
         });
         registry
@@ -104,16 +118,51 @@ impl Registry {
         self.answer(path, Answer::Content(content.into()));
     }
 
+    /// Publishes a Git repository, with the commits that it has at the time of each request.
+    pub fn put_repository(&self, path: &str, repository: &Path) {
+        let repositories = &mut self.state.lock().unwrap().repositories;
+        repositories.insert(path.to_owned(), repository.to_owned());
+    }
+
+    /// Refuses requests for the paths with a prefix unless they have this header `Authorization`.
+    pub fn require_login(&self, prefix: &str, authorization: &str) {
+        let logins = &mut self.state.lock().unwrap().logins;
+        logins.insert(prefix.to_owned(), authorization.to_owned());
+    }
+
     /// Publishes a chart as `helm push` does. Like real registries, this one redirects to another
     /// place for the content.
     pub fn push(&self, host: &str, repository: &str, tag: &str, chart: &[u8]) -> String {
-        let layer = format!("sha256:{}", sha256(chart));
+        let layers = [
+            (
+                "application/vnd.cncf.helm.chart.provenance.v1.prov",
+                &b""[..],
+            ),
+            ("application/vnd.cncf.helm.chart.content.v1.tar+gzip", chart),
+        ];
+        self.push_layers(host, repository, tag, &layers)
+    }
+
+    /// Publishes an artifact whose layers have these media types. Returns its digest.
+    pub fn push_layers(
+        &self,
+        host: &str,
+        repository: &str,
+        tag: &str,
+        layers: &[(&str, &[u8])],
+    ) -> String {
+        let publish = |(media_type, content): &(&str, &[u8])| {
+            let digest = format!("sha256:{}", sha256(content));
+            self.answer(
+                &format!("{host}/v2/{repository}/blobs/{digest}"),
+                Answer::Redirect(format!("{}storage/{digest}", self.url)),
+            );
+            self.put(&format!("storage/{digest}"), *content);
+            json!({"mediaType": media_type, "digest": digest, "size": content.len()})
+        };
+        let layers: Vec<_> = layers.iter().map(publish).collect();
         let config = json!({"mediaType": "application/vnd.cncf.helm.config.v1+json", "digest": "sha256:0", "size": 0});
-        let manifest = json!({"schemaVersion": 2, "config": config, "layers": [
-            {"mediaType": "application/vnd.cncf.helm.chart.provenance.v1.prov", "digest": "sha256:0", "size": 0},
-            {"mediaType": "application/vnd.cncf.helm.chart.content.v1.tar+gzip", "digest": layer, "size": chart.len()},
-        ]})
-        .to_string();
+        let manifest = json!({"schemaVersion": 2, "config": config, "layers": layers}).to_string();
         let digest = format!("sha256:{}", sha256(manifest.as_bytes()));
         for reference in [tag, &digest] {
             self.put(
@@ -121,11 +170,6 @@ impl Registry {
                 manifest.clone(),
             );
         }
-        self.answer(
-            &format!("{host}/v2/{repository}/blobs/{layer}"),
-            Answer::Redirect(format!("{}storage/{layer}", self.url)),
-        );
-        self.put(&format!("storage/{layer}"), chart);
         digest
     }
 
@@ -133,65 +177,62 @@ impl Registry {
     pub fn take_requests(&self) -> Vec<String> {
         std::mem::take(&mut self.state.lock().unwrap().requests)
     }
+
+    /// Returns the paths of the requests that had a password since the last call.
+    pub fn take_requests_with_password(&self) -> Vec<String> {
+        std::mem::take(&mut self.state.lock().unwrap().with_password)
+    }
 }
 
-fn serve(mut stream: impl Read + Write, state: &Mutex<State>) -> std::io::Result<()> {
-    let lines = BufReader::new(&mut stream).lines().map_while(Result::ok);
-    let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-    let path = head
-        .first()
-        .and_then(|line| line.split(' ').nth(1))
-        .ok_or(std::io::ErrorKind::UnexpectedEof)?;
-    let path = path.trim_start_matches('/');
-    let header = |name: &str| {
-        head.iter()
-            .find_map(|line| line.strip_prefix(name))
-            .unwrap_or_default()
-    };
-    let mut state = state.lock().unwrap();
-    state.requests.push(path.to_owned());
-    let (status, headers, body) = match state.answers.get(path).cloned() {
-        _ if path == "auth.example.com/token?service=registry&scope=repository:any:pull" => (
-            200,
-            String::new(),
-            json!({"token": TOKEN}).to_string().into_bytes(),
-        ),
-        _ if path.contains(".io/v2/") && header("authorization: Bearer ") != TOKEN => {
-            let challenge = r#"Bearer realm="https://auth.example.com/token",service="registry",scope="repository:any:pull""#;
-            (
-                401,
-                format!("WWW-Authenticate: {challenge}\r\n"),
-                Vec::new(),
-            )
+impl State {
+    fn answer(&mut self, request: &Request) -> Response {
+        let path = request.path.as_str();
+        let authorization = request.header("authorization");
+        self.requests.push(path.to_owned());
+        if authorization.starts_with("Basic ") {
+            self.with_password.push(path.to_owned());
         }
-        // Registries only serve a manifest of a type that the client accepts.
-        _ if path.contains("/manifests/")
-            && !header("accept: ").contains("vnd.oci.image.manifest") =>
-        {
-            (404, String::new(), Vec::new())
+        let content = |content| (200, String::new(), content);
+        let with_header = |status, header: String| (status, format!("{header}\r\n"), Vec::new());
+        let challenge =
+            |challenge: &str| with_header(401, format!("WWW-Authenticate: {challenge}"));
+        let mut logins = self.logins.iter();
+        if logins.any(|(prefix, login)| path.starts_with(prefix) && login != authorization) {
+            return challenge(r#"Basic realm="private""#);
         }
-        Some(Answer::Content(content)) => (200, String::new(), content),
-        Some(Answer::Redirect(url)) => (307, format!("Location: {url}\r\n"), Vec::new()),
-        Some(Answer::Challenge(url)) => (
-            401,
-            format!("WWW-Authenticate: Bearer realm=\"{url}\"\r\n"),
-            Vec::new(),
-        ),
-        Some(Answer::Unavailable(content)) => {
-            state
-                .answers
-                .insert(path.to_owned(), Answer::Content(content));
-            (503, String::new(), Vec::new())
+        for (url, repository) in &self.repositories {
+            if let Some(rest) = path.strip_prefix(url).filter(|rest| rest.starts_with('/')) {
+                return git::answer(repository, rest, request);
+            }
         }
-        None => (404, String::new(), Vec::new()),
-    };
-    write!(
-        stream,
-        "HTTP/1.1 {status} -\r\n{headers}Connection: close\r\nContent-Length: {}\r\n\r\n",
-        body.len()
-    )?;
-    stream.write_all(&body)?;
-    stream.flush()
+        match self.answers.get(path).cloned() {
+            _ if path == "auth.example.com/token?service=registry&scope=repository:any:pull" => {
+                content(json!({"token": TOKEN}).to_string().into_bytes())
+            }
+            _ if path.contains(".io/v2/") && authorization != format!("Bearer {TOKEN}") => {
+                challenge(
+                    r#"Bearer realm="https://auth.example.com/token",service="registry",scope="repository:any:pull""#,
+                )
+            }
+            // Registries only serve a manifest of a type that the client accepts.
+            _ if path.contains("/manifests/")
+                && !request.header("accept").contains("vnd.oci.image.manifest") =>
+            {
+                (404, String::new(), Vec::new())
+            }
+            Some(Answer::Content(body)) => content(body),
+            Some(Answer::Page(body, next)) => {
+                (200, format!("Link: <{next}>; rel=\"next\"\r\n"), body)
+            }
+            Some(Answer::Redirect(url)) => with_header(307, format!("Location: {url}")),
+            Some(Answer::Challenge(url)) => challenge(&format!("Bearer realm=\"{url}\"")),
+            Some(Answer::Unavailable(body)) => {
+                self.answers.insert(path.to_owned(), Answer::Content(body));
+                (503, String::new(), Vec::new())
+            }
+            None => (404, String::new(), Vec::new()),
+        }
+    }
 }
 
 /// Returns a digest in hexadecimal.
@@ -207,15 +248,18 @@ pub fn sha256(content: &[u8]) -> String {
 /// Packages a chart. The paths of `files` are not checked, as `tar` would.
 pub fn chart(name: &str, version: &str, files: &[(&str, &str)]) -> Vec<u8> {
     let metadata = format!("apiVersion: v2\nname: {name}\nversion: {version}\n");
-    let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
-    for (path, content) in [
+    let defaults = [
         ("Chart.yaml", metadata.as_str()),
         ("values.yaml", "install: false\n"),
-    ]
-    .iter()
-    .chain(files)
-    {
-        let path = format!("{name}/{path}");
+    ];
+    archive(name, &[&defaults, files].concat())
+}
+
+/// Packs and compresses files below a folder, which can be `.`.
+pub fn archive(folder: &str, files: &[(&str, &str)]) -> Vec<u8> {
+    let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
+    for (path, content) in files {
+        let path = format!("{folder}/{path}");
         let mut header = tar::Header::new_gnu();
         header.as_old_mut().name[..path.len()].copy_from_slice(path.as_bytes());
         header.set_size(content.len() as u64);

@@ -123,8 +123,8 @@ pub enum Error {
     Sparse(String),
     /// A path is in a source that another one includes, and that is not available.
     #[error(
-        "its source includes {source_name} at `{path}`, and `flux inferadb` downloads nothing. \
-         Pass a local folder with `--source {source_name}=DIR`."
+        "its source includes {source_name} at `{path}`, which is not downloaded. Pass \
+         `--download`, or a local folder with `--source {source_name}=DIR`."
     )]
     Included { path: String, source_name: String },
     /// Source-controller cannot create the artifact.
@@ -139,14 +139,13 @@ pub enum Error {
     },
     #[error("component `{0}` must be a relative path in the source")]
     Component(String),
-    #[error(
-        "{path}:{line}: `{reference}` is remote, and `flux inferadb` downloads nothing. Copy it \
-         into the repository, or add a Flux source for it."
-    )]
+    /// `failure` says why the download has failed, if there was one.
+    #[error("{path}:{line}: `{reference}` is remote{rest}", rest = remote_advice(.failure.as_deref()))]
     Remote {
         path: String,
         line: usize,
         reference: String,
+        failure: Option<String>,
     },
     #[error("object without apiVersion, kind or name: {0}")]
     NotAnObject(String),
@@ -256,6 +255,22 @@ impl Error {
         )
     }
 
+    /// Returns an error with the same message, for a download that several parts need.
+    pub(crate) fn duplicate(&self) -> Self {
+        match self {
+            Error::Unreachable { url, why } => Error::Unreachable {
+                url: url.clone(),
+                why: why.clone(),
+            },
+            other => Error::Usage(other.to_string()),
+        }
+    }
+
+    /// Returns the message with a period at its end, so that another sentence can follow.
+    pub(crate) fn sentence(&self) -> String {
+        format!("{}.", self.to_string().trim_end_matches(['.', '\n']))
+    }
+
     /// Replaces the path of the file.
     pub(crate) fn with_path(mut self, replace: impl Fn(&str) -> String) -> Self {
         match &mut self {
@@ -275,8 +290,18 @@ impl Error {
 
 fn status_advice(status: u16) -> &'static str {
     match status {
-        401 | 403 | 404 => "Check that this version exists and is public.",
+        401 | 403 | 404 => {
+            "Check that this version exists. If it is private, add a login to \
+             FLUX_INFERADB_CREDENTIALS."
+        }
         _ => "Try again later.",
+    }
+}
+
+fn remote_advice(failure: Option<&str>) -> String {
+    match failure {
+        Some(failure) => format!(": {failure}"),
+        None => ". Pass `--download`, or copy it into the repository.".to_owned(),
     }
 }
 

@@ -1,5 +1,5 @@
 //! The commands of `flux inferadb` that work on all clusters of any Flux repository, without a
-//! cluster. Only `schemas` and `release` use the network.
+//! cluster. Only `downloads` and `release` use the network.
 //!
 //! `cli` parses the arguments and `commands` runs the command. Most commands take these steps:
 //!
@@ -14,6 +14,7 @@ pub mod checks;
 mod cli;
 pub mod clusters;
 mod commands;
+mod downloads;
 pub mod error;
 mod helm;
 pub mod http;

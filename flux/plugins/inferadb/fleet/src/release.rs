@@ -3,24 +3,22 @@
 //! A commit or a digest identifies the content, so it is downloaded once and cached for good.
 
 use std::collections::BTreeMap;
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 
-use flate2::read::GzDecoder;
 use inferadb_terminal::process::{self, Scratch, find_on_path};
 use reqwest::Url;
 
+use crate::downloads::{archive, oci};
 use crate::error::{Error, Result};
 use crate::http::Client;
 use crate::kubernetes::object::Object;
-use crate::repository::git::{enclosing_repository, git, is_valid_path};
+use crate::repository::git::{enclosing_repository, git};
 use crate::repository::tree::Tree;
 use crate::runtime::cache::{Cache, write_atomically};
-use crate::schemas::download_layer;
 
-/// Marks a Flux source as a release. No other source is downloaded.
+/// Marks a Flux source as a release. Other sources are only downloaded on request.
 pub const ANNOTATION: &str = "inferadb.com/release";
 
 const MAX_UNPACKED_BYTES: u64 = 64 << 20;
@@ -140,17 +138,13 @@ impl ReleaseSource {
     fn pull(&self, repository: &str) -> Result<Vec<u8>> {
         let digest = format!("sha256:{}", self.hash);
         let download = || {
-            if is_on_loopback(&self.url) {
+            let (client, url) = if is_on_loopback(&self.url) {
                 let url = format!("http://{repository}");
-                download_layer(&Client::for_server(&url)?, &url, "", Some(&digest))
+                (Client::for_server(&url)?, url)
             } else {
-                download_layer(
-                    &Client::new(&[])?,
-                    &format!("https://{repository}"),
-                    "",
-                    Some(&digest),
-                )
-            }
+                (Client::new()?, format!("https://{repository}"))
+            };
+            oci::pull(&client, &url, &digest)
         };
         // The client has its own runtime, which cannot run on a thread of the caller's.
         std::thread::scope(|scope| scope.spawn(download).join())
@@ -207,29 +201,8 @@ fn cache_folder() -> Option<PathBuf> {
     (!enclosing_repository(&cache).is_some_and(is_tracked)).then(|| cache.join("releases"))
 }
 
-fn unpack(archive: &[u8]) -> std::io::Result<Tree> {
-    let mut content = Vec::new();
-    // Reading to the end verifies the checksum.
-    let mut limited = GzDecoder::new(archive).take(MAX_UNPACKED_BYTES);
-    limited.read_to_end(&mut content)?;
-    if limited.limit() == 0 {
-        return Err(std::io::ErrorKind::FileTooLarge.into());
-    }
-    let mut files = Vec::new();
-    for entry in tar::Archive::new(content.as_slice()).entries()? {
-        let mut entry = entry?;
-        let path = entry
-            .path()?
-            .to_string_lossy()
-            .trim_start_matches("./")
-            .to_owned();
-        if entry.header().entry_type().is_file() && is_valid_path(&path) {
-            let mut content = Vec::new();
-            entry.read_to_end(&mut content)?;
-            files.push((path, content));
-        }
-    }
-    Ok(Tree::from_memory(files))
+fn unpack(compressed: &[u8]) -> std::io::Result<Tree> {
+    archive::files(&archive::decompress(compressed, MAX_UNPACKED_BYTES)?)
 }
 
 #[cfg(test)]

@@ -194,7 +194,7 @@ pub(crate) fn advertised_commit(references: &str, reference: &str) -> Option<Str
 /// Returns the IPv4 address from which AWS sees this machine's requests.
 pub(crate) fn public_address() -> Option<std::net::Ipv4Addr> {
     String::from_utf8(
-        Client::new(&[])
+        Client::new()
             .ok()?
             .get("https://checkip.amazonaws.com")
             .ok()?,

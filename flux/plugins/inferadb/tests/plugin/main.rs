@@ -16,6 +16,8 @@ mod crd_equality;
 mod diff;
 mod doctor;
 #[cfg(unix)]
+mod download;
+#[cfg(unix)]
 mod environments;
 mod equality;
 mod faults;

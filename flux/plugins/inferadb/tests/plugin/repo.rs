@@ -170,6 +170,8 @@ impl Repo {
             .env("NO_COLOR", "1");
         command
             .env_remove("INFERADB_SCHEMA_DIR")
+            .env_remove("FLUX_INFERADB_ALLOWED_HOSTS")
+            .env_remove("FLUX_INFERADB_CREDENTIALS")
             .env_remove("FLUX_INFERADB_MIRRORS");
         command
     }

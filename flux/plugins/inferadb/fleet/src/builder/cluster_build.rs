@@ -65,7 +65,11 @@ impl ClusterBuild {
             cluster: cluster.clone(),
             flux,
             installed: flux,
-            sources: Sources::new(source_of(&object), cluster.artifact_folder.clone()),
+            sources: Sources::new(
+                source_of(&object),
+                cluster.artifact_folder.clone(),
+                input.renderer.downloads.clone(),
+            ),
             parts: vec![Part {
                 object,
                 decoy: None,

@@ -129,7 +129,11 @@ impl SettledRoot {
         artifacts: &Artifacts,
     ) -> Result<Self> {
         let source_name = source_of(&self.kustomization);
-        let mut sources = Sources::new(source_name.clone(), cluster.artifact_folder.clone());
+        let mut sources = Sources::new(
+            source_name.clone(),
+            cluster.artifact_folder.clone(),
+            input.renderer.downloads.clone(),
+        );
         if let Some(source) = &self.source {
             sources.add(source);
         }

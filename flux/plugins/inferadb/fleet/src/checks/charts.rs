@@ -2,7 +2,6 @@
 //! chart.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::path::PathBuf;
 use std::rc::Rc;
 
 use inferadb_go_compat::field_path::{PathSegment, format_path, parse_path};
@@ -12,7 +11,8 @@ use serde_json::Value;
 use super::{Checker, Subject, Violation, schemas};
 use crate::error::{Error, Result};
 use crate::helm::{
-    ChartReference, Charts, SecretValues, chart_reference, compose_values, has_default_values,
+    Candidate, ChartReference, Charts, SecretValues, chart_reference, compose_values,
+    has_default_values,
 };
 use crate::repository::tree::Tree;
 
@@ -126,7 +126,7 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
 
 struct ChartCache<'c> {
     charts: &'c Charts,
-    parsed: HashMap<Vec<PathBuf>, Option<Rc<Chart>>>,
+    parsed: HashMap<Vec<Candidate>, Option<Rc<Chart>>>,
 }
 
 impl ChartCache<'_> {

@@ -10,7 +10,9 @@ use clap::{Args, Subcommand, ValueEnum};
 
 pub(crate) use schemas::SchemasArgs;
 pub use shared::RepositoryArgs;
-pub(crate) use shared::{ClusterArgs, KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases};
+pub(crate) use shared::{
+    ClusterArgs, DownloadArgs, KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases,
+};
 
 /// The commands for any Flux repository.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
@@ -98,6 +100,9 @@ pub(crate) enum GraphOutput {
 #[command(after_long_help = "Examples:
   # Compare the working tree with the main branch
   flux inferadb diff main
+
+  # Also compare charts and other sources, and download what both revisions need
+  flux inferadb diff main --download
 
   # Compare two revisions, as a comment for a pull request
   flux inferadb diff main HEAD --output markdown")]

@@ -11,7 +11,8 @@ use super::{ClusterArgs, RenderArgs};
 /// The other commands then find them offline. Downloads the schemas of Kubernetes and Flux, the
 /// charts of Helm releases with their CustomResourceDefinitions, and the files in `schemas.crds` of
 /// `.flux-inferadb.yaml`. Run it again after you change a version: it only downloads what is
-/// missing. It uses HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR.
+/// missing, and looks up version ranges again. With `--download`, it includes the charts that other
+/// sources define. It uses HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR.
 ///
 /// Exit codes: 0 for success, 2 if the command fails, 3 if a server cannot be reached.
 #[derive(Args, Debug)]
@@ -28,10 +29,6 @@ pub struct SchemasArgs {
     /// [default: $INFERADB_SCHEMA_DIR, or `schemas` in the cache]
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,
-    /// Replace the start of URLs; can be repeated. $FLUX_INFERADB_MIRRORS adds more, separated by
-    /// commas
-    #[arg(long, value_name = "PREFIX=URL")]
-    pub(crate) mirror: Vec<String>,
     /// Kubernetes version of all clusters [default: `schemas.kubernetes` in `.flux-inferadb.yaml`,
     /// or 1.36]
     #[arg(long, value_name = "VERSION")]

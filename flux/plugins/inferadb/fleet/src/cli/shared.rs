@@ -47,13 +47,34 @@ pub(crate) struct RenderArgs {
     /// Render everything again, and do not write to the cache
     #[arg(long, help_heading = "Build options")]
     pub(crate) no_cache: bool,
+    #[command(flatten)]
+    pub(crate) downloads: DownloadArgs,
+}
+
+/// Options for downloads.
+#[derive(Args, Clone, Debug)]
+#[command(next_help_heading = "Download options")]
+pub(crate) struct DownloadArgs {
+    /// Download what the clusters need: other Git and OCI sources, remote bases, charts and
+    /// schemas. Logins for private servers come from $FLUX_INFERADB_CREDENTIALS
+    #[arg(long)]
+    pub(crate) download: bool,
+    /// Replace the start of URLs; can be repeated. $FLUX_INFERADB_MIRRORS adds more, separated by
+    /// commas
+    #[arg(long, value_name = "PREFIX=URL")]
+    pub(crate) mirror: Vec<String>,
+    /// Server that may have a private address; can be repeated. $FLUX_INFERADB_ALLOWED_HOSTS adds
+    /// more, separated by commas
+    #[arg(long, value_name = "HOST[:PORT]")]
+    pub(crate) allow_host: Vec<String>,
 }
 
 /// Options for rendering Helm releases.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Helm options")]
 pub(crate) struct ReleaseArgs {
-    /// Whether to render Helm releases [default: auto for `build`, never for other commands]
+    /// Whether to render Helm releases [default: auto for `build` and with `--download`, otherwise
+    /// never]
     #[arg(long, value_name = "WHEN", value_enum)]
     pub(crate) releases: Option<RenderReleases>,
     /// Path template for local charts, such as `DIR/{{.Chart}}-{{.Version}}.tgz`. Takes precedence

@@ -8,7 +8,8 @@ use inferadb_terminal::output::{print, print_error, print_note, print_warning};
 use serde_json::{Value, json};
 
 use super::fleet_builder::{FleetBuilder, print_skipped};
-use super::releases;
+use super::schemas::{Needs, provide};
+use super::{releases, working_tree};
 use crate::builder::{Applier, Cluster};
 use crate::cli::{BuildArgs, BuildOutput, RenderReleases};
 use crate::error::Result;
@@ -32,15 +33,18 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
         BuildOutput::Json => Vec::new(),
     };
     let build = |tree: &Tree| {
-        builder.build_with(
-            tree,
-            &builder.select_clusters(tree, &args.clusters.names())?,
-            releases.as_ref(),
-            format,
-        )
+        let clusters = builder.select_clusters(tree, &args.clusters.names())?;
+        provide(&builder, (tree, &clusters), &args.releases, Needs::Charts)?;
+        builder.build_with(tree, &clusters, releases.as_ref(), format)
+    };
+    let fleet = match builder.downloads() {
+        // A request can contain what a build has read, so it must not start with an earlier list
+        // of files.
+        Some(_) => build(&working_tree::read(&builder.repository, None)?)?,
+        None => with_tree(&builder.repository, &builder.cache, build)??,
     };
     // Not dropped: freeing so many objects takes time, and the process ends anyway.
-    let fleet = ManuallyDrop::new(with_tree(&builder.repository, &builder.cache, build)??);
+    let fleet = ManuallyDrop::new(fleet);
     fleet
         .unused_options
         .values()

@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
 
 use inferadb_terminal::output::{print_note, print_warning};
 
 use crate::analysis::locator::locate_failures;
 use crate::builder::{self, Cluster, Input};
-use crate::cli::{RenderArgs, RepositoryArgs};
+use crate::cli::{DownloadArgs, RenderArgs, RepositoryArgs};
 use crate::clusters::{self, UnbuiltCluster};
+use crate::downloads::Downloads;
 use crate::error::{Error, Result};
 use crate::helm::ReleaseRenderer;
 use crate::render::kustomization::{Kustomize, Renderer};
@@ -19,6 +21,7 @@ use crate::repository::git::{enclosing_repository, is_committed};
 use crate::repository::settings_file::{is_source_name, source_folders};
 use crate::repository::tree::Tree;
 use crate::runtime::cache::Cache;
+use crate::schemas::Pin;
 
 /// Builds the clusters of a repository.
 pub(super) struct FleetBuilder<'a> {
@@ -26,6 +29,8 @@ pub(super) struct FleetBuilder<'a> {
     pub(super) repository: PathBuf,
     pub(super) cache: Cache,
     renderer: Renderer,
+    /// Why pins could not be downloaded.
+    pub(super) failed_pins: Arc<Mutex<BTreeMap<Pin, String>>>,
     /// Read once, as a file may be a pipe.
     pub(super) external_values: ExternalValues,
 }
@@ -50,7 +55,10 @@ impl<'a> FleetBuilder<'a> {
         if let Some(warning) = kustomize.warning() {
             print_warning(&warning);
         }
-        let renderer = Renderer::new(kustomize, cache.clone());
+        let downloads = (args.downloads.download)
+            .then(|| start_downloads(&args.downloads, &cache))
+            .transpose()?;
+        let renderer = Renderer::new(kustomize, cache.clone(), downloads);
         let mut external_values = ExternalValues::read(&args.vars, &args.set)?;
         external_values
             .secret_files
@@ -60,8 +68,14 @@ impl<'a> FleetBuilder<'a> {
             repository,
             cache,
             renderer,
+            failed_pins: Arc::default(),
             external_values,
         })
+    }
+
+    /// Returns nothing without `--download`.
+    pub(super) fn downloads(&self) -> Option<&Arc<Downloads>> {
+        self.renderer.downloads.as_ref()
     }
 
     /// Finds all clusters. There may be none.
@@ -237,6 +251,28 @@ impl<'a> FleetBuilder<'a> {
         };
         variables.chain(sources).map(warning).collect()
     }
+}
+
+impl Drop for FleetBuilder<'_> {
+    fn drop(&mut self) {
+        if let Some(downloads) = self.downloads() {
+            downloads.store.trim();
+        }
+    }
+}
+
+/// Sets up downloads with the options and the environment.
+pub(super) fn start_downloads(args: &DownloadArgs, cache: &Cache) -> Result<Arc<Downloads>> {
+    let with_variable = |options: &[String], variable: &str| -> Vec<String> {
+        let more = std::env::var(variable).unwrap_or_default();
+        let all = options.iter().map(String::as_str).chain(more.split(','));
+        all.filter(|one| !one.is_empty())
+            .map(str::to_owned)
+            .collect()
+    };
+    let mirrors = with_variable(&args.mirror, "FLUX_INFERADB_MIRRORS");
+    let hosts = with_variable(&args.allow_host, "FLUX_INFERADB_ALLOWED_HOSTS");
+    Downloads::new(&mirrors, hosts, cache).map(Arc::new)
 }
 
 /// Returns the root of the repository.

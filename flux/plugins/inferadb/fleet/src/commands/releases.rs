@@ -1,5 +1,7 @@
 //! Sets up rendering of Helm releases.
 
+use std::sync::{Arc, PoisonError};
+
 use inferadb_terminal::output::print_warning;
 use inferadb_terminal::process::path_from_env;
 
@@ -10,13 +12,23 @@ use crate::helm::{Charts, Helm, ReleaseRenderer, Settings, VERSION, is_api_versi
 use crate::schemas::{SchemaFolder, chart_pin};
 
 /// Returns the charts that are available on this machine.
-pub(super) fn local_charts(args: &ReleaseArgs, folder: Option<SchemaFolder>) -> Charts {
+pub(super) fn local_charts(
+    args: &ReleaseArgs,
+    folder: Option<SchemaFolder>,
+    builder: &FleetBuilder<'_>,
+) -> Charts {
     let mut locations = args.chart_location.clone();
+    let failed_pins = Arc::clone(&builder.failed_pins);
     match folder {
-        Some(folder) if folder.is_downloaded() => Charts::new(
+        Some(folder) if folder.is_downloaded() || builder.downloads().is_some() => Charts::new(
             locations,
             Some(Box::new(move |cluster, release| {
-                Some(folder.archive_of(&chart_pin(cluster, release).ok()?))
+                let pin = chart_pin(cluster, release).map_err(|why| format!("{why}."))?;
+                let failed = failed_pins.lock().unwrap_or_else(PoisonError::into_inner);
+                match failed.get(&pin) {
+                    Some(why) => Err(why.clone()),
+                    None => Ok(folder.archive_of(&pin)),
+                }
             })),
         ),
         folder => {
@@ -40,6 +52,9 @@ pub(super) fn renderer(
     default: RenderReleases,
     decoys: bool,
 ) -> Result<Option<ReleaseRenderer>> {
+    let default = builder
+        .downloads()
+        .map_or(default, |_| RenderReleases::Auto);
     let when = args.releases.unwrap_or(default);
     if when == RenderReleases::Never {
         return Ok(None);
@@ -80,7 +95,7 @@ pub(super) fn renderer(
     }
     Ok(Some(ReleaseRenderer::new(Settings {
         helm,
-        charts: local_charts(args, folder),
+        charts: local_charts(args, folder, builder),
         kube_version: kube_version.to_owned(),
         api_versions: args.api_versions.clone(),
         required: when == RenderReleases::Always,

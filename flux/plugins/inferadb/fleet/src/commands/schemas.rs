@@ -1,86 +1,87 @@
-//! `schemas`: downloads the schemas and charts that the clusters pin. The work is in
-//! `crate::schemas`.
+//! `schemas`: downloads the schemas and charts that the clusters pin. Other commands do the same
+//! with `--download`. The work is in `crate::schemas`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, PoisonError};
 
 use inferadb_terminal::Status;
-use inferadb_terminal::output::{print, print_error, print_message, print_warning};
+use inferadb_terminal::output::{escape_line, print, print_error, print_message, print_warning};
 
-use super::fleet_builder::{FleetBuilder, print_skipped};
-use super::releases;
+use super::fleet_builder::{FleetBuilder, print_skipped, start_downloads};
+use super::{releases, working_tree};
 use crate::builder::{Applier, Cluster};
 use crate::cli::{ReleaseArgs, RenderReleases, SchemasArgs};
+use crate::clusters::UnbuiltCluster;
+use crate::downloads::Downloads;
 use crate::error::{Error, Result};
 use crate::helm::unpack;
-use crate::http::Client;
 use crate::repository::tree::Tree;
+use crate::runtime::parallel::parallel_map_waiting;
 use crate::schemas::{
     Crds, Origin, Pin, SchemaFolder, Settings, chart_pin, download_chart, has_templated_crds,
-    json_schemas, pins_of,
+    json_schemas, pins_of, select,
 };
 
-/// After so many servers without an answer, the others are not tried: the network is probably down.
-const MAX_UNREACHABLE: usize = 2;
+/// What a command needs of the pins.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Needs {
+    Charts,
+    ChartsAndSchemas,
+}
+
+/// The download of the pins of one revision.
+struct PinDownload<'d> {
+    builder: &'d FleetBuilder<'d>,
+    downloads: &'d Downloads,
+    folder: &'d SchemaFolder,
+    tree: &'d Tree,
+    clusters: &'d [UnbuiltCluster],
+    options: &'d ReleaseArgs,
+    needs: Needs,
+    /// Prints a line about progress.
+    announce: fn(&str),
+}
 
 pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let folder = args
-        .dir
-        .clone()
-        .map(|path| SchemaFolder::new(path, &builder.repository));
-    let folder = folder.or_else(|| SchemaFolder::of_user(&builder.repository));
-    let folder = folder.ok_or_else(|| {
-        Error::Usage("there is no cache folder. Set HOME, or use `--dir`.".to_owned())
-    })?;
-    folder.check_writable()?;
-    let client = Client::new(&mirrors(args))?;
-    let tree = super::working_tree::read(&builder.repository, None)?;
+    let chosen = args.dir.clone();
+    let folder = writable_folder(
+        &builder,
+        chosen.map(|path| SchemaFolder::new(path, &builder.repository)),
+    )?;
+    let downloads = match builder.downloads() {
+        Some(downloads) => Arc::clone(downloads),
+        None => start_downloads(&args.render.downloads, &builder.cache)?,
+    };
+    let tree = working_tree::read(&builder.repository, None)?;
     let settings = Settings::read(&tree, args.kube_version.as_deref())?;
     let clusters = builder.build(&tree, &args.clusters.names(), None)?;
-    let pins: BTreeSet<Pin> = clusters
-        .iter()
-        .flat_map(|cluster| pins_of(cluster, &settings))
-        .collect();
+    let pins = pins_of_all(&clusters, &settings);
     let is_built = report_gaps(&clusters);
-
-    let mut templated = BTreeMap::new();
-    let mut unreachable = 0;
-    let mut failed = 0;
-    for pin in &pins {
-        match download(&client, &folder, pin) {
-            Ok(crds) => templated.extend(crds.map(|crds| (pin, crds))),
-            Err(error) => {
-                print_error(&format!("{}: {error}", pin.title()));
-                *(if matches!(error, Error::Unreachable { .. }) {
-                    &mut unreachable
-                } else {
-                    &mut failed
-                }) += 1;
-            }
-        }
-        if unreachable == MAX_UNREACHABLE {
-            return Ok(Status::Unreachable);
-        }
-    }
-    if !templated.is_empty() {
-        let rendered = render(args, &builder, &tree, &folder)?;
-        for (pin, crds) in templated {
-            if let Err(error) = store_rendered(
-                &folder,
-                pin,
-                &crds,
-                &rendered,
-                !args.clusters.names().is_empty(),
-            ) {
-                print_error(&format!("{}: {error}", pin.title()));
-                failed += 1;
-            }
-        }
-    }
-    if failed > 0 || !is_built {
+    let download = PinDownload {
+        builder: &builder,
+        downloads: &downloads,
+        folder: &folder,
+        tree: &tree,
+        clusters: &builder.select_clusters(&tree, &args.clusters.names())?,
+        options: &ReleaseArgs {
+            releases: None,
+            chart_location: Vec::new(),
+            helm: args.helm.clone(),
+            kube_version: args.kube_version.clone(),
+            api_versions: Vec::new(),
+        },
+        needs: Needs::ChartsAndSchemas,
+        announce: |line| print(&format!("{line}\n")),
+    };
+    let failures = download.run(&pins)?;
+    downloads.store.trim();
+    describe(&failures).for_each(|failure| print_error(&failure));
+    let is_unreachable = |(_, error): &(&Pin, Error)| matches!(error, Error::Unreachable { .. });
+    if !is_built || !failures.iter().all(is_unreachable) {
         return Ok(Status::Failure);
     }
-    if unreachable > 0 {
+    if !failures.is_empty() {
         return Ok(Status::Unreachable);
     }
     folder.export(&pins)?;
@@ -92,15 +93,115 @@ pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
     Ok(Status::Success)
 }
 
-fn mirrors(args: &SchemasArgs) -> Vec<String> {
-    let from_env = std::env::var("FLUX_INFERADB_MIRRORS").unwrap_or_default();
-    args.mirror
-        .iter()
-        .map(String::as_str)
-        .chain(from_env.split(','))
-        .filter(|one| !one.is_empty())
-        .map(str::to_owned)
-        .collect()
+/// With `--download`, downloads the pins of some clusters. What fails is a warning: the command
+/// then reports what it could not render or check.
+pub(super) fn provide(
+    builder: &FleetBuilder<'_>,
+    (tree, clusters): (&Tree, &[UnbuiltCluster]),
+    options: &ReleaseArgs,
+    needs: Needs,
+) -> Result<()> {
+    let is_needed = needs != Needs::Charts || options.releases != Some(RenderReleases::Never);
+    let Some(downloads) = builder.downloads().filter(|_| is_needed) else {
+        return Ok(());
+    };
+    // `validate` reports invalid settings.
+    let settings = Settings::read(tree, options.kube_version.as_deref()).unwrap_or_default();
+    let built = builder.build_with(tree, clusters, None, |_| ())?.clusters;
+    let mut pins = pins_of_all(&built, &settings);
+    pins.retain(|pin| needs != Needs::Charts || pin.is_chart());
+    let download = PinDownload {
+        builder,
+        downloads,
+        folder: &writable_folder(builder, None)?,
+        tree,
+        clusters,
+        options,
+        needs,
+        announce: print_message,
+    };
+    describe(&download.run(&pins)?).for_each(|failure| downloads.warn(&failure));
+    Ok(())
+}
+
+fn writable_folder(
+    builder: &FleetBuilder<'_>,
+    chosen: Option<SchemaFolder>,
+) -> Result<SchemaFolder> {
+    let folder = chosen.or_else(|| SchemaFolder::of_user(&builder.repository));
+    let folder = folder.ok_or_else(|| {
+        Error::Usage("there is no cache folder. Set HOME or INFERADB_SCHEMA_DIR.".to_owned())
+    })?;
+    folder.check_writable()?;
+    Ok(folder)
+}
+
+fn pins_of_all(clusters: &[Cluster], settings: &Settings) -> BTreeSet<Pin> {
+    let pins = clusters.iter().map(|cluster| pins_of(cluster, settings));
+    pins.flatten().collect()
+}
+
+/// Returns one message for each cause.
+fn describe(failures: &[(&Pin, Error)]) -> impl Iterator<Item = String> {
+    let mut titles: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for (pin, error) in failures {
+        titles
+            .entry(error.to_string())
+            .or_default()
+            .push(pin.title());
+    }
+    titles
+        .into_iter()
+        .map(|(error, titles)| format!("{}: {error}", titles.join(", ")))
+}
+
+impl PinDownload<'_> {
+    /// Returns the pins that have failed.
+    fn run<'p>(&self, pins: &'p BTreeSet<Pin>) -> Result<Vec<(&'p Pin, Error)>> {
+        let (downloads, folder, announce) = (self.downloads, self.folder, self.announce);
+        let results = parallel_map_waiting(Vec::from_iter(pins), 2, |pin| {
+            (pin, download(downloads, folder, pin, announce))
+        });
+        let mut templated = Vec::new();
+        let mut failures = Vec::new();
+        for (pin, result) in results {
+            for path in folder.paths(pin) {
+                downloads.store.keep(&path);
+            }
+            match result {
+                Ok(crds) => templated.extend(crds.map(|crds| (pin, crds))),
+                Err(error) => failures.push((pin, error)),
+            }
+        }
+        let causes = failures
+            .iter()
+            .map(|(pin, error)| ((*pin).clone(), error.sentence()));
+        let failed_pins = &self.builder.failed_pins;
+        (failed_pins.lock().unwrap_or_else(PoisonError::into_inner)).extend(causes);
+        if self.needs == Needs::ChartsAndSchemas && !templated.is_empty() {
+            let rendered = self.render()?;
+            let is_partial = self.clusters.len() < self.builder.find_clusters(self.tree).len();
+            for (pin, crds) in templated {
+                let stored = store_rendered(folder, pin, &crds, &rendered, is_partial);
+                failures.extend(stored.err().map(|error| (pin, error)));
+            }
+        }
+        Ok(failures)
+    }
+
+    /// Builds the clusters with the releases of the downloaded charts.
+    fn render(&self) -> Result<Vec<Cluster>> {
+        let options = ReleaseArgs {
+            releases: Some(RenderReleases::Auto),
+            chart_location: Vec::new(),
+            ..self.options.clone()
+        };
+        let folder = Some(self.folder.clone());
+        let builder = self.builder;
+        let renderer = releases::renderer(&options, folder, builder, RenderReleases::Auto, false)?;
+        let fleet = builder.build_with(self.tree, self.clusters, renderer.as_ref(), |_| ())?;
+        Ok(fleet.clusters)
+    }
 }
 
 /// Reports what may have schemas that are not downloaded. Returns whether all Kustomizations were
@@ -140,19 +241,30 @@ fn report_gaps(clusters: &[Cluster]) -> bool {
 }
 
 /// Stores the schemas of a pin. If helm must render some of them, returns the others instead.
-fn download(client: &Client, folder: &SchemaFolder, pin: &Pin) -> Result<Option<Crds>> {
+fn download(
+    downloads: &Downloads,
+    folder: &SchemaFolder,
+    pin: &Pin,
+    announce: fn(&str),
+) -> Result<Option<Crds>> {
+    let mut title = pin.title();
+    if pin.is_moving() {
+        let selected = select(downloads, pin)?;
+        folder.put_selected(pin, &selected)?;
+        title = format!("{title} ({selected})");
+    }
     let mut crds = Crds::default();
-    let downloaded = || print(&format!("downloaded {}\n", pin.title()));
+    let downloaded = || announce(&escape_line(&format!("downloaded {title}")));
     match &pin.origin {
         Origin::OpenApi(_) | Origin::Manifests(_) if folder.has(pin) => return Ok(None),
         Origin::OpenApi(url) => {
-            folder.put(pin, &json_schemas(url, &client.get(url)?)?)?;
+            folder.put(pin, &json_schemas(url, &downloads.file(url)?)?)?;
             downloaded();
             return Ok(None);
         }
         Origin::Manifests(urls) => {
             for url in urls {
-                if crds.add_manifests(url, &client.get(url)?)? == 0 {
+                if crds.add_manifests(url, &downloads.file(url)?)? == 0 {
                     return Err(Error::Download {
                         url: url.clone(),
                         why: "it contains no CustomResourceDefinition".to_owned(),
@@ -165,7 +277,7 @@ fn download(client: &Client, folder: &SchemaFolder, pin: &Pin) -> Result<Option<
             let cached = folder.archive(pin);
             let is_new = cached.is_none();
             let archive = if is_new {
-                download_chart(client, pin)?
+                download_chart(downloads, pin)?
             } else {
                 cached
             }
@@ -187,37 +299,6 @@ fn download(client: &Client, folder: &SchemaFolder, pin: &Pin) -> Result<Option<
         }
     }
     folder.put(pin, &crds.0).map(|()| None)
-}
-
-/// Builds the clusters with the releases of the downloaded charts.
-fn render(
-    args: &SchemasArgs,
-    builder: &FleetBuilder<'_>,
-    tree: &Tree,
-    folder: &SchemaFolder,
-) -> Result<Vec<Cluster>> {
-    let options = ReleaseArgs {
-        releases: None,
-        chart_location: Vec::new(),
-        helm: args.helm.clone(),
-        kube_version: args.kube_version.clone(),
-        api_versions: Vec::new(),
-    };
-    let renderer = releases::renderer(
-        &options,
-        Some(folder.clone()),
-        builder,
-        RenderReleases::Auto,
-        false,
-    )?;
-    Ok(builder
-        .build_with(
-            tree,
-            &builder.select_clusters(tree, &args.clusters.names())?,
-            renderer.as_ref(),
-            |_| (),
-        )?
-        .clusters)
 }
 
 fn store_rendered(

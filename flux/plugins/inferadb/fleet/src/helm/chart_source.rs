@@ -5,7 +5,9 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::charts::{self, ChartOptions, Charts};
+use super::dependencies;
 use crate::builder::{Applier, Cluster, Input};
+use crate::downloads::OciReference;
 use crate::error::{Error, Result};
 use crate::kubernetes::object::{FLUX_SOURCE_GROUP, Object};
 use crate::render::sources::{Artifacts, source_name};
@@ -13,7 +15,7 @@ use crate::repository::tree::Tree;
 
 /// The chart that a release uses.
 pub(crate) enum ChartReference {
-    /// One version of a chart in a Helm repository or OCI registry.
+    /// A chart in a Helm repository or OCI registry. The version can be a range, a tag or a digest.
     Repository { name: String, version: String },
     /// A folder or archive in a source.
     Path { source: String, path: String },
@@ -30,12 +32,8 @@ pub(crate) fn chart_reference(
             let name = text(&spec["chart"]);
             let reference = &spec["sourceRef"];
             if reference["kind"] == "HelmRepository" || !reference["kind"].is_string() {
-                let version = text(&spec["version"]);
-                if version.is_empty() {
-                    return Err(format!(
-                        "its chart `{name}` has no version. Set one to render it."
-                    ));
-                }
+                let version = spec["version"].as_str().filter(|text| !text.is_empty());
+                let version = version.unwrap_or("*").to_owned();
                 return Ok(ChartReference::Repository { name, version });
             }
             Ok(ChartReference::Path {
@@ -52,28 +50,21 @@ pub(crate) fn chart_reference(
                 .rsplit('/')
                 .next()
                 .unwrap_or_default();
-            let reference =
-                |field: &str| spec["ref"][field].as_str().filter(|text| !text.is_empty());
             if name.is_empty() {
                 return Err(format!("OCIRepository {} has no `url`", source.name()));
             }
-            // `digest` takes precedence over `semver`, and `semver` over `tag`. A tag next to a
-            // digest says which version it is.
-            match (reference("digest"), reference("semver"), reference("tag")) {
-                (None, Some(range), _) => Err(format!(
-                    "OCIRepository {} uses the latest version in `{range}`. Remove `ref.semver` \
-                     and set `ref.tag` to render the chart.",
-                    source.name()
-                )),
-                (_, _, Some(tag)) => Ok(ChartReference::Repository {
-                    name: name.to_owned(),
-                    version: tag.to_owned(),
-                }),
-                (_, _, None) => Err(format!(
-                    "OCIRepository {} has no `ref.tag`. Set it to render the chart.",
-                    source.name()
-                )),
-            }
+            let version = match OciReference::of_source(&spec["ref"]) {
+                // A tag next to a digest says which version it is.
+                OciReference::Digest(digest) => {
+                    let tag = spec["ref"]["tag"].as_str().filter(|tag| !tag.is_empty());
+                    tag.map_or(digest, str::to_owned)
+                }
+                OciReference::Tag(version) | OciReference::Range { range: version, .. } => version,
+            };
+            Ok(ChartReference::Repository {
+                name: name.to_owned(),
+                version,
+            })
         }
     }
 }
@@ -241,17 +232,21 @@ pub(super) fn find_chart(
                 None => {
                     let paths: Vec<String> = candidates
                         .iter()
-                        .map(|path| format!("`{}`", path.display()))
+                        .filter(|candidate| !candidate.is_download)
+                        .map(|candidate| format!("`{}`", candidate.path.display()))
                         .collect();
                     let tried = if paths.is_empty() {
                         String::new()
                     } else {
                         format!(" at {}", paths.join(", "))
                     };
+                    let advice = match charts.download_failure(cluster, release) {
+                        Some(failure) => format!(": {failure} You can also"),
+                        None => ". Pass `--download`, or".to_owned(),
+                    };
                     Err(Error::NotRendered(format!(
-                        "its chart {name} {version} was not found{tried}. Run `flux inferadb \
-                         schemas`, or set the location of its folder or archive with \
-                         `--chart-location`."
+                        "its chart {name} {version} was not found{tried}{advice} set the location \
+                         of its folder or archive with `--chart-location`."
                     )))
                 }
             }
@@ -267,11 +262,9 @@ pub(super) fn find_chart(
                     )),
                     other => other,
                 })?;
-            Ok(Arc::new(charts::from_source(
-                &artifact.tree,
-                &path,
-                &options,
-            )?))
+            let chart = charts::from_source(&artifact.tree, &path, &options)?;
+            let downloads = input.renderer.downloads.as_deref();
+            Ok(Arc::new(dependencies::add(chart, downloads)?))
         }
     }
 }

@@ -19,8 +19,17 @@ use crate::repository::tree::{Tree, join, join_secure};
 /// The maximum size of an unpacked chart.
 const MAX_BYTES: u64 = 100 << 20;
 
-/// Returns the downloaded archive for a release, which depends on where its chart comes from.
-type Downloads = Box<dyn Fn(&Cluster, &Object) -> Option<PathBuf> + Send + Sync>;
+/// Returns the downloaded archive for a release, which depends on where its chart comes from. The
+/// error says in whole sentences why there is none.
+type Downloads = Box<dyn Fn(&Cluster, &Object) -> Result<PathBuf, String> + Send + Sync>;
+
+/// Where the chart of a release may be.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Candidate {
+    pub(super) path: PathBuf,
+    /// Whether the release's source has selected it, so that it has the right version.
+    pub(super) is_download: bool,
+}
 
 /// The charts on this machine.
 pub(crate) struct Charts {
@@ -51,7 +60,7 @@ impl Charts {
         release: &Object,
         name: &str,
         version: &str,
-    ) -> Result<Vec<PathBuf>> {
+    ) -> Result<Vec<Candidate>> {
         check_chart(name, version)?;
         // Archives are named after the chart, without the folder in the registry.
         let name = name.rsplit('/').next().unwrap_or(name);
@@ -64,23 +73,27 @@ impl Charts {
         let downloaded = self
             .downloads
             .as_ref()
-            .and_then(|downloads| downloads(cluster, release));
-        Ok(self
-            .locations
-            .iter()
-            .flat_map(paths)
-            .chain(downloaded)
-            .collect())
+            .and_then(|downloads| downloads(cluster, release).ok());
+        let candidate = |is_download| move |path| Candidate { path, is_download };
+        let local = self.locations.iter().flat_map(paths).map(candidate(false));
+        Ok(local.chain(downloaded.map(candidate(true))).collect())
     }
 
-    /// Returns the files of the first of the `candidates` that `is_usable` accepts.
+    /// Returns why downloading again would not provide the chart of a release.
+    pub(super) fn download_failure(&self, cluster: &Cluster, release: &Object) -> Option<String> {
+        self.downloads.as_ref()?(cluster, release).err()
+    }
+
+    /// Returns the files of the first of the `candidates` that `is_usable` accepts. It gets no
+    /// version for a download.
     pub(crate) fn find(
         &self,
-        candidates: &[PathBuf],
+        candidates: &[Candidate],
         version: &str,
-        is_usable: fn(&Tree, &str) -> bool,
+        is_usable: fn(&Tree, Option<&str>) -> bool,
     ) -> Result<Option<Arc<Tree>>> {
-        for path in candidates {
+        for Candidate { path, is_download } in candidates {
+            let version = Some(version).filter(|_| !is_download);
             if let Some(chart) = self
                 .read(path.clone())?
                 .filter(|chart| is_usable(chart, version))
@@ -114,7 +127,7 @@ impl Charts {
 
 /// Returns whether a chart has this version and can be rendered. Some folders contain only values
 /// and schemas.
-pub(super) fn can_render(chart: &Tree, version: &str) -> bool {
+pub(super) fn can_render(chart: &Tree, version: Option<&str>) -> bool {
     // Tags in registries contain `_` instead of `+`.
     let normalized = |version: &str| version.trim_start_matches('v').replace('_', "+");
     let metadata = chart
@@ -123,9 +136,9 @@ pub(super) fn can_render(chart: &Tree, version: &str) -> bool {
         .and_then(|text| yaml::parse_one(&text).ok())
         .map(|node| node.to_json());
     let metadata = metadata.unwrap_or_default();
-    let is_version = metadata["version"]
-        .as_str()
-        .is_some_and(|own| normalized(own) == normalized(version));
+    let is_version = version.is_none_or(|version| {
+        metadata["version"].as_str().map(normalized) == Some(normalized(version))
+    });
     let is_included = |dependency: &Value| {
         let prefix = format!("charts/{}", dependency["name"].as_str().unwrap_or_default());
         chart
@@ -145,7 +158,7 @@ pub(super) fn can_render(chart: &Tree, version: &str) -> bool {
 }
 
 /// Returns whether a chart contains the default values to compare a release with.
-pub(crate) fn has_default_values(chart: &Tree, _: &str) -> bool {
+pub(crate) fn has_default_values(chart: &Tree, _: Option<&str>) -> bool {
     chart.has_file("Chart.yaml") && chart.has_file("values.yaml")
 }
 
@@ -310,10 +323,10 @@ mod tests {
                     .map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())),
             )
         };
-        assert!(can_render(&chart("{name: crds}"), "1.0.0"));
+        assert!(can_render(&chart("{name: crds}"), Some("1.0.0")));
         assert!(!can_render(
             &chart("{name: crds}, {name: grafana}"),
-            "1.0.0"
+            Some("1.0.0")
         ));
     }
 }

@@ -5,6 +5,7 @@
 
 mod chart_source;
 mod charts;
+mod dependencies;
 mod go_value;
 mod names;
 mod objects;
@@ -20,8 +21,8 @@ mod values_oracle;
 pub(crate) use chart_source::{
     ChartOrigin, ChartReference, chart_origin, chart_reference, chart_repository,
 };
-pub(crate) use charts::{Charts, has_default_values, unpack};
-pub(crate) use names::{check_chart, is_api_version, is_exact, is_version};
+pub(crate) use charts::{Candidate, Charts, has_default_values, unpack};
+pub(crate) use names::{check_chart, is_api_version, is_version};
 pub(crate) use release_renderer::{ReleaseRenderer, Settings, release_name, release_namespace};
 pub(crate) use template::{Helm, VERSION};
 pub(crate) use values::{SecretValues, compose_values};

@@ -54,12 +54,6 @@ pub(crate) fn is_version(text: &str) -> bool {
         && text[end..].bytes().all(is_suffix)
 }
 
-/// Whether a text is one version. For Flux, `1.2` is a range.
-pub(crate) fn is_exact(version: &str) -> bool {
-    let numbers = version.split(['-', '+', '_']).next().unwrap_or_default();
-    is_version(&version.replace('_', "+")) && numbers.split('.').count() == 3
-}
-
 /// Returns whether a text is `GROUP/VERSION` or `GROUP/VERSION/KIND`. The core group has no
 /// `GROUP/`.
 pub(crate) fn is_api_version(text: &str) -> bool {

@@ -1,6 +1,8 @@
-//! Downloads, with mirrors, retries and limits. Proxies and certificate authorities come
-//! from the environment.
+//! Downloads, with retries and limits. Proxies and certificate authorities come from the
+//! environment. `RepositoryClient` adds what the URLs of a hostile repository need.
 
+mod credentials;
+mod repository_client;
 mod resolver;
 mod transport;
 
@@ -10,12 +12,14 @@ use backon::{BlockingRetryable as _, ExponentialBuilder};
 use error_causes::root_cause;
 use oci_client::token_cache::RegistryToken;
 use regex::Regex;
-use reqwest::Url;
 use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue};
+use reqwest::{Method, Url};
 
 use crate::error::{Error, Result};
-use resolver::LocalAddress;
-use transport::{Cause, Transport};
+pub(crate) use credentials::Credentials;
+pub(crate) use repository_client::RepositoryClient;
+use resolver::{Reach, RefusedAddress};
+use transport::{Cause, Request, Servers, Transport};
 pub use transport::{Response, USER_AGENT, tls_config};
 
 const RETRIES: ExponentialBuilder = ExponentialBuilder::new()
@@ -26,8 +30,6 @@ const RETRIES: ExponentialBuilder = ExponentialBuilder::new()
 /// An HTTP client. All calls block.
 pub struct Client {
     transport: Transport,
-    /// Prefixes of URLs with their replacements, the longest first.
-    mirrors: Vec<(String, String)>,
 }
 
 /// How an attempt failed.
@@ -44,7 +46,7 @@ enum Failure {
 impl From<Cause> for Failure {
     fn from(error: Cause) -> Self {
         let why = root_cause(&*error);
-        if error_causes::chain(&*error).any(<dyn std::error::Error>::is::<LocalAddress>) {
+        if error_causes::chain(&*error).any(<dyn std::error::Error>::is::<RefusedAddress>) {
             return Self::Permanent(why);
         }
         if error_causes::chain(&*error).any(<dyn std::error::Error>::is::<rustls::Error>) {
@@ -62,42 +64,32 @@ impl From<Cause> for Failure {
 }
 
 impl Client {
-    /// Creates a client. Each mirror has the format `PREFIX=REPLACEMENT`.
-    pub fn new(mirrors: &[String]) -> Result<Self> {
-        let is_url = |text: &str| text.starts_with("https://") || text.starts_with("http://");
-        let parse = |mirror: &String| match mirror.split_once('=') {
-            Some((from, to)) if is_url(from) && is_url(to) => Ok((from.to_owned(), to.to_owned())),
-            _ => Err(Error::Usage(
-                "invalid mirror: use the format https://HOST/=https://MIRROR/PATH/".to_owned(),
-            )),
-        };
-        let mut mirrors = mirrors.iter().map(parse).collect::<Result<Vec<_>>>()?;
-        mirrors.sort_by_key(|(from, _)| std::cmp::Reverse(from.len()));
-        let servers = mirrors
-            .iter()
-            .filter_map(|(_, to)| to.parse().ok())
-            .collect();
-        Self::with(servers, mirrors)
+    /// Creates a client for any server that is not on this machine.
+    pub fn new() -> Result<Self> {
+        Self::for_server("")
     }
 
     /// Creates a client for a server that the user has chosen, which may be on this machine. Where
     /// it redirects to may not.
     pub fn for_server(url: &str) -> Result<Self> {
-        Self::with(url.parse().into_iter().collect(), Vec::new())
+        Self::with(Servers {
+            chosen: url.parse().into_iter().collect(),
+            allowed: Vec::new(),
+            others: Reach::PrivateNetworksToo,
+        })
     }
 
-    /// Only the `chosen` servers can have local addresses.
-    fn with(chosen: Vec<Url>, mirrors: Vec<(String, String)>) -> Result<Self> {
-        let transport = Transport::new(chosen).map_err(|error| {
+    fn with(servers: Servers) -> Result<Self> {
+        let transport = Transport::new(servers).map_err(|error| {
             Error::Usage(format!(
                 "cannot start an HTTP client: {}",
                 root_cause(&*error)
             ))
         })?;
-        Ok(Client { transport, mirrors })
+        Ok(Client { transport })
     }
 
-    /// Downloads a file, from its mirror if it has one.
+    /// Downloads a file.
     pub fn get(&self, url: &str) -> Result<Vec<u8>> {
         self.get_as(url, "*/*")
     }
@@ -105,8 +97,7 @@ impl Client {
     /// Downloads one of the media types in `accept`. If a registry asks for a token, requests an
     /// anonymous one.
     pub(crate) fn get_as(&self, url: &str, accept: &str) -> Result<Vec<u8>> {
-        let url = self.mirrored(url);
-        body(&url, self.send_to_registry(&url, accept, None)?)
+        Ok(successful(url, self.send_to_registry(url, accept, None)?)?.body)
     }
 
     /// Returns the response with any status, after it has answered the registry's challenge.
@@ -117,63 +108,64 @@ impl Client {
         accept: &str,
         authorization: Option<&str>,
     ) -> Result<Response> {
-        let mut response = self.send(url, accept, None)?;
-        // A server that the registry redirects to must not say where the password goes.
-        let authorization = authorization
-            .filter(|_| Url::parse(url).is_ok_and(|url| url.origin() == response.url.origin()));
-        if response.status == 401
-            && let Some(token_url) = token_url(&response.challenge)
-        {
-            // The server gets the token, so it must not choose an internal one that hands out
-            // credentials.
-            let is_same_server =
-                Url::parse(&token_url).is_ok_and(|url| url.origin() == response.url.origin());
-            if !token_url.starts_with("https://") && !is_same_server {
-                return Err(failed(
-                    url,
-                    "the server asks for a token from another server without HTTPS",
-                ));
-            }
-            let token_url = self.mirrored(&token_url);
-            let answer = body(
-                &token_url,
-                self.send(&token_url, "application/json", authorization)?,
-            )?;
-            let (RegistryToken::Token { token }
-            | RegistryToken::AccessToken {
-                access_token: token,
-            }) = serde_json::from_slice(&answer)
-                .map_err(|_| failed(&token_url, "the answer contains no token"))?;
-            response = self.send(
-                response.url.as_str(),
-                accept,
-                Some(&format!("Bearer {token}")),
-            )?;
-        } else if response.status == 401 && authorization.is_some() {
-            response = self.send(url, accept, authorization)?;
-        }
-        Ok(response)
+        self.answer_challenge(url, accept, authorization, |_, realm| {
+            Ok((realm.to_owned(), authorization))
+        })
     }
 
-    fn mirrored(&self, url: &str) -> String {
-        let mut mirrors = self.mirrors.iter().filter(|(_, to)| !url.starts_with(to));
-        mirrors
-            .find_map(|(from, to)| Some(format!("{to}{}", url.strip_prefix(from)?)))
-            .unwrap_or_else(|| url.to_owned())
+    /// `token_request` gets the URL that has answered, and the one that it names for tokens. It
+    /// returns the URL to ask, and the authorization for it.
+    fn answer_challenge<'a>(
+        &self,
+        url: &str,
+        accept: &str,
+        authorization: Option<&str>,
+        token_request: impl FnOnce(&Url, &str) -> Result<(String, Option<&'a str>)>,
+    ) -> Result<Response> {
+        let response = self.send(url, accept, None)?;
+        if response.status != 401 {
+            return Ok(response);
+        }
+        let is_challenger =
+            |url: &str| Url::parse(url).is_ok_and(|url| url.origin() == response.url.origin());
+        let Some(realm) = token_url(&response.challenge) else {
+            return match authorization {
+                Some(_) if is_challenger(url) => self.send(url, accept, authorization),
+                _ => Ok(response),
+            };
+        };
+        // The server gets the token, so it must not choose an internal one that hands out
+        // credentials.
+        if !realm.starts_with("https://") && !is_challenger(&realm) {
+            return Err(failed(
+                url,
+                "the server asks for a token from another server without HTTPS",
+            ));
+        }
+        let (token_url, login) = token_request(&response.url, &realm)?;
+        // A server that the registry redirects to must not say where the password goes.
+        let login = login.filter(|_| is_challenger(url));
+        let answer = self.send(&token_url, "application/json", login)?;
+        let (RegistryToken::Token { token }
+        | RegistryToken::AccessToken {
+            access_token: token,
+        }) = serde_json::from_slice(&successful(&token_url, answer)?.body)
+            .map_err(|_| failed(&token_url, "the answer contains no token"))?;
+        let bearer = format!("Bearer {token}");
+        self.send(response.url.as_str(), accept, Some(&bearer))
     }
 
     /// Returns the response with any status. Only the server in `url` gets `authorization`.
     pub fn send(&self, url: &str, accept: &str, authorization: Option<&str>) -> Result<Response> {
-        let header = |value: &str| {
-            HeaderValue::from_str(value).map_err(|error| failed(url, &error.to_string()))
-        };
-        let mut headers = HeaderMap::from_iter([(ACCEPT, header(accept)?)]);
-        if let Some(authorization) = authorization {
-            headers.insert(AUTHORIZATION, header(authorization)?);
-        }
+        self.execute(&request(url, accept, authorization)?)
+    }
+
+    /// Returns the response with any status.
+    pub(crate) fn execute(&self, request: &Request<'_>) -> Result<Response> {
+        let url = request.url;
         let attempt = || {
-            tracing::debug!("GET {}", without_credentials(url));
-            let response = self.transport.get(url, headers.clone())?;
+            tracing::debug!("{} {}", request.method, without_credentials(url));
+            let response = self.transport.send(request)?;
             match response.status {
                 429 | 500.. => Err(Failure::Busy(Box::new(response))),
                 _ => Ok(response),
@@ -196,6 +188,26 @@ impl Client {
     }
 }
 
+/// Returns a request with the method GET.
+pub(crate) fn request<'r>(
+    url: &'r str,
+    accept: &str,
+    authorization: Option<&str>,
+) -> Result<Request<'r>> {
+    let header =
+        |value: &str| HeaderValue::from_str(value).map_err(|error| failed(url, &error.to_string()));
+    let mut headers = HeaderMap::from_iter([(ACCEPT, header(accept)?)]);
+    if let Some(authorization) = authorization {
+        headers.insert(AUTHORIZATION, header(authorization)?);
+    }
+    Ok(Request {
+        method: Method::GET,
+        url,
+        headers,
+        body: None,
+    })
+}
+
 /// Returns the URL of an OCI repository in the API of its registry.
 pub fn api_url(repository: &str) -> Option<String> {
     let (scheme, rest) = repository.split_once("://")?;
@@ -208,9 +220,9 @@ pub fn api_url(repository: &str) -> Option<String> {
     Some(format!("{scheme}://{host}/v2/{path}"))
 }
 
-fn body(url: &str, response: Response) -> Result<Vec<u8>> {
+fn successful(url: &str, response: Response) -> Result<Response> {
     match response.status {
-        200 => Ok(response.body),
+        200 => Ok(response),
         status => Err(Error::HttpStatus {
             url: without_credentials(url),
             status,

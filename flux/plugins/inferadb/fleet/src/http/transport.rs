@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper_util::client::proxy::matcher::Matcher;
-use reqwest::Url;
 use reqwest::blocking::{Client, ClientBuilder};
-use reqwest::header::{AUTHORIZATION, HeaderMap, LOCATION, WWW_AUTHENTICATE};
+use reqwest::header::{AUTHORIZATION, HeaderMap, LINK, LOCATION, WWW_AUTHENTICATE};
 use reqwest::redirect::Policy;
+use reqwest::{Method, Url};
 
-use super::resolver::{RemoteOnly, check_host};
+use super::resolver::Reach;
 
 /// How the plugin introduces itself to servers.
 pub const USER_AGENT: &str = concat!("flux-inferadb/", env!("CARGO_PKG_VERSION"));
@@ -26,26 +26,59 @@ pub(super) type Cause = Box<dyn std::error::Error + Send + Sync>;
 
 /// The answer of a server, after redirects.
 pub struct Response {
-    pub(super) url: Url,
+    pub(crate) url: Url,
     /// The HTTP status.
     pub status: u16,
     /// The header `WWW-Authenticate`.
     pub(super) challenge: String,
+    /// The header `Link`.
+    pub(crate) link: String,
     /// The whole content.
     pub body: Vec<u8>,
 }
 
+/// What to send.
+pub(crate) struct Request<'r> {
+    pub(crate) method: Method,
+    pub(crate) url: &'r str,
+    pub(crate) headers: HeaderMap,
+    pub(crate) body: Option<Vec<u8>>,
+}
+
+/// The servers that a client may connect to.
+pub(super) struct Servers {
+    /// Those that the user has named by URL.
+    pub(super) chosen: Vec<Url>,
+    /// Those that the user has named as `HOST` or `HOST:PORT`.
+    pub(super) allowed: Vec<String>,
+    pub(super) others: Reach,
+}
+
+impl Servers {
+    pub(super) fn is_chosen(&self, url: &Url) -> bool {
+        self.chosen.iter().any(|one| one.origin() == url.origin())
+    }
+
+    pub(super) fn is_named(&self, url: &Url) -> bool {
+        let host = url.host_str().unwrap_or_default();
+        let port = url.port_or_known_default().unwrap_or_default();
+        let is_allowed = |one: &String| {
+            one.eq_ignore_ascii_case(host) || one.eq_ignore_ascii_case(&format!("{host}:{port}"))
+        };
+        self.is_chosen(url) || self.allowed.iter().any(is_allowed)
+    }
+}
+
 pub(super) struct Transport {
-    /// The servers that the user has named.
-    chosen: Vec<Url>,
+    pub(super) servers: Servers,
     proxies: Matcher,
-    /// For those servers and proxies, which can have local addresses.
+    /// For named servers and proxies, which can have local addresses.
     unrestricted: Client,
     remote_only: Client,
 }
 
 impl Transport {
-    pub(super) fn new(chosen: Vec<Url>) -> Result<Self, Cause> {
+    pub(super) fn new(servers: Servers) -> Result<Self, Cause> {
         let mut roots = rustls::RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         let tls = tls_config(roots)?;
@@ -59,26 +92,30 @@ impl Transport {
                 .redirect(Policy::none())
         };
         Ok(Self {
-            chosen,
             proxies: Matcher::from_env(),
             unrestricted: builder().build()?,
             remote_only: builder()
                 .no_proxy()
-                .dns_resolver(Arc::new(RemoteOnly))
+                .dns_resolver(Arc::new(servers.others))
                 .build()?,
+            servers,
         })
     }
 
     /// Follows redirects itself, because each server can need the other client.
-    pub(super) fn get(&self, url: &str, mut headers: HeaderMap) -> Result<Response, Cause> {
-        let mut url = Url::parse(url)?;
+    pub(super) fn send(&self, request: &Request<'_>) -> Result<Response, Cause> {
+        let mut url = Url::parse(request.url)?;
+        let mut headers = request.headers.clone();
         let is_https = url.scheme() == "https";
         for _ in 0..=MAX_REDIRECTS {
-            let response = self
+            let mut builder = self
                 .client(&url)?
-                .get(url.clone())
-                .headers(headers.clone())
-                .send()?;
+                .request(request.method.clone(), url.clone())
+                .headers(headers.clone());
+            if let Some(body) = &request.body {
+                builder = builder.body(body.clone());
+            }
+            let response = builder.send()?;
             let location = response.headers().get(LOCATION);
             let Some(location) = location.filter(|_| response.status().is_redirection()) else {
                 return read(url, response);
@@ -88,6 +125,9 @@ impl Transport {
                 return Err("the server redirects from HTTPS to HTTP".into());
             }
             if next.origin() != url.origin() {
+                if request.body.is_some() {
+                    return Err("the server redirects an upload to another server".into());
+                }
                 headers.remove(AUTHORIZATION);
             }
             url = next;
@@ -96,15 +136,16 @@ impl Transport {
     }
 
     fn client(&self, url: &Url) -> Result<&Client, Cause> {
-        if self.chosen.iter().any(|one| one.origin() == url.origin()) {
+        if self.servers.is_named(url) {
             return Ok(&self.unrestricted);
         }
-        check_host(url)?;
+        self.servers.others.check_literal(url)?;
+        if self.proxies.intercept(&url.as_str().parse()?).is_none() {
+            return Ok(&self.remote_only);
+        }
         // A proxy resolves the name itself.
-        Ok(match self.proxies.intercept(&url.as_str().parse()?) {
-            Some(_) => &self.unrestricted,
-            None => &self.remote_only,
-        })
+        self.servers.others.check_name(url)?;
+        Ok(&self.unrestricted)
     }
 }
 
@@ -119,12 +160,11 @@ pub fn tls_config(roots: rustls::RootCertStore) -> Result<rustls::ClientConfig, 
 
 fn read(url: Url, response: reqwest::blocking::Response) -> Result<Response, Cause> {
     let status = response.status().as_u16();
-    let challenge = response
-        .headers()
-        .get(WWW_AUTHENTICATE)
-        .and_then(|value| value.to_str().ok())
-        .unwrap_or_default()
-        .to_owned();
+    let [challenge, link] = [WWW_AUTHENTICATE, LINK].map(|name| {
+        let value = response.headers().get(name);
+        let text = value.and_then(|value| value.to_str().ok());
+        text.unwrap_or_default().to_owned()
+    });
     let mut body = Vec::new();
     response.take(MAX_BYTES + 1).read_to_end(&mut body)?;
     if body.len() as u64 > MAX_BYTES {
@@ -134,6 +174,7 @@ fn read(url: Url, response: reqwest::blocking::Response) -> Result<Response, Cau
         url,
         status,
         challenge,
+        link,
         body,
     })
 }
@@ -168,10 +209,24 @@ mod tests {
         format!("http://localhost:{port}/").parse().unwrap()
     }
 
+    fn transport(chosen: Vec<Url>) -> Transport {
+        let servers = Servers {
+            chosen,
+            allowed: Vec::new(),
+            others: Reach::Internet,
+        };
+        Transport::new(servers).unwrap()
+    }
+
     /// Returns the body, or the error.
     fn get(transport: &Transport, url: &str) -> String {
         let headers = HeaderMap::from_iter([(AUTHORIZATION, "hunter2".parse().unwrap())]);
-        match transport.get(url, headers) {
+        match transport.send(&Request {
+            method: Method::GET,
+            url,
+            headers,
+            body: None,
+        }) {
             Ok(response) => String::from_utf8(response.body).unwrap(),
             Err(error) => error_causes::root_cause(&*error),
         }
@@ -181,7 +236,7 @@ mod tests {
     fn credentials_stay_with_their_server() {
         let first = serve();
         let second = serve();
-        let transport = Transport::new(vec![first.clone(), second.clone()]).unwrap();
+        let transport = transport(vec![first.clone(), second.clone()]);
         assert!(get(&transport, &format!("{first}to/{first}")).contains("hunter2"));
         for path in [format!("{second}"), format!("{second}to/{second}")] {
             let request = get(&transport, &format!("{first}to/{path}"));
@@ -195,7 +250,7 @@ mod tests {
     #[test]
     fn a_chosen_server_has_limits_too() {
         let server = serve();
-        let transport = Transport::new(vec![server.clone()]).unwrap();
+        let transport = transport(vec![server.clone()]);
         for (path, expected) in [
             ("loop", "too many redirects"),
             ("endless", "larger than 100 MiB"),

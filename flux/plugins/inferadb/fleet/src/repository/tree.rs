@@ -24,7 +24,7 @@ pub struct Tree {
 #[derive(Clone, Debug)]
 enum Content {
     Disk(PathBuf),
-    Memory(Vec<u8>),
+    Memory(Arc<[u8]>),
 }
 
 impl Content {
@@ -101,7 +101,7 @@ impl Tree {
             };
             for (path, content) in self.files.iter() {
                 if matches!(content, Content::Disk(own) if is_same(own)) && content.is_file() {
-                    tree.insert(path.clone(), Content::Memory(text.clone().into_bytes()));
+                    tree.insert(path.clone(), Content::Memory(text.as_bytes().into()));
                 }
             }
         }
@@ -163,7 +163,7 @@ impl Tree {
     pub(crate) fn from_memory(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> Self {
         let mut tree = Tree::default();
         for (path, content) in files {
-            tree.insert(path, Content::Memory(content));
+            tree.insert(path, Content::Memory(content.into()));
         }
         tree
     }
@@ -315,7 +315,7 @@ impl Tree {
                 path: file.clone(),
                 source,
             }),
-            Some(Content::Memory(content)) => Ok(content.clone()),
+            Some(Content::Memory(content)) => Ok(content.to_vec()),
             None => Err(Error::Read {
                 path: PathBuf::from(path),
                 source: std::io::ErrorKind::NotFound.into(),

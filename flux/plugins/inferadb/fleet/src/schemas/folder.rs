@@ -5,6 +5,7 @@
 //! | `pinned/KEY/`, `pinned/KEY.tgz` | the schemas and the chart of a pin. The folder appears last, and complete |
 //! | `pinned/KEY.rendered/REPOSITORY/` | the definitions in its templates. Values can put anything there, so fleets do not share them |
 //! | `pinned/KEY.rendered/RELEASES/` | the same by the hash of a cluster's releases, for other checkouts with equal releases |
+//! | `pinned/KEY.selected` | what a range or a tag such as `latest` has selected in the last download |
 //! | `k8s/`, `crd-manifests/` | the schemas of the last fleet without their versions, for other tools |
 //!
 //! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds`,
@@ -222,14 +223,44 @@ impl SchemaFolder {
         Ok(staged)
     }
 
+    /// Records what a moving pin selects. It then stands for that pin.
+    pub(crate) fn put_selected(&self, pin: &Pin, selected: &str) -> Result<()> {
+        write(&self.selected_of(pin), selected.as_bytes())
+    }
+
+    /// Returns the paths that a cleanup of the cache must keep for a pin.
+    pub(crate) fn paths(&self, pin: &Pin) -> [PathBuf; 3] {
+        [
+            self.schemas_of(pin),
+            self.archive_of(pin),
+            self.selected_of(pin),
+        ]
+    }
+
+    fn key(&self, pin: &Pin) -> String {
+        let selected = pin
+            .is_moving()
+            .then(|| fs::read_to_string(self.selected_of(pin)));
+        match selected {
+            Some(Ok(selected)) => pin.selecting(&selected).key(),
+            _ => pin.key(),
+        }
+    }
+
+    fn selected_of(&self, pin: &Pin) -> PathBuf {
+        self.path
+            .join(PINNED)
+            .join(format!("{}.selected", pin.key()))
+    }
+
     fn schemas_of(&self, pin: &Pin) -> PathBuf {
-        self.path.join(PINNED).join(pin.key())
+        self.path.join(PINNED).join(self.key(pin))
     }
 
     fn rendered_of(&self, pin: &Pin) -> PathBuf {
         self.path
             .join(PINNED)
-            .join(format!("{}.rendered", pin.key()))
+            .join(format!("{}.rendered", self.key(pin)))
             .join(&self.repository)
     }
 
@@ -239,7 +270,9 @@ impl SchemaFolder {
     }
 
     pub(crate) fn archive_of(&self, pin: &Pin) -> PathBuf {
-        self.path.join(PINNED).join(format!("{}.tgz", pin.key()))
+        self.path
+            .join(PINNED)
+            .join(format!("{}.tgz", self.key(pin)))
     }
 }
 

@@ -17,5 +17,5 @@ pub(crate) use definitions::{Definition, Definitions};
 pub(crate) use folder::{Locations, SchemaFolder};
 pub(crate) use openapi::json_schemas;
 pub(crate) use pins::{Origin, Pin, chart_pin, pins_of};
-pub(crate) use registry::{download_chart, download_layer};
+pub(crate) use registry::{download_chart, select};
 pub(crate) use settings::Settings;

@@ -8,10 +8,14 @@ use sha2::{Digest as _, Sha256};
 use super::settings::{Settings, VERSION};
 use crate::builder::{Applier, Cluster};
 use crate::clusters::FluxInstance;
-use crate::helm::{ChartReference, chart_reference, chart_repository, check_chart, is_exact};
+use crate::downloads::oci::repository_url;
+use crate::downloads::{OciReference, is_exact};
+use crate::helm::{ChartReference, chart_reference, chart_repository, check_chart};
+use crate::http::{Credentials, api_url};
 use crate::kubernetes::object::{FLUX_KUSTOMIZE_GROUP, FLUX_SOURCE_GROUP, Object};
 
-/// Schemas of one version of one project. They never change, so they are downloaded once.
+/// Schemas of one version of one project. They never change, so they are downloaded once. A pin
+/// that [moves](Pin::is_moving) stands for the one that its last download has selected.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Pin {
     pub(crate) origin: Origin,
@@ -29,7 +33,10 @@ pub(crate) enum Origin {
     /// A chart in the index of the Helm repository with this URL.
     HelmRepository(String),
     /// A chart in an OCI registry. The URL starts with `https://` or `http://`.
-    Oci { url: String, digest: Option<String> },
+    Oci {
+        url: String,
+        reference: OciReference,
+    },
 }
 
 impl Pin {
@@ -39,14 +46,41 @@ impl Pin {
             .to_owned()
     }
 
+    pub(crate) fn is_chart(&self) -> bool {
+        matches!(self.origin, Origin::HelmRepository(_) | Origin::Oci { .. })
+    }
+
+    /// Whether it is a chart with a range, or with a tag such as `latest`.
+    pub(crate) fn is_moving(&self) -> bool {
+        match &self.origin {
+            Origin::HelmRepository(_) => !is_exact(&self.version),
+            Origin::Oci { reference, .. } => reference.is_moving(),
+            _ => false,
+        }
+    }
+
+    /// Returns the pin for what a moving one selects: a version, or `TAG@DIGEST`.
+    pub(crate) fn selecting(&self, selected: &str) -> Pin {
+        let mut pin = self.clone();
+        let (version, digest) = selected.split_once('@').unwrap_or((selected, ""));
+        version.clone_into(&mut pin.version);
+        if let Origin::Oci { reference, .. } = &mut pin.origin {
+            *reference = OciReference::Digest(digest.to_owned());
+        }
+        pin
+    }
+
     /// Returns a file name that differs for each origin and version.
     pub(super) fn key(&self) -> String {
         let origin = match &self.origin {
             Origin::OpenApi(url) | Origin::HelmRepository(url) => url.clone(),
             Origin::Manifests(urls) => urls.join(" "),
-            Origin::Oci { url, digest } => {
-                format!("{url}@{}", digest.as_deref().unwrap_or_default())
-            }
+            Origin::Oci { url, reference } => match reference {
+                OciReference::Digest(detail) | OciReference::Range { filter: detail, .. } => {
+                    format!("{url}@{detail}")
+                }
+                OciReference::Tag(_) => format!("{url}@"),
+            },
         };
         let hash = hex::encode(&Sha256::digest(format!("{origin} {}", self.title()))[..8]);
         let is_safe = |c: &char| c.is_ascii_alphanumeric() || *c == '.';
@@ -131,42 +165,39 @@ pub(crate) fn chart_pin(cluster: &Cluster, release: &Object) -> Result<Pin, Stri
         }
     };
     check_chart(&name, &version).map_err(|error| error.to_string())?;
-    if !is_exact(&version) {
-        return Err(format!("`{version}` is not one version of its chart"));
-    }
     let (kind, spec) = chart_repository(cluster, release)
         .ok_or("the source of its chart does not exist in this cluster")?;
+    let written = spec["url"].as_str().unwrap_or_default();
+    let url = repository_url(written, spec["insecure"] == true);
+    let (origin, prefix) = if !written.starts_with("oci://") {
+        (Origin::HelmRepository(url.clone()), url)
+    } else if kind == "OCIRepository" {
+        oci_origin(url, OciReference::of_source(&spec["ref"]))
+    } else {
+        oci_origin(format!("{url}/{name}"), OciReference::of_version(&version))
+    };
     let has_provider = spec["provider"]
         .as_str()
         .is_some_and(|provider| provider != "generic");
-    if has_provider || spec["secretRef"].is_object() || spec["serviceAccountName"].is_string() {
-        return Err(format!("its {kind} requires credentials"));
+    let is_private =
+        has_provider || spec["secretRef"].is_object() || spec["serviceAccountName"].is_string();
+    if is_private && !Credentials::from_env().is_ok_and(|all| all.find(&prefix).is_some()) {
+        return Err(format!(
+            "its {kind} requires credentials. Add `{prefix}=USER:PASSWORD` to \
+             FLUX_INFERADB_CREDENTIALS"
+        ));
     }
-    let url = spec["url"]
-        .as_str()
-        .unwrap_or_default()
-        .trim_end_matches('/');
-    let scheme = if spec["insecure"] == true {
-        "http"
-    } else {
-        "https"
-    };
-    let origin = match url.strip_prefix("oci://") {
-        Some(path) if kind == "OCIRepository" => Origin::Oci {
-            url: format!("{scheme}://{path}"),
-            digest: spec["ref"]["digest"].as_str().map(str::to_owned),
-        },
-        Some(path) => Origin::Oci {
-            url: format!("{scheme}://{path}/{name}"),
-            digest: None,
-        },
-        None => Origin::HelmRepository(url.to_owned()),
-    };
     Ok(Pin {
         origin,
         name,
         version,
     })
+}
+
+/// Also returns the start of the URLs of its requests.
+fn oci_origin(url: String, reference: OciReference) -> (Origin, String) {
+    let prefix = api_url(&url).unwrap_or_default();
+    (Origin::Oci { url, reference }, prefix)
 }
 
 /// Returns the release of Flux, unless the cluster applies Flux's definitions itself, as after
@@ -202,7 +233,10 @@ fn version_of(cluster: &Cluster, id: &str) -> Option<String> {
     };
     let object = objects(cluster).find(is_it)?;
     if object.is_helm_release() {
-        return chart_pin(cluster, object).ok().map(|pin| pin.version);
+        let pin = chart_pin(cluster, object).ok();
+        return pin
+            .map(|pin| pin.version)
+            .filter(|version| is_exact(version));
     }
     let reference = &object.0["spec"]["ref"];
     reference["tag"]

@@ -149,6 +149,11 @@ pub fn large_output(command: &mut Command, input: Stdio) -> Result<Vec<u8>> {
     output_within(command, input, None, GIT_LIMITS)
 }
 
+/// Runs a program that may print at most so many bytes.
+pub fn output_up_to(command: &mut Command, input: Stdio, bytes: u64) -> Result<Vec<u8>> {
+    output_within(command, input, None, Limits { bytes, ..LIMITS })
+}
+
 /// Returns a program with its arguments. Unlike `Debug`, it leaves out the environment, which has
 /// the secrets.
 pub fn command_line(command: &Command) -> String {

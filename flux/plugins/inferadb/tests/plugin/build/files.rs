@@ -148,8 +148,8 @@ fn a_local_folder_can_replace_a_source() {
     assert_eq!(without.code, 0);
     assert!(
         without.err.contains(
-            "its source GitRepository/flux-system/theirs is `https://example.com/theirs`, and \
-             `flux inferadb` downloads nothing. Pass a local folder with `--source \
+            "its source GitRepository/flux-system/theirs is `https://example.com/theirs`. Pass \
+             `--download`, or a local folder with `--source \
              GitRepository/flux-system/theirs=DIR`"
         ),
         "{}",

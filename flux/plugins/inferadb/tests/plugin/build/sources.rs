@@ -80,8 +80,8 @@ fn recognizes_this_repository_under_another_name() {
     assert_eq!(ran.code, 0, "{}", ran.err);
     assert_eq!(
         ran.err,
-        "note: one: Kustomization flux-system/other is not rendered: its source GitRepository/flux-system/other is `https://git.example.com/team/other.git`, and `flux inferadb` downloads nothing. Pass a local folder with `--source GitRepository/flux-system/other=DIR`.
-note: one: Kustomization flux-system/stable is not rendered: its source GitRepository/flux-system/stable is another revision of this repository, and `flux inferadb` downloads nothing. Pass a local folder with `--source GitRepository/flux-system/stable=DIR`.
+        "note: one: Kustomization flux-system/other is not rendered: its source GitRepository/flux-system/other is `https://git.example.com/team/other.git`. Pass `--download`, or a local folder with `--source GitRepository/flux-system/other=DIR`.
+note: one: Kustomization flux-system/stable is not rendered: its source GitRepository/flux-system/stable is another revision of this repository. Pass `--download`, or a local folder with `--source GitRepository/flux-system/stable=DIR`.
 "
     );
     let validated = repo.run(&["validate"]);
@@ -369,8 +369,7 @@ configMapGenerator:
         (6, "https://git.example.com/boards/a.json"),
     ] {
         let note = format!(
-            "clusters/one/kustomization.yaml:{line}: `{reference}` is remote, and `flux \
-             inferadb` downloads nothing"
+            "clusters/one/kustomization.yaml:{line}: `{reference}` is remote. Pass `--download`"
         );
         assert!(ran.err.contains(&note), "{}", ran.err);
     }

@@ -225,7 +225,7 @@ fn says_that_changed_releases_are_not_rendered() {
             chart,
         ],
     );
-    let note = "note: these Helm releases change, but are not rendered (`--releases`): team/web\n";
+    let note = "note: these Helm releases change, but are not rendered (`--download`): team/web\n";
     assert_reports(
         &diff_with(&repo, ("apps/web.yaml", "small", "large"), &[]),
         0,

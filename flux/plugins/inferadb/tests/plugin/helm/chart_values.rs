@@ -106,7 +106,7 @@ fn reads_values_files_and_dependencies_from_the_source() {
     );
     repo.write(
         "charts/web/Chart.yaml",
-        &format!("{CHART}dependencies:\n  - {{name: redis, version: 1.0.0, repository: 'https://charts.example.com'}}\n"),
+        &format!("{CHART}dependencies:\n  - {{name: redis, version: 1.0.0, repository: 'file://../redis'}}\n"),
     );
     let ran = run(&repo, &helm, &["build"]);
     assert_eq!(ran.code, 1);

@@ -16,7 +16,7 @@ fn reports_missing_charts() {
     let ran = run(&repo, &helm, &["build", LOCATION]);
     assert_eq!(ran.code, 0);
     let note = "note: one: HelmRelease team/web is not rendered: its chart web 1.2.3 was not \
-                found at `packed/web-1.2.3`, `packed/web-1.2.3.tgz`. Run `flux inferadb schemas`, \
+                found at `packed/web-1.2.3`, `packed/web-1.2.3.tgz`. Pass `--download`, \
                 or set the location of its folder or archive with `--chart-location`.\n";
     assert_eq!(ran.err, note);
     // A chart without templates cannot be rendered.

@@ -305,29 +305,51 @@ fn writes_to_another_folder_with_copies_for_other_tools() {
 
 #[test]
 #[ignore = "needs kustomize"]
-fn warns_about_ranges_and_private_charts() {
+fn warns_about_private_charts() {
     let fleet = Fleet::new();
-    for (source, version, why) in [
-        (
-            STABLE.to_owned(),
-            "1.x",
-            "`1.x` is not one version of its chart",
-        ),
-        (
-            format!("{STABLE}, secretRef: {{name: a}}"),
-            "1.0.0",
-            "its HelmRepository requires credentials",
-        ),
-    ] {
-        fleet
-            .repo
-            .write("clusters/one/release.yaml", &helm_release(&source, version));
-        let ran = fleet.download(&[]);
-        assert!(
-            ran.code == 0 && ran.err.contains(&format!("default/widgets: {why}")),
-            "{ran:?}"
+    let release = helm_release(&format!("{STABLE}, secretRef: {{name: a}}"), "1.0.0");
+    fleet.repo.write("clusters/one/release.yaml", &release);
+    let ran = fleet.download(&[]);
+    let warning = "default/widgets: its HelmRepository requires credentials";
+    assert!(ran.code == 0 && ran.err.contains(warning), "{ran:?}");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_range_keeps_its_version_until_the_next_download() {
+    let fleet = Fleet::new();
+    let release = helm_release(STABLE, "1.x");
+    fleet.repo.write("clusters/one/release.yaml", &release);
+    let widget = custom("Widget", "size");
+    fleet.repo.write("clusters/one/widget.yaml", &widget);
+    fleet.repo.write(".flux-inferadb.yaml", "");
+    let publish = |version, field| {
+        fleet.publish_in_index(
+            "widgets",
+            version,
+            &[("crds/a.yaml", &crd("Widget", field))],
         );
-    }
+    };
+    publish("1.0.0", "size");
+    fleet.downloads(&[]);
+    publish("1.1.0", "length");
+    fleet.validates(0, "0 findings");
+    assert_eq!(fleet.download(&[]).out, "downloaded widgets 1.x (1.1.0)\n");
+    fleet.validates(1, "'size' was unexpected");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn values_are_not_checked_if_their_schema_refers_to_a_url() {
+    let fleet = Fleet::new();
+    let schema = r#"{"properties": {"install": {"$ref": "https://example.com/a.json#/a"}}}"#;
+    fleet.publish_in_index("widgets", "1.0.0", &[("values.schema.json", schema)]);
+    let release = helm_release(STABLE, "1.0.0");
+    fleet.repo.write("clusters/one/release.yaml", &release);
+    fleet.downloads(&[]);
+    let ran = fleet.repo.run(&["validate", "--not-checked"]);
+    let reason = "refers to https://example.com/a.json, which is not downloaded";
+    assert!(ran.code == 0 && ran.out.contains(reason), "{ran:?}");
 }
 
 #[test]

@@ -31,12 +31,6 @@ fn with_chart_in_index() -> Fleet {
 fn refuses_content_with_another_digest() {
     let other = chart("widgets", "6.6.6", &[]);
     let fleet = with_chart_in_index();
-    fleet.publish_in_index("widgets", "1.0.0", &[]);
-    fleet
-        .registry
-        .put("charts.example.com/files/widgets.tgz", other.clone());
-    refuses(&fleet, "widgets.tgz: the content has the digest");
-
     let archive = chart("widgets", "1.0.0", &[]);
     let digest = fleet
         .registry
@@ -49,11 +43,57 @@ fn refuses_content_with_another_digest() {
         .registry
         .put(&format!("storage/sha256:{}", sha256(&archive)), other);
     refuses(&fleet, &format!("instead of sha256:{}", sha256(&archive)));
+    std::fs::remove_dir_all(fleet.repo.cache().join("downloads")).unwrap();
     fleet.registry.put(
         &format!("registry-1.docker.io/v2/team/widgets/manifests/{digest}"),
         "{}",
     );
     refuses(&fleet, &format!("instead of {digest}"));
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn warns_about_a_stale_digest_in_an_index_as_flux_ignores_it() {
+    let fleet = with_chart_in_index();
+    fleet.publish_in_index("widgets", "1.0.0", &[]);
+    let repacked = chart("widgets", "1.0.0", &[("README.md", "")]);
+    let registry = &fleet.registry;
+    registry.put("charts.example.com/files/widgets.tgz", repacked);
+    let ran = fleet.download(&[]);
+    let warning = "warning: chart widgets 1.0.0 does not have the digest in its index";
+    assert!(ran.code == 0 && ran.err.contains(warning), "{ran:?}");
+    fleet.validates(0, "0 findings");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn one_dead_server_stops_only_its_own_charts() {
+    let fleet = with_chart_in_index();
+    fleet.publish_in_index("widgets", "1.0.0", &[]);
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mirror = format!(
+        "https://a-gone.example.com/=https://{}/",
+        listener.local_addr().unwrap()
+    );
+    drop(listener);
+    for name in ["a", "b", "c"] {
+        let release = helm_release("url: 'https://a-gone.example.com'", "1.0.0")
+            .replace("widgets", name)
+            .replace("name: charts", &format!("name: {name}"));
+        fleet
+            .repo
+            .write(&format!("clusters/one/{name}.yaml"), &release);
+    }
+    let ran = fleet.download(&["--mirror", &mirror]);
+    assert!(
+        ran.code == 3 && ran.out.contains("downloaded widgets"),
+        "{ran:?}"
+    );
+    let error = "error: a 1.0.0, b 1.0.0, c 1.0.0: cannot reach";
+    assert!(
+        ran.err.starts_with(error) && ran.err.lines().count() == 1,
+        "{ran:?}"
+    );
 }
 
 #[test]
@@ -118,7 +158,7 @@ fn refuses_unknown_certificates() {
 
 #[test]
 #[ignore = "needs kustomize"]
-fn gives_up_early_if_the_proxy_is_unreachable() {
+fn names_each_server_once_if_the_proxy_is_unreachable() {
     let fleet = with_chart_in_index();
     let closed = TcpListener::bind("127.0.0.1:0")
         .unwrap()
@@ -143,7 +183,7 @@ fn gives_up_early_if_the_proxy_is_unreachable() {
     );
     assert_eq!(
         (ran.code, ran.err.matches("cannot reach").count()),
-        (3, 2),
+        (3, 3),
         "{ran:?}"
     );
     assert!(

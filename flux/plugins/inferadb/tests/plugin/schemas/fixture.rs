@@ -7,7 +7,7 @@ use crate::repo::{Ran, Repo};
 
 pub(super) const FLUX: &str = "github.com/fluxcd/flux2/releases/download/v2.9.5/install.yaml";
 
-pub(super) const DEPLOYMENT: &str = "apiVersion: apps/v1
+pub(crate) const DEPLOYMENT: &str = "apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web, namespace: default}
 spec:
@@ -30,14 +30,14 @@ spec:
   sync: {kind: GitRepository, path: clusters/NAME}
 ";
 
-pub(super) struct Fleet {
-    pub(super) repo: Repo,
-    pub(super) registry: Registry,
+pub(crate) struct Fleet {
+    pub(crate) repo: Repo,
+    pub(crate) registry: Registry,
 }
 
 impl Fleet {
     /// Creates the cluster `one` with a Deployment, and publishes Kubernetes 1.36 and Flux.
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let fleet = Fleet {
             repo: Repo::new(&[("clusters/one/web.yaml", DEPLOYMENT)]),
             registry: Registry::start(),
@@ -177,7 +177,7 @@ pub(super) fn custom(kind: &str, field: &str) -> String {
 
 /// Returns a release of the chart `widgets` in a HelmRepository. `source` is the content of its
 /// `spec`.
-pub(super) fn helm_release(source: &str, version: &str) -> String {
+pub(crate) fn helm_release(source: &str, version: &str) -> String {
     format!(
         "apiVersion: source.toolkit.fluxcd.io/v1
 kind: HelmRepository
@@ -196,7 +196,7 @@ spec:
 
 /// Returns a release of the chart `widgets` in Docker Hub. `reference` is the content of
 /// `spec.ref`.
-pub(super) fn oci_release(reference: &str) -> String {
+pub(crate) fn oci_release(reference: &str) -> String {
     format!(
         "apiVersion: source.toolkit.fluxcd.io/v1
 kind: OCIRepository

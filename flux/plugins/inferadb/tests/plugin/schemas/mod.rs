@@ -3,4 +3,4 @@
 
 mod downloads;
 mod failures;
-mod fixture;
+pub(crate) mod fixture;

@@ -27,6 +27,7 @@ use inferadb_terminal::output::{escape_line, print, print_error, print_note, pri
 use inferadb_terminal::process::ProcessError;
 
 use super::fleet_builder::{BuiltFleet, FleetBuilder, print_skipped};
+use super::schemas::{Needs, provide};
 use super::{releases, working_tree};
 use crate::analysis::network::Detail;
 use crate::builder::Cluster;
@@ -70,6 +71,18 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
         !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
     let has_all_clusters =
         !is_selection || (has_all(&old_tree, &old_clusters) && has_all(&new_tree, &new_clusters));
+    provide(
+        &builder,
+        (&old_tree, &old_clusters),
+        &args.releases,
+        Needs::Charts,
+    )?;
+    provide(
+        &builder,
+        (&new_tree, &new_clusters),
+        &args.releases,
+        Needs::ChartsAndSchemas,
+    )?;
     let rules = Rules {
         guarded,
         ignored: IgnoredMetadata::new(&args.strip),

@@ -36,8 +36,8 @@ impl Revision {
         }
     }
 
-    /// Returns the artifact of a source, if this revision determines it. A folder outside of the
-    /// repository is not.
+    /// Returns the artifact of a source, as this revision selects it. A folder outside of the
+    /// repository has none.
     pub(super) fn artifact(&self, cluster: &Cluster, source: &str) -> Option<Arc<Artifact>> {
         if self.outside.contains_key(source) {
             return None;
@@ -51,6 +51,8 @@ impl Revision {
     /// Whether the files of a source can only change together with this revision.
     pub(super) fn determines(&self, cluster: &Cluster, source: &str) -> bool {
         self.artifact(cluster, source).is_some()
+            && (self.folders.contains_key(source)
+                || !cluster.sources.may_follow_this_repository(source))
     }
 
     pub(super) fn copied_files(&self, cluster: &Cluster, source: &str) -> Vec<String> {

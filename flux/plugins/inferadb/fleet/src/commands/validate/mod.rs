@@ -8,6 +8,7 @@ use inferadb_terminal::output::{escape_line, has_colors, print, print_message, p
 
 use super::fleet_builder::{FleetBuilder, print_skipped};
 use super::releases;
+use super::schemas::{Needs, provide};
 use crate::analysis::unreached;
 use crate::builder::Cluster;
 use crate::checks::{self, Context, Rule, RuleSelection};
@@ -32,6 +33,15 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
     let tree = super::working_tree::read(&builder.repository, None)?
         .with_contents(&builder.external_values.secret_files);
     let rules = RuleSelection::new(all_rules, args.strict, &args.skip_rule, &tree)?;
+    if builder.downloads().is_some() {
+        let selected = builder.select_clusters(&tree, &args.clusters.names())?;
+        provide(
+            &builder,
+            (&tree, &selected),
+            &args.releases,
+            Needs::ChartsAndSchemas,
+        )?;
+    }
     let releases = releases::renderer(
         &args.releases,
         SchemaFolder::of_user(&builder.repository),
@@ -66,7 +76,11 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
         tree: &tree,
         schemas: &schemas.clusters,
         has_missing_downloads: schemas.missing.is_some(),
-        charts: &releases::local_charts(&args.releases, SchemaFolder::of_user(&builder.repository)),
+        charts: &releases::local_charts(
+            &args.releases,
+            SchemaFolder::of_user(&builder.repository),
+            &builder,
+        ),
         require_schemas: args.require_schemas,
         settings: &settings,
         external: &builder.external_values.with_settings(&tree)?,

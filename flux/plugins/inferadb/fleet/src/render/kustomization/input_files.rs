@@ -18,7 +18,9 @@ use super::kustomization_file::{KUSTOMIZATION_FILE_NAMES, KustomizationFile, kus
 use super::merged_lists;
 use super::references::{self, Role, fold_case};
 use super::remote::{self, RemoteReference};
+use super::remote_base::Downloaded;
 use super::rendered::Rendered;
+use crate::downloads::Downloads;
 use crate::error::{Error, Result};
 use crate::repository::tree::{Tree, join};
 use crate::secrets::sops;
@@ -85,9 +87,11 @@ pub(super) fn collect(
     kustomization: &KustomizationFile,
     decrypts: bool,
     confinement: Confinement,
+    downloads: Option<&Downloads>,
 ) -> Result<InputFiles> {
     let mut collector = Collector {
-        tree,
+        tree: tree.clone(),
+        downloaded: Downloaded::new(downloads),
         decrypts,
         confinement,
         folders: BTreeSet::from([folder.to_owned()]),
@@ -103,12 +107,22 @@ pub(super) fn collect(
         rewritten,
         has_patches,
         has_schema,
+        tree: with_downloads,
+        downloaded,
         ..
     } = collector;
     // Kustomize reports an error if there is more than one.
     for path in kustomization_files(tree, folder) {
         input.files.insert(path.clone(), tree.bytes(&path)?);
     }
+    input.files.extend(rewritten);
+    input.files.entry(kustomization.path.clone()).or_default();
+    if input.needs_all {
+        input.add_all(&with_downloads)?;
+    }
+    let is_downloaded = |path: &&String| downloaded.contains(path);
+    let downloaded_files: Vec<String> = input.files.keys().filter(is_downloaded).cloned().collect();
+    input.unreferenced.extend(downloaded_files);
     input.needs_merged_lists = has_patches && !has_schema && !input.needs_all;
     if input.needs_merged_lists {
         content.insert(
@@ -116,7 +130,6 @@ pub(super) fn collect(
             json!({"path": merged_lists::FILE_NAME}),
         );
     }
-    input.files.extend(rewritten);
     input.files.insert(
         kustomization.path.clone(),
         yaml::emit_json(&Value::Object(content)).into_bytes(),
@@ -125,7 +138,9 @@ pub(super) fn collect(
 }
 
 struct Collector<'t> {
-    tree: &'t Tree,
+    /// The source, with what is downloaded so far.
+    tree: Tree,
+    downloaded: Downloaded<'t>,
     decrypts: bool,
     confinement: Confinement,
     /// The folders whose `kustomization.yaml` was followed.
@@ -151,7 +166,7 @@ impl Collector<'_> {
         if !self.folders.insert(folder.to_owned()) {
             return Ok(());
         }
-        let paths: Vec<String> = kustomization_files(self.tree, folder).collect();
+        let paths: Vec<String> = kustomization_files(&self.tree, folder).collect();
         if paths.is_empty() && self.confinement == Confinement::None {
             return self.add_missing(
                 origin,
@@ -210,6 +225,7 @@ impl Collector<'_> {
 
     /// Adds what a reference names, and replaces the reference if kustomize must get another.
     fn add(&mut self, origin: Origin<'_>, role: Role, reference: &mut String) -> Result<()> {
+        self.download(origin, role, reference);
         match role {
             Role::Resource if self.is_remote_file(origin, reference) => {
                 *reference = self.add_remote(origin, reference);
@@ -249,6 +265,24 @@ impl Collector<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Replaces a remote reference with the path of its download, if there is one.
+    fn download(&mut self, origin: Origin<'_>, role: Role, reference: &mut String) {
+        let start = match role {
+            Role::Data { .. } => reference.find('=').map_or(0, |at| at + 1),
+            _ => 0,
+        };
+        let url = &reference[start..];
+        if !self.is_remote_file(origin, url) || self.is_inline(origin, url) {
+            return;
+        }
+        let can_be_base = matches!(role, Role::Resource | Role::Component | Role::Plugins);
+        if let Some(path) = self.downloaded.add(&mut self.tree, url, can_be_base) {
+            let depth = origin.folder.split('/').filter(|part| !part.is_empty());
+            let to_root = "../".repeat(depth.count());
+            reference.replace_range(start.., &format!("{to_root}{path}"));
+        }
     }
 
     /// Adds the configuration of generators, transformers or validators, and the files that it
@@ -377,7 +411,7 @@ impl Collector<'_> {
     fn add_missing(&mut self, origin: Origin<'_>, reference: &str) -> Result<()> {
         if self.confinement == Confinement::None {
             return Err(missing_file(
-                self.tree,
+                &self.tree,
                 origin.path,
                 self.line(origin, reference),
                 reference,
@@ -412,7 +446,7 @@ impl Collector<'_> {
     }
 
     fn line(&self, origin: Origin<'_>, reference: &str) -> usize {
-        line_of_reference(self.tree, origin.path, reference).unwrap_or(1)
+        line_of_reference(&self.tree, origin.path, reference).unwrap_or(1)
     }
 
     fn remote(&self, origin: Origin<'_>, reference: &str) -> RemoteReference {
@@ -420,6 +454,7 @@ impl Collector<'_> {
             path: origin.path.to_owned(),
             line: self.line(origin, reference),
             reference: reference.to_owned(),
+            failure: self.downloaded.failure(reference),
         }
     }
 

@@ -13,6 +13,7 @@ mod kustomize;
 mod merged_lists;
 mod references;
 mod remote;
+mod remote_base;
 mod rendered;
 mod renderer;
 

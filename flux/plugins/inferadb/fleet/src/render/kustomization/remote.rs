@@ -1,4 +1,4 @@
-//! Remote files and folders, which are not downloaded. Kustomize gets a stand-in for each, so that
+//! Remote files and folders that are not downloaded. Kustomize gets a stand-in for each, so that
 //! it can build the rest.
 
 use crate::error::Error;
@@ -10,6 +10,8 @@ pub(crate) struct RemoteReference {
     pub(crate) path: String,
     pub(crate) line: usize,
     pub(crate) reference: String,
+    /// Why the download has failed, if there was one.
+    pub(crate) failure: Option<String>,
 }
 
 impl RemoteReference {
@@ -18,18 +20,24 @@ impl RemoteReference {
             path,
             line,
             reference,
+            failure,
         } = self.clone();
         Error::Remote {
             path,
             line,
             reference,
+            failure,
         }
     }
 }
 
-/// Returns the path of a stand-in, relative to the `kustomization.yaml`. It keeps the name of the
-/// file, which generators use as the key, as far as that is valid.
+/// Returns the path of a stand-in, relative to the `kustomization.yaml`.
 pub(super) fn stand_in(position: usize, reference: &str) -> String {
+    format!("remote-{position}/{}", file_name(reference))
+}
+
+/// Returns the name of the file, which generators use as the key, as far as that is valid.
+pub(super) fn file_name(reference: &str) -> String {
     let path = reference
         .split('?')
         .next()
@@ -40,12 +48,9 @@ pub(super) fn stand_in(position: usize, reference: &str) -> String {
         |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | '-' | '_'),
         "_",
     );
-    format!(
-        "remote-{position}/{}",
-        if name.trim_matches('.').is_empty() {
-            "_"
-        } else {
-            &name
-        }
-    )
+    if name.trim_matches('.').is_empty() {
+        "_".to_owned()
+    } else {
+        name
+    }
 }

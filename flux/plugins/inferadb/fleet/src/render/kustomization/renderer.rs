@@ -14,6 +14,7 @@ use super::input_files::{self, InputFiles};
 use super::kustomize::Kustomize;
 use super::rendered::Rendered;
 use super::{kustomization_file, merged_lists};
+use crate::downloads::Downloads;
 use crate::error::{Error, Result};
 use crate::repository::tree::{Tree, join, join_secure};
 use crate::runtime::cache::Cache;
@@ -51,7 +52,8 @@ pub(crate) struct Build {
 }
 
 impl Build {
-    fn new(kustomize: &Kustomize, tree: &Tree, source_name: &str, spec: &Value) -> Result<Self> {
+    fn new(renderer: &Renderer, tree: &Tree, source_name: &str, spec: &Value) -> Result<Self> {
+        let kustomize = &renderer.kustomize;
         let folder = join_secure(spec["path"].as_str().unwrap_or_default());
         if !tree.has_folder(&folder) {
             let path = spec["path"].as_str().unwrap_or_default().to_owned();
@@ -62,16 +64,14 @@ impl Build {
         }
         let kustomization = kustomization_file::generate(tree, &folder, spec)?;
         let decrypts = spec["decryption"]["provider"] == "sops";
-        let mut input = input_files::collect(
+        let input = input_files::collect(
             tree,
             &folder,
             &kustomization,
             decrypts,
             kustomize.tool.confinement,
+            renderer.downloads.as_deref(),
         )?;
-        if input.needs_all {
-            input.add_all(tree)?;
-        }
         let cache_key = cache_key(kustomize, &folder, &input);
         Ok(Build {
             folder,
@@ -86,6 +86,8 @@ type SharedResult = Arc<OnceLock<std::result::Result<Arc<Vec<Document>>, String>
 /// Renders Kustomizations. Threads can share it.
 pub(crate) struct Renderer {
     kustomize: Kustomize,
+    /// Only with `--download`.
+    pub(crate) downloads: Option<Arc<Downloads>>,
     slots: Semaphore,
     cache: Cache,
     /// Builds of this process, by cache key.
@@ -97,9 +99,14 @@ pub(crate) struct Renderer {
 }
 
 impl Renderer {
-    pub(crate) fn new(kustomize: Kustomize, cache: Cache) -> Self {
+    pub(crate) fn new(
+        kustomize: Kustomize,
+        cache: Cache,
+        downloads: Option<Arc<Downloads>>,
+    ) -> Self {
         Renderer {
             kustomize,
+            downloads,
             slots: Semaphore::new(),
             cache,
             builds: Mutex::default(),
@@ -110,7 +117,11 @@ impl Renderer {
 
     /// Returns a renderer that writes nothing to the cache on disk.
     pub(crate) fn without_cache(&self) -> Self {
-        Renderer::new(self.kustomize.clone(), Cache::disabled())
+        Renderer::new(
+            self.kustomize.clone(),
+            Cache::disabled(),
+            self.downloads.clone(),
+        )
     }
 
     /// Runs CPU-intensive work once a core is free, so that it does not slow down running builds.
@@ -120,7 +131,7 @@ impl Renderer {
 
     /// Builds the `spec.path` of a source.
     pub(crate) fn render(&self, tree: &Tree, source_name: &str, spec: &Value) -> Result<Rendered> {
-        let build = Build::new(&self.kustomize, tree, source_name, spec)?;
+        let build = Build::new(self, tree, source_name, spec)?;
         match self.lookup(&build.cache_key) {
             Some(documents) => build.input.rendered(documents),
             None => self.run(tree, build),
@@ -134,7 +145,7 @@ impl Renderer {
         source_name: &str,
         spec: &Value,
     ) -> Result<PreparedBuild> {
-        let build = Build::new(&self.kustomize, tree, source_name, spec)?;
+        let build = Build::new(self, tree, source_name, spec)?;
         Ok(match self.lookup(&build.cache_key) {
             Some(documents) => PreparedBuild::Cached(build.input.rendered(documents)?),
             None if build.input.files.values().map(Vec::len).sum::<usize>()

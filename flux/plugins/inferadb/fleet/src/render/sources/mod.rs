@@ -1,6 +1,6 @@
 //! A cluster's Flux sources, and the files in their artifacts. A source is this repository, a part
-//! of it that an ArtifactGenerator copies, a release of the product, or replaced by a local folder
-//! (`--source`). Only a release is downloaded.
+//! of it that an ArtifactGenerator copies, a release of the product, replaced by a local folder
+//! (`--source`), or downloaded (`remote`).
 //!
 //! `checkout` selects the files of a source, `generator` copies those of an ExternalArtifact, and
 //! `artifact` holds the result.
@@ -9,6 +9,7 @@ mod artifact;
 mod checkout;
 mod generator;
 mod name;
+mod remote;
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
@@ -17,6 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::{Value, json};
 
+use crate::downloads::Downloads;
 use crate::error::{Error, Result};
 use crate::kubernetes::object::{
     FLUX_GENERATOR_GROUP, FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object,
@@ -62,7 +64,6 @@ impl From<SourceFolder> for SourceOverride {
 pub(crate) type SourceOverrides = BTreeMap<String, SourceOverride>;
 
 /// A cluster's sources, each named by `KIND/NAMESPACE/NAME`.
-#[derive(Debug)]
 pub(crate) struct Sources {
     /// The source of the root Kustomization.
     root_source: String,
@@ -72,16 +73,23 @@ pub(crate) struct Sources {
     specs: HashMap<String, Value>,
     releases: HashMap<String, ReleaseSource>,
     generators: Vec<Object>,
+    /// Only with `--download`.
+    downloads: Option<Arc<Downloads>>,
 }
 
 impl Sources {
-    pub(crate) fn new(root_source: String, root_folder: String) -> Self {
+    pub(crate) fn new(
+        root_source: String,
+        root_folder: String,
+        downloads: Option<Arc<Downloads>>,
+    ) -> Self {
         Sources {
             root_source,
             root_folder,
             specs: HashMap::new(),
             releases: HashMap::new(),
             generators: Vec::new(),
+            downloads,
         }
     }
 
@@ -225,7 +233,7 @@ impl Sources {
         self.check_out(source, repository, overrides, artifacts, &mut includes_left)
     }
 
-    /// Returns the artifact of a source that is this repository, a release or a local folder.
+    /// Returns the artifact of a source that no ArtifactGenerator creates.
     fn check_out(
         &self,
         source: &str,
@@ -236,13 +244,9 @@ impl Sources {
     ) -> Result<Arc<Artifact>> {
         let local = overrides.get(source);
         let release = self.releases.get(source);
-        if local.is_none()
-            && release.is_none()
-            && source != self.root_source
-            && !self.is_this_repository(source)
-        {
-            return Err(self.not_available(source));
-        }
+        let downloaded = (local.is_none() && self.is_remote(source))
+            .then(|| self.download(source))
+            .transpose()?;
         let mut selection = checkout::selection(source, self.spec(source).unwrap_or(&Value::Null));
         let mut included = Vec::new();
         for include in &mut selection.includes {
@@ -260,7 +264,13 @@ impl Sources {
                 includes_left,
             ) {
                 // The rule `source` reports one that does not exist.
-                Err(Error::NotRendered(_) | Error::NoSource(_)) => None,
+                Err(Error::NoSource(_)) => None,
+                Err(Error::NotRendered(why)) => {
+                    if let Some(downloads) = &self.downloads {
+                        downloads.warn(&format!("{source} is incomplete: {why}"));
+                    }
+                    None
+                }
                 artifact => Some(artifact?),
             };
             include.key = artifact.as_ref().map(|artifact| artifact.key.clone());
@@ -271,6 +281,9 @@ impl Sources {
             path,
             selection: selection.clone(),
         };
+        if let Some(snapshot) = downloaded {
+            return artifacts.get_or_create(other(snapshot.name), || select(&snapshot.tree));
+        }
         local.inspect(|local| local.is_used.store(true, Ordering::Relaxed));
         let folder = match (local.map(|local| &local.folder), release) {
             (Some(SourceFolder::Disk { path, secret_files }), _) => {
@@ -353,22 +366,6 @@ impl Sources {
             })
         };
         artifacts.get_or_create(key, create).map(Some)
-    }
-
-    /// Describes why a source has no artifact here.
-    fn not_available(&self, source: &str) -> Error {
-        let Some(spec) = self.specs.get(source) else {
-            return Error::NoSource(source.to_owned());
-        };
-        let what = match spec["url"].as_str() {
-            Some(_) if self.has_own_url(source) => "another revision of this repository".to_owned(),
-            Some(url) => format!("`{url}`"),
-            None => "not in this repository".to_owned(),
-        };
-        Error::NotRendered(format!(
-            "its source {source} is {what}, and `flux inferadb` downloads nothing. Pass a local \
-             folder with `--source {source}=DIR`."
-        ))
     }
 
     /// Whether a source that is not available here may contain files of this repository: another

@@ -99,8 +99,10 @@ impl<'r> Inputs<'r> {
                 // It is not applied, or belongs to something that is reported itself.
                 _ => continue,
             };
+            // If the user has asked for the objects of a release, a note is not enough.
+            let has_failed = reader.applier.is_some_and(|one| one.outcome.is_err());
             let (problem, reason, inputs) = match reader.unknown {
-                Unknown::Everything if reader.object.is_helm_release() => {
+                Unknown::Everything if reader.object.is_helm_release() && !has_failed => {
                     if !settings.is_empty()
                         && !changes.not_compared.iter().any(|one| one.subject == *title)
                     {
@@ -117,6 +119,12 @@ impl<'r> Inputs<'r> {
                     reader.reason.as_str(),
                     [self.changed_files(pair, Role::Resource), settings].concat(),
                 ),
+                Unknown::Publication => {
+                    let mut files = self.changed_files(pair, Role::Resource);
+                    files.retain(|file| self.changed.contains(file));
+                    let problem = "has a source that may follow this repository";
+                    (problem, reader.reason.as_str(), files)
+                }
                 Unknown::RemoteObjects => (
                     "has remote objects",
                     reader.reason.as_str(),
@@ -228,7 +236,7 @@ impl<'r> Inputs<'r> {
         };
         let releases = std::mem::take(&mut self.releases);
         note(
-            "these Helm releases change, but are not rendered (`--releases`)",
+            "these Helm releases change, but are not rendered (`--download`)",
             releases.into_iter().collect(),
         );
         // Otherwise, another cluster may read them.

@@ -8,7 +8,8 @@ use crate::analysis::referenced_files::documents;
 use crate::builder::{Applier, Cluster, namespaced_name, source_of};
 use crate::commands::diff::changes::NotCompared;
 use crate::commands::diff::side::Revision;
-use crate::helm::{ChartReference, chart_reference, is_exact};
+use crate::downloads::is_exact;
+use crate::helm::{ChartReference, chart_reference};
 use crate::kubernetes::object::Object;
 use crate::repository::tree::{Tree, join, join_secure, parent_of};
 
@@ -58,7 +59,11 @@ fn content(revision: &Revision, cluster: &Cluster, object: &Object) -> Option<Co
     } else if object.is_helm_release() {
         match chart_reference(cluster, object).ok()? {
             ChartReference::Path { source, path } => (source, path),
-            ChartReference::Repository { version, .. } if is_exact(&version) => return None,
+            ChartReference::Repository { version, .. }
+                if is_exact(&version) || version.starts_with("sha256:") =>
+            {
+                return None;
+            }
             ChartReference::Repository { name, .. } => {
                 return Some(Content::Chart(name.rsplit('/').next()?.to_owned()));
             }

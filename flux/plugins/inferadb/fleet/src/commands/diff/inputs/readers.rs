@@ -27,7 +27,19 @@ pub(super) enum Unknown {
     Upgrades,
     /// Remote objects, and what the build does to them.
     RemoteObjects,
+    /// What a downloaded source has once the files of this revision are published.
+    Publication,
     Everything,
+}
+
+/// Where the files of a reader's source come from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    /// This revision has them, or pins them.
+    Revision,
+    /// A download that may follow this repository.
+    Published,
+    Elsewhere,
 }
 
 pub(super) struct Reader<'c> {
@@ -40,6 +52,10 @@ pub(super) struct Reader<'c> {
     /// By their path in the repository.
     pub(super) files: Files,
 }
+
+const PUBLISHED: &str = "The download has what is published now. If the source gets these files \
+                         later, name their folder with `--source`, or in `sources` of \
+                         `.flux-inferadb.yaml`.";
 
 /// Returns the readers of a cluster by title.
 pub(super) fn find<'c>(side: &Side<'c>) -> BTreeMap<String, Reader<'c>> {
@@ -81,7 +97,7 @@ fn reader<'c>(
     applier: Option<&'c Applier>,
 ) -> Reader<'c> {
     let mut files = Files::new();
-    let is_in_revision = add_files(side, cluster, object, &mut files);
+    let origin = add_files(side, cluster, object, &mut files);
     let (unknown, reason) = match applier.map(|applier| (applier, applier.outcome.as_ref().err(), applier.gaps().first())) {
         None if object.is_helm_release() => {
             (Unknown::Everything, "To compare the objects of charts, pass `--releases auto`.".to_owned())
@@ -91,7 +107,11 @@ fn reader<'c>(
                  files.".to_owned())
         }
         Some((_, Some(error), _)) => (Unknown::Everything, error.to_string()),
-        Some(_) if !is_in_revision => (
+        Some((_, _, Some(gap))) if origin == Origin::Published && applier.is_some_and(|one| !one.is_complete()) => {
+            (Unknown::Everything, gap.to_string())
+        }
+        Some(_) if origin == Origin::Published => (Unknown::Publication, PUBLISHED.to_owned()),
+        Some(_) if origin == Origin::Elsewhere => (
             Unknown::Everything,
             "The folder of `--source` is the same for both revisions. Review the source's changes.".to_owned(),
         ),
@@ -185,9 +205,8 @@ fn add_descendants(side: &Side<'_>, cluster: &Cluster, files: &mut Files) {
     }
 }
 
-/// Adds the files that an object reads itself. Returns `false` if it has a source that is not this
-/// revision.
-fn add_files(side: &Side<'_>, cluster: &Cluster, object: &Object, files: &mut Files) -> bool {
+/// Adds the files that an object reads itself. Returns where those of its source come from.
+fn add_files(side: &Side<'_>, cluster: &Cluster, object: &Object, files: &mut Files) -> Origin {
     let spec = &object.0["spec"];
     for reference in [&spec["sourceRef"], &spec["chartRef"]]
         .into_iter()
@@ -210,7 +229,7 @@ fn add_files(side: &Side<'_>, cluster: &Cluster, object: &Object, files: &mut Fi
             values_files,
         }) = helm::chart_origin(cluster, object)
         else {
-            return true;
+            return Origin::Revision;
         };
         add_source(side, cluster, (&source, &path), files, |tree| {
             let values = values_files
@@ -231,7 +250,7 @@ fn add_files(side: &Side<'_>, cluster: &Cluster, object: &Object, files: &mut Fi
         if object.is(FLUX_OPERATOR_GROUP, "ResourceSet") && !is_built {
             add_template_paths(&side.revision.tree, spec, files);
         }
-        true
+        Origin::Revision
     }
 }
 
@@ -241,14 +260,17 @@ fn add_source(
     (source, path): (&str, &str),
     files: &mut Files,
     find: impl Fn(&Tree) -> Files,
-) -> bool {
-    if let Some(artifact) = side.revision.artifact(cluster, source) {
+) -> Origin {
+    let artifact = side.revision.artifact(cluster, source);
+    if let Some(artifact) = &artifact {
         files.extend(
             find(&artifact.tree)
                 .into_iter()
                 .filter_map(|(file, role)| Some((artifact.repository_path(&file)?, role))),
         );
-        return true;
+        if side.revision.determines(cluster, source) {
+            return Origin::Revision;
+        }
     }
     // Every folder has the path `./`, so `published` accounts for that one.
     let is_root = join_secure(path).is_empty();
@@ -257,7 +279,7 @@ fn add_source(
     {
         files.extend(find(&side.revision.tree));
     }
-    false
+    artifact.map_or(Origin::Elsewhere, |_| Origin::Published)
 }
 
 /// Adds the files at each `path` and `chart` in the templates of a ResourceSet, which are not valid
