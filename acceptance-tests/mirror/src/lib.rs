@@ -11,6 +11,7 @@
 )]
 
 mod charts;
+pub mod comments;
 mod git;
 mod http;
 mod openapi;

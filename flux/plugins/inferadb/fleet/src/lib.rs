@@ -1,5 +1,5 @@
 //! The commands of `flux inferadb` that work on all clusters of any Flux repository, without a
-//! cluster. Only `downloads` and `release` use the network.
+//! cluster. Only `downloads`, `release` and the comment of `diff` use the network.
 //!
 //! `cli` parses the arguments and `commands` runs the command. Most commands take these steps:
 //!

@@ -315,7 +315,7 @@ fn is_reconciled(object: &Object) -> bool {
 }
 
 /// Returns `NAMESPACE/NAME` for a Kustomization, and `KIND NAMESPACE/NAME` for others.
-fn applier_id(object: &Object) -> String {
+pub(crate) fn applier_id(object: &Object) -> String {
     let name = namespaced_name(object);
     if object.is_flux_kustomization() {
         name

@@ -37,12 +37,19 @@ pub enum Command {
   # Print the objects of one cluster
   flux inferadb build staging-nyc1
 
+  # List the images of one Helm release
+  flux inferadb build --only HelmRelease/shop/web --download --output images
+
   # Print all clusters as JSON, and read Secrets that are not in Git from a file
   flux inferadb build --vars ~/secrets.yaml --output json")]
 pub struct BuildArgs {
     #[command(flatten)]
     pub(crate) clusters: ClusterArgs,
-    /// Output format: YAML documents, or a JSON document that also contains errors
+    /// Kustomization, ResourceSet or HelmRelease to show, with all that it creates; can be repeated
+    #[arg(long, value_name = "[[KIND/]NAMESPACE/]NAME")]
+    pub(crate) only: Vec<String>,
+    /// Output format: YAML documents, a JSON document that also contains errors, or the images of
+    /// all containers
     #[arg(long, short, value_enum, default_value_t = BuildOutput::Yaml)]
     pub(crate) output: BuildOutput,
     #[command(flatten)]
@@ -55,6 +62,7 @@ pub struct BuildArgs {
 pub(crate) enum BuildOutput {
     Yaml,
     Json,
+    Images,
 }
 
 /// Print the dependency graph of each cluster.
@@ -116,9 +124,16 @@ pub struct DiffArgs {
     /// Cluster to compare; can be repeated [default: all]
     #[arg(long = "cluster", value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
+    /// Kustomization, ResourceSet or HelmRelease to show, with all that it creates; can be repeated
+    #[arg(long, value_name = "[[KIND/]NAMESPACE/]NAME")]
+    pub(crate) only: Vec<String>,
     /// Output format
     #[arg(long, short, value_enum, default_value_t = DiffOutput::Terminal)]
     pub(crate) output: DiffOutput,
+    /// Keep one comment with the report on the pull request, in GitHub Actions or GitLab CI. Needs
+    /// $GITHUB_TOKEN or $GITLAB_TOKEN. Each NAME has its own comment
+    #[arg(long, value_name = "NAME", num_args = 0..=1, require_equals = true, default_missing_value = "diff")]
+    pub(crate) comment: Option<String>,
     /// Exit with code 1 if there are changes
     #[arg(long)]
     pub(crate) exit_code: bool,

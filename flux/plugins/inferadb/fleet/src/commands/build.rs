@@ -1,18 +1,21 @@
 //! `build`: prints what Flux would apply.
 
+use std::collections::BTreeSet;
 use std::mem::ManuallyDrop;
 
 use inferadb_go_compat::yaml;
 use inferadb_terminal::Status;
-use inferadb_terminal::output::{print, print_error, print_note, print_warning};
+use inferadb_terminal::output::{escape_line, print, print_error, print_note, print_warning};
 use serde_json::{Value, json};
 
 use super::fleet_builder::{FleetBuilder, print_skipped};
+use super::only::Only;
 use super::schemas::{Needs, provide};
 use super::{releases, working_tree};
 use crate::builder::{Applier, Cluster};
 use crate::cli::{BuildArgs, BuildOutput, RenderReleases};
 use crate::error::Result;
+use crate::kubernetes::images::images_of;
 use crate::kubernetes::object::Object;
 use crate::repository::listing::with_tree;
 use crate::repository::tree::Tree;
@@ -29,8 +32,8 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     )?;
     // Formatted while other clusters are still being built.
     let format = |cluster: &Cluster| match args.output {
-        BuildOutput::Yaml => format_documents(cluster),
-        BuildOutput::Json => Vec::new(),
+        BuildOutput::Yaml if args.only.is_empty() => format_documents(cluster),
+        _ => Vec::new(),
     };
     let build = |tree: &Tree| {
         let clusters = builder.select_clusters(tree, &args.clusters.names())?;
@@ -44,7 +47,13 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
         None => with_tree(&builder.repository, &builder.cache, build)??,
     };
     // Not dropped: freeing so many objects takes time, and the process ends anyway.
-    let fleet = ManuallyDrop::new(fleet);
+    let mut fleet = ManuallyDrop::new(fleet);
+    let only = Only::new(&args.only, &fleet.clusters)?;
+    if !only.is_everything() {
+        fleet.clusters.iter_mut().for_each(|one| only.retain(one));
+        fleet.clusters.retain(|one| !one.kustomizations.is_empty());
+        fleet.results = fleet.clusters.iter().map(format_documents).collect();
+    }
     fleet
         .unused_options
         .values()
@@ -79,12 +88,26 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
             .zip(&fleet.results)
             .map(|(cluster, documents)| cluster_yaml(cluster, documents))
             .collect(),
+        BuildOutput::Images => image_list(&fleet.clusters),
         BuildOutput::Json => format!(
             "{:#}\n",
             json!({"clusters": fleet.clusters.iter().map(cluster_json).collect::<Vec<_>>()})
         ),
     });
     Ok(status)
+}
+
+/// Returns each image once. A suspended applier counts, because its pods keep running.
+fn image_list(clusters: &[Cluster]) -> String {
+    let appliers = clusters.iter().flat_map(Cluster::appliers);
+    let images: BTreeSet<&str> = appliers
+        .flat_map(Applier::objects)
+        .flat_map(images_of)
+        .collect();
+    images
+        .into_iter()
+        .map(|image| escape_line(image) + "\n")
+        .collect()
 }
 
 fn active_kustomizations(cluster: &Cluster) -> impl Iterator<Item = &Applier> {

@@ -5,6 +5,7 @@ mod diff;
 mod doctor;
 mod fleet_builder;
 mod graph;
+mod only;
 mod releases;
 mod schemas;
 mod validate;

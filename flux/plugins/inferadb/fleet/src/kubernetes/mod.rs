@@ -1,5 +1,6 @@
 //! Kubernetes objects, and facts about their kinds.
 
 pub(crate) mod created_objects;
+pub(crate) mod images;
 pub mod object;
 pub(crate) mod scopes;

@@ -1,6 +1,7 @@
 //! `flux inferadb diff`, on small repositories.
 
 mod changes;
+mod comment;
 mod deletions;
 mod encrypted;
 mod inputs;
@@ -11,6 +12,7 @@ mod pruning;
 mod published;
 pub(crate) mod rejections;
 mod release_guide;
+mod selection;
 mod sync;
 
 use crate::repo::{Ran, Repo};

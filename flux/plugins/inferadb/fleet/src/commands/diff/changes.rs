@@ -214,6 +214,8 @@ pub(super) struct Report {
     pub(super) clusters: Vec<ClusterChanges>,
     /// Whether the repository has no other clusters.
     pub(super) has_all_clusters: bool,
+    /// Whether `--only` leaves nothing out.
+    pub(super) has_all_appliers: bool,
     /// What belongs to no cluster.
     pub(super) not_compared: Vec<NotCompared>,
     pub(super) notes: Vec<Note>,
@@ -242,8 +244,10 @@ impl Report {
         };
         let clusters = if self.has_all_clusters {
             "any cluster"
-        } else {
+        } else if self.has_all_appliers {
             "the selected clusters"
+        } else {
+            "the selected Kustomizations and releases"
         };
         (self.is_complete() && self.changed_clusters().next().is_none())
             .then(|| format!("{what} in {clusters}."))

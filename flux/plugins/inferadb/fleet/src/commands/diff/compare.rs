@@ -88,7 +88,7 @@ impl Comparison<'_> {
             self.add_resumed(&mut changes);
             self.add_redirection(&mut changes);
             self.add_conflicts(&mut changes);
-            changes.images = image_changes(before, after);
+            changes.images = image_changes(before, after, |_| true);
         }
         inputs.account(before, after, &mut changes);
         changes.network = access_changes(before, after, &changes, self.rules.detail);

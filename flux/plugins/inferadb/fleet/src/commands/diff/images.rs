@@ -2,18 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
-
 use super::changes::ImageChange;
-use super::side::Side;
+use super::side::{Key, Side};
+use crate::kubernetes::images::images_of;
 
 /// Versions by image name.
 type Images = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns images that exist on both sides in different versions.
-pub(super) fn image_changes(before: &Side<'_>, after: &Side<'_>) -> Vec<ImageChange> {
-    let old = images_of(before);
-    let new = images_of(after);
+pub(super) fn image_changes(
+    before: &Side<'_>,
+    after: &Side<'_>,
+    is_shown: impl Fn(&Key) -> bool,
+) -> Vec<ImageChange> {
+    let old = images_in(before, &is_shown);
+    let new = images_in(after, &is_shown);
     let join = |versions: &BTreeSet<String>| {
         versions
             .iter()
@@ -34,41 +37,15 @@ pub(super) fn image_changes(before: &Side<'_>, after: &Side<'_>) -> Vec<ImageCha
         .collect()
 }
 
-fn images_of(side: &Side<'_>) -> Images {
+fn images_in(side: &Side<'_>, is_shown: &impl Fn(&Key) -> bool) -> Images {
     let mut images = Images::new();
-    for applied in side.objects.values() {
-        collect_images(&applied.object.0, &mut images);
+    let shown = side.objects.iter().filter(|(key, _)| is_shown(key));
+    for image in shown.flat_map(|(_, applied)| images_of(applied.object)) {
+        let (name, version) = split_image(image);
+        let versions = images.entry(name.to_owned()).or_default();
+        versions.insert(version.to_owned());
     }
     images
-}
-
-fn collect_images(value: &Value, images: &mut Images) {
-    match value {
-        Value::Object(map) => {
-            for (key, item) in map {
-                if matches!(
-                    key.as_str(),
-                    "containers" | "initContainers" | "ephemeralContainers"
-                ) {
-                    for image in item
-                        .as_array()
-                        .into_iter()
-                        .flatten()
-                        .filter_map(|container| container["image"].as_str())
-                    {
-                        let (name, version) = split_image(image);
-                        images
-                            .entry(name.to_owned())
-                            .or_default()
-                            .insert(version.to_owned());
-                    }
-                }
-                collect_images(item, images);
-            }
-        }
-        Value::Array(items) => items.iter().for_each(|item| collect_images(item, images)),
-        _ => {}
-    }
 }
 
 /// Splits `registry:5000/name:tag@digest` into the name and the version.

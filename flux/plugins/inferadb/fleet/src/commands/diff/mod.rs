@@ -5,6 +5,7 @@
 //! file whose effect they do not show. `formats` prints the result.
 
 mod changes;
+mod comment;
 mod compare;
 mod deletions;
 mod formats;
@@ -12,10 +13,12 @@ mod guarded_settings;
 mod ignored_metadata;
 mod images;
 mod inputs;
+mod keyed_lists;
 mod mask;
 mod network;
 mod object_diff;
 mod rejections;
+mod selection;
 mod side;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,17 +30,19 @@ use inferadb_terminal::output::{escape_line, print, print_error, print_note, pri
 use inferadb_terminal::process::ProcessError;
 
 use super::fleet_builder::{BuiltFleet, FleetBuilder, print_skipped};
+use super::only::Only;
 use super::schemas::{Needs, provide};
 use super::{releases, working_tree};
 use crate::analysis::network::Detail;
 use crate::builder::Cluster;
-use crate::cli::{DiffArgs, RenderReleases};
+use crate::cli::{DiffArgs, DiffOutput, RenderReleases};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
 use crate::repository::git::{check_unambiguous, git};
 use crate::repository::tree::Tree;
 use crate::schemas::SchemaFolder;
 use changes::Report;
+use comment::Comment;
 use compare::{Comparison, Rules};
 use deletions::DataKinds;
 pub use guarded_settings::GuardedSetting;
@@ -46,7 +51,32 @@ use inputs::Inputs;
 use rejections::Rejections;
 use side::{Revision, Side};
 
+/// Replaces the report of an earlier commit, which no longer holds.
+const FAILED: &str = "### Changes to the clusters\n\n\
+                      :x: The last commit is not compared. The log of the job says why.\n";
+
 pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Status> {
+    let comment = args.comment.as_deref().map(Comment::of_job).transpose()?;
+    let report = compare(args, guarded).inspect_err(|_| {
+        if let Some(Err(error)) = comment.as_ref().map(|comment| comment.update(FAILED, true)) {
+            print_error(&error.to_string());
+        }
+    })?;
+    if let Some(comment) = comment {
+        let is_news = report.all_clear().is_none() || !report.notes.is_empty();
+        comment.update(&formats::format(&report, DiffOutput::Markdown), is_news)?;
+    }
+    Ok(if !report.is_complete() {
+        Status::Failure
+    } else if args.exit_code && report.changed_clusters().next().is_some() {
+        Status::Findings
+    } else {
+        Status::Success
+    })
+}
+
+/// Compares the revisions, and prints the report.
+fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report> {
     let builder = FleetBuilder::new(&args.render)?;
     let releases = releases::renderer(
         &args.releases,
@@ -126,6 +156,7 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
     };
     let old = revision(old_tree, old)?;
     let new = revision(new_tree, new)?;
+    let only = Only::new(&args.only, old.clusters.iter().chain(&new.clusters))?;
     let mut inputs = Inputs::new(&old, &new);
     let mut clusters = Vec::new();
     for (name, before, after) in pair_clusters(&old.clusters, &new.clusters) {
@@ -137,11 +168,16 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
             after,
             rules: &rules,
         };
-        clusters.push(comparison.run(name, &mut inputs));
+        let mut changes = comparison.run(name, &mut inputs);
+        if !only.is_everything() {
+            selection::retain(&mut changes, only, [&comparison.before, &comparison.after]);
+        }
+        clusters.push(changes);
     }
     let mut report = Report {
         clusters,
-        has_all_clusters,
+        has_all_clusters: has_all_clusters && only.is_everything(),
+        has_all_appliers: only.is_everything(),
         not_compared: Vec::new(),
         notes: Vec::new(),
     };
@@ -155,13 +191,7 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
     print(&formats::format(&report, args.output));
     print_skipped(&new.clusters);
     print_reasons(&report, &new.clusters);
-    Ok(if !report.is_complete() {
-        Status::Failure
-    } else if args.exit_code && report.changed_clusters().next().is_some() {
-        Status::Findings
-    } else {
-        Status::Success
-    })
+    Ok(report)
 }
 
 /// Returns the clusters that the new revision no longer defines, but whose folder exists. Flux

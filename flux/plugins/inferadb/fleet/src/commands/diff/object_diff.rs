@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use inferadb_go_compat::yaml;
+use inferadb_terminal::output::escape_line;
 use serde_json::Value;
 use similar::TextDiff;
 
 use super::ignored_metadata::IgnoredMetadata;
+use super::keyed_lists;
 use super::mask::mask_secrets;
 use super::side::AppliedObject;
 
@@ -39,11 +41,13 @@ pub(super) fn compare(
     if old.as_ref().is_some_and(|(old, _)| *old == new) {
         return ObjectDiff::default();
     }
-    let (old, new) = mask_secrets(
+    let (mut old, new) = mask_secrets(
         old.as_ref().map(|(old, decoy)| (old, decoy.as_ref())),
         Some((&new, decoy.as_ref())),
     );
-    let mut fields = String::new();
+    let moves = keyed_lists::align(&mut old, &new);
+    let moves: String = moves.iter().map(|line| escape_line(line) + "\n").collect();
+    let mut fields = moves.clone();
     list_fields(&old, &new, "", &mut fields);
     let text = |value: &Value| {
         if value.is_null() {
@@ -56,10 +60,11 @@ pub(super) fn compare(
     let new = text(&new);
     ObjectDiff {
         is_changed: true,
-        unified: TextDiff::from_lines(&old, &new)
-            .unified_diff()
-            .context_radius(3)
-            .to_string(),
+        unified: moves
+            + &TextDiff::from_lines(&old, &new)
+                .unified_diff()
+                .context_radius(3)
+                .to_string(),
         fields,
     }
 }

@@ -259,7 +259,7 @@ impl<'r> Inputs<'r> {
                 unread.into_iter().cloned().collect(),
             );
         }
-        if report.clusters.iter().all(ClusterChanges::is_empty) {
+        if report.has_all_appliers && report.clusters.iter().all(ClusterChanges::is_empty) {
             note(
                 "these files change without an effect on the objects",
                 read.into_iter().cloned().collect(),

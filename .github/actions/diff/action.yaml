@@ -1,0 +1,27 @@
+# For any Flux repository: docs/flux-pull-requests.md
+name: Flux diff
+description: Shows what a pull request changes in each cluster, in one comment. Needs flux-inferadb, kustomize and helm on PATH.
+inputs:
+  base:
+    description: The old revision. Defaults to the first parent of the merge commit that actions/checkout checks out.
+    default: HEAD^1
+  name:
+    description: The name of the comment. Jobs with different names have their own comments.
+    default: diff
+  path:
+    description: The folder of the repository.
+    default: .
+  token:
+    description: A token that can write pull requests.
+    default: ${{ github.token }}
+runs:
+  using: composite
+  steps:
+    - run: flux-inferadb diff "$BASE" HEAD --repo "$FOLDER" --download --output markdown ${NAME:+"--comment=$NAME"} | tee -a "$GITHUB_STEP_SUMMARY"
+      shell: bash
+      env:
+        BASE: ${{ inputs.base }}
+        FOLDER: ${{ inputs.path }}
+        GITHUB_TOKEN: ${{ inputs.token }}
+        # The token of a fork cannot write, so it gets only the summary.
+        NAME: ${{ github.event.pull_request.head.repo.full_name == github.repository && inputs.name || '' }}
