@@ -7,6 +7,7 @@ mod chart_source;
 mod charts;
 mod dependencies;
 mod go_value;
+mod lookups;
 mod names;
 mod objects;
 mod release_renderer;

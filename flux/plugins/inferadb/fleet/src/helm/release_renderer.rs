@@ -266,7 +266,9 @@ impl ReleaseRenderer {
             cache.put(&key, &output);
             Ok(output.into())
         });
-        output.clone().map_err(Error::Helm)
+        output
+            .clone()
+            .map_err(|message| super::lookups::explain(message, request.chart))
     }
 }
 

@@ -33,6 +33,8 @@ fn a_deleted_claim_is_not_compared_until_the_folder_is_named() {
     for path in ["./", "./deploy"] {
         let repo = fleet(path);
         assert_reports(&repo.run(&["diff", "HEAD"]), 0, &["No changes"]);
+        repo.write(".github/workflows/test.yaml", CLAIM);
+        assert_reports(&repo.run(&["diff", "HEAD"]), 0, &["No objects change"]);
         repo.remove("app/deploy/claim.yaml");
         for selection in [&[][..], &["--cluster", "one"]] {
             let ran = repo.run(&[&["diff", "HEAD"], selection].concat());

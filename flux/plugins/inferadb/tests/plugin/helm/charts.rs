@@ -99,3 +99,31 @@ fn warns_about_another_major_version_of_helm() {
         ran.err
     );
 }
+
+#[test]
+#[ignore = "needs kustomize, helm"]
+fn a_chart_that_needs_the_result_of_a_lookup_is_not_rendered() {
+    let repo = repo("");
+    for (expression, code, message) in [
+        (
+            r#"index (lookup "v1" "Endpoints" "a" "b").subsets 0"#,
+            0,
+            "is not rendered",
+        ),
+        (
+            r#"(lookup "v1" "Service" "a" "b").spec.clusterIP"#,
+            0,
+            "is not rendered",
+        ),
+        (".Values.missing.field", 1, "nil pointer"),
+    ] {
+        let helper = format!(r#"{{{{ define "address" }}}}{{{{ {expression} }}}}{{{{ end }}}}"#);
+        repo.write("charts/web/templates/_address.tpl", &helper);
+        repo.write(
+            "charts/web/templates/use.yaml",
+            r#"# {{ include "address" . }}"#,
+        );
+        let ran = run(&repo, &helm(), &["build"]);
+        assert!(ran.code == code && ran.err.contains(message), "{ran:?}");
+    }
+}

@@ -31,7 +31,8 @@ pub(super) fn find(revisions: [&Revision; 2], unread: &[&String]) -> Vec<NotComp
                 let Some(content) = content(revision, cluster, object) else {
                     continue;
                 };
-                for file in unread {
+                // Hidden folders belong to other tools, such as the workflow that pushes it.
+                for file in unread.iter().filter(|file| !file.starts_with('.')) {
                     if content.may_include(&revision.tree, file) {
                         let title = format!("{} {}", object.kind(), namespaced_name(object));
                         let entry = affected.entry(title);
