@@ -128,7 +128,7 @@ fn check_kustomize(args: &RenderArgs) -> Check {
             format!("$KUSTOMIZE does not work: {error}"),
             "unset KUSTOMIZE, or set it to a working kustomize",
         ),
-        Err(error) if find_on_path("kustomize").is_some() => missing(
+        Err(error) if args.kustomize.is_none() && find_on_path("kustomize").is_some() => missing(
             error.to_string(),
             "set KUSTOMIZE to the program itself, instead of a shim or wrapper",
         ),

@@ -77,7 +77,7 @@ struct Bound {
 fn bounds(text: &str) -> Option<Vec<Bound>> {
     static PATTERNS: LazyLock<Option<[Regex; 2]>> = LazyLock::new(|| {
         let hyphen = Regex::new(r"([^\s,]+)\s+-\s+([^\s,]+)").ok()?;
-        let bound = Regex::new(r"([<>=!~^]*)\s*([^\s,]+)").ok()?;
+        let bound = Regex::new(r"[\s,]*([<>=!~^]*)\s*([^\s,]+)").ok()?;
         Some([hyphen, bound])
     });
     const OPERATORS: [&str; 12] = [

@@ -38,7 +38,11 @@ fn a_deleted_claim_is_not_compared_until_the_folder_is_named() {
         repo.remove("app/deploy/claim.yaml");
         for selection in [&[][..], &["--cluster", "one"]] {
             let ran = repo.run(&[&["diff", "HEAD"], selection].concat());
-            assert_reports(&ran, 2, &["not compared", "changed: app/deploy/claim.yaml"]);
+            assert_reports(
+                &ran,
+                2,
+                &["cluster one\n  ! ", "changed: app/deploy/claim.yaml"],
+            );
             assert!(ran.err.contains(&format!("`--source {SOURCE}=DIR`")));
         }
         let option = format!("--source={SOURCE}=app");

@@ -129,8 +129,12 @@ fn a_download_does_not_hide_a_change_that_is_published_later() {
             fleet.repo.write(&file, &claim("old"));
             fleet.repo.commit();
             fleet.repo.write(&file, &claim("new"));
-            fleet.expect(&["diff", "HEAD", "--download"], code, text);
+            let ran = fleet.expect(&["diff", "HEAD", "--download"], code, text);
+            assert_eq!(ran.err.contains("`--source"), code == 2, "{ran:?}");
         }
+        let root = folder.replace("deploy", ".");
+        let advised = format!("--source=OCIRepository/default/team={root}");
+        fleet.expect(&["diff", "HEAD", "--download", &advised], 0, LOST);
     }
 }
 
@@ -156,6 +160,10 @@ fn the_cache_verifies_its_content_and_keeps_its_size() {
         registry.push_layers("ghcr.io", "team/apps", "latest", &[(LAYER, &layer)]);
         fleet.repo.write(FILE, &oci_source(""));
         let mut command = fleet.command(&BUILD);
+        command.env("FLUX_INFERADB_CACHE_SIZE", "0");
+        if seed == 1 {
+            expect(&mut command, 0, "Raise FLUX_INFERADB_CACHE_SIZE");
+        }
         command.env("FLUX_INFERADB_CACHE_SIZE", "1");
         expect(&mut command, 0, &format!("name: {name}\n"));
     }

@@ -200,7 +200,7 @@ fn a_version_range_takes_precedence_over_a_tag() {
     let ran = source("tag: 1.2.3, semver: '>=1.0.0'");
     assert!(
         ran.err
-            .contains("is not rendered: OCIRepository web uses the latest version in `>=1.0.0`"),
+            .contains("is not rendered: its chart web >=1.0.0 was not found"),
         "{}",
         ran.err
     );

@@ -329,7 +329,7 @@ spec: {containers: [{name: a, image: busybox, envFrom: [{secretRef: {name: creat
         (
             "skip: []\n",
             ".flux-inferadb.yaml:1: unknown setting `skip`. Use one of `strict`, `skip-rules`, \
-             `schemas`, `vars`, `data-kinds`.",
+             `schemas`, `vars`, `data-kinds`, `sources`.",
         ),
     ] {
         repo.write(".flux-inferadb.yaml", settings);

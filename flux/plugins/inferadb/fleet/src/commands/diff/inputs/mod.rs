@@ -244,15 +244,18 @@ impl<'r> Inputs<'r> {
         if sees_all {
             report.not_compared.extend(self.unreached());
         }
-        let is_reported =
-            |all: &[NotCompared], file| all.iter().any(|one| one.inputs.contains(file));
         unread.retain(|file| {
+            let is_reported = |one: &NotCompared| one.inputs.contains(file);
             let is_manifest = |revision: &&Revision| is_for_kubernetes(revision, file);
-            !is_reported(&report.not_compared, *file) && self.revisions.iter().any(is_manifest)
+            !report.not_compared.iter().any(is_reported) && self.revisions.iter().any(is_manifest)
         });
-        let published = published::find(self.revisions, &unread);
-        unread.retain(|file| !is_reported(&published, *file));
-        report.not_compared.extend(published);
+        let published = published::report(
+            self.revisions,
+            &unread,
+            &mut report.clusters,
+            &mut report.not_compared,
+        );
+        unread.retain(|file| !published.contains(*file));
         if sees_all {
             note(
                 "no cluster includes these changed files",

@@ -1,12 +1,12 @@
 //! Artifacts that CI may build from a folder of this repository. Nothing says from which one, so a
 //! changed manifest that no cluster reads may be in them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::not_compared;
 use crate::analysis::referenced_files::documents;
 use crate::builder::{Applier, Cluster, namespaced_name, source_of};
-use crate::commands::diff::changes::NotCompared;
+use crate::commands::diff::changes::{ClusterChanges, NotCompared};
 use crate::commands::diff::side::Revision;
 use crate::downloads::is_exact;
 use crate::helm::{ChartReference, chart_reference};
@@ -21,35 +21,47 @@ enum Content {
     Chart(String),
 }
 
-/// Returns the Kustomizations and releases that may get one of the `unread` files through an
-/// artifact.
-pub(super) fn find(revisions: [&Revision; 2], unread: &[&String]) -> Vec<NotCompared> {
-    let mut affected: BTreeMap<String, (String, BTreeSet<String>)> = BTreeMap::new();
+/// Reports the Kustomizations and releases that may get one of the `unread` files through an
+/// artifact. Returns these files.
+pub(super) fn report(
+    revisions: [&Revision; 2],
+    unread: &[&String],
+    clusters: &mut [ClusterChanges],
+    outside: &mut Vec<NotCompared>,
+) -> BTreeSet<String> {
+    let mut reported = BTreeSet::new();
     for revision in revisions.into_iter().filter(|_| !unread.is_empty()) {
         for cluster in &revision.clusters {
+            // A cluster can have another name in the old revision.
+            let entries = match clusters.iter_mut().find(|one| one.name == cluster.name) {
+                Some(changes) => &mut changes.not_compared,
+                None => &mut *outside,
+            };
             for object in cluster.kustomizations.iter().flat_map(Applier::objects) {
                 let Some(content) = content(revision, cluster, object) else {
                     continue;
                 };
                 // Hidden folders belong to other tools, such as the workflow that pushes it.
-                for file in unread.iter().filter(|file| !file.starts_with('.')) {
-                    if content.may_include(&revision.tree, file) {
-                        let title = format!("{} {}", object.kind(), namespaced_name(object));
-                        let entry = affected.entry(title);
-                        let (_, files) = entry.or_insert((content.advice(), BTreeSet::new()));
-                        files.insert((*file).clone());
-                    }
+                let files = unread.iter().filter(|file| !file.starts_with('.'));
+                for file in files.filter(|file| content.may_include(&revision.tree, file)) {
+                    add(entries, object, &content, file);
+                    reported.insert((*file).clone());
                 }
             }
         }
     }
+    reported
+}
+
+fn add(entries: &mut Vec<NotCompared>, object: &Object, content: &Content, file: &str) {
+    let title = format!("{} {}", object.kind(), namespaced_name(object));
     let problem = "uses an artifact that may be built from this repository";
-    affected
-        .into_iter()
-        .map(|(title, (advice, files))| {
-            not_compared(title, problem, &advice, Vec::from_iter(files))
-        })
-        .collect()
+    let files = vec![file.to_owned()];
+    match entries.iter_mut().find(|one| one.subject == title) {
+        Some(entry) if entry.inputs.iter().any(|known| known == file) => {}
+        Some(entry) => entry.inputs.extend(files),
+        None => entries.push(not_compared(title, problem, &content.advice(), files)),
+    }
 }
 
 /// Returns what an object reads from an artifact that this revision does not determine.
