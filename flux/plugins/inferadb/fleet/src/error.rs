@@ -63,6 +63,18 @@ pub enum Error {
         synced: String,
         folder: String,
     },
+    /// The same, if the path exists from a folder that may be a repository of its own.
+    #[error(
+        "{path}:{line}: the cluster syncs `{synced}`, which exists only in `{root}`. If that folder \
+         is the root of the repository that Flux syncs, pass `--repo {root}`. Otherwise, put \
+         `{root}/` before the path."
+    )]
+    OtherRoot {
+        path: String,
+        line: usize,
+        synced: String,
+        root: String,
+    },
     /// The same, if it is not known which folder is the cluster's own.
     #[error(
         "{path}:{line}: the cluster syncs `{synced}`, which does not exist in the repository. \
@@ -111,8 +123,8 @@ pub enum Error {
     Sparse(String),
     /// A path is in a source that another one includes, and that is not available.
     #[error(
-        "its source includes {source_name} at `{path}`, and `flux inferadb` downloads nothing. \
-         Pass a local folder with `--source {source_name}=DIR`."
+        "its source includes {source_name} at `{path}`, which is not downloaded. Pass \
+         `--download`, or a local folder with `--source {source_name}=DIR`."
     )]
     Included { path: String, source_name: String },
     /// Source-controller cannot create the artifact.
@@ -127,14 +139,13 @@ pub enum Error {
     },
     #[error("component `{0}` must be a relative path in the source")]
     Component(String),
-    #[error(
-        "{path}:{line}: `{reference}` is remote, and `flux inferadb` downloads nothing. Copy it \
-         into the repository, or add a Flux source for it."
-    )]
+    /// `failure` says why the download has failed, if there was one.
+    #[error("{path}:{line}: `{reference}` is remote{rest}", rest = remote_advice(.failure.as_deref()))]
     Remote {
         path: String,
         line: usize,
         reference: String,
+        failure: Option<String>,
     },
     #[error("object without apiVersion, kind or name: {0}")]
     NotAnObject(String),
@@ -228,6 +239,7 @@ impl Error {
             | Error::KustomizeAt { path, line, .. }
             | Error::Outside { path, line, .. }
             | Error::OtherFolder { path, line, .. }
+            | Error::OtherRoot { path, line, .. }
             | Error::NoSyncedFolder { path, line, .. }
             | Error::Remote { path, line, .. } => Some((path, *line)),
             Error::Encoding(path) | Error::Type { path, .. } => Some((path, 1)),
@@ -241,6 +253,22 @@ impl Error {
             self,
             Error::NotRendered(_) | Error::Remote { .. } | Error::Included { .. }
         )
+    }
+
+    /// Returns an error with the same message, for a download that several parts need.
+    pub(crate) fn duplicate(&self) -> Self {
+        match self {
+            Error::Unreachable { url, why } => Error::Unreachable {
+                url: url.clone(),
+                why: why.clone(),
+            },
+            other => Error::Usage(other.to_string()),
+        }
+    }
+
+    /// Returns the message with a period at its end, so that another sentence can follow.
+    pub(crate) fn sentence(&self) -> String {
+        format!("{}.", self.to_string().trim_end_matches(['.', '\n']))
     }
 
     /// Replaces the path of the file.
@@ -262,8 +290,18 @@ impl Error {
 
 fn status_advice(status: u16) -> &'static str {
     match status {
-        401 | 403 | 404 => "Check that this version exists and is public.",
+        401 | 403 | 404 => {
+            "Check that this version exists. If it is private, add a login to \
+             FLUX_INFERADB_CREDENTIALS."
+        }
         _ => "Try again later.",
+    }
+}
+
+fn remote_advice(failure: Option<&str>) -> String {
+    match failure {
+        Some(failure) => format!(": {failure}"),
+        None => ". Pass `--download`, or copy it into the repository.".to_owned(),
     }
 }
 

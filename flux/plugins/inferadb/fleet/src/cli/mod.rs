@@ -10,7 +10,9 @@ use clap::{Args, Subcommand, ValueEnum};
 
 pub(crate) use schemas::SchemasArgs;
 pub use shared::RepositoryArgs;
-pub(crate) use shared::{ClusterArgs, KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases};
+pub(crate) use shared::{
+    ClusterArgs, DownloadArgs, KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases,
+};
 
 /// The commands for any Flux repository.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
@@ -35,12 +37,19 @@ pub enum Command {
   # Print the objects of one cluster
   flux inferadb build staging-nyc1
 
+  # List the images of one Helm release
+  flux inferadb build --only HelmRelease/shop/web --download --output images
+
   # Print all clusters as JSON, and read Secrets that are not in Git from a file
   flux inferadb build --vars ~/secrets.yaml --output json")]
 pub struct BuildArgs {
     #[command(flatten)]
     pub(crate) clusters: ClusterArgs,
-    /// Output format: YAML documents, or a JSON document that also contains errors
+    /// Kustomization, ResourceSet or HelmRelease to show, with all that it creates; can be repeated
+    #[arg(long, value_name = "[[KIND/]NAMESPACE/]NAME")]
+    pub(crate) only: Vec<String>,
+    /// Output format: YAML documents, a JSON document that also contains errors, or the images of
+    /// all containers
     #[arg(long, short, value_enum, default_value_t = BuildOutput::Yaml)]
     pub(crate) output: BuildOutput,
     #[command(flatten)]
@@ -53,6 +62,7 @@ pub struct BuildArgs {
 pub(crate) enum BuildOutput {
     Yaml,
     Json,
+    Images,
 }
 
 /// Print the dependency graph of each cluster.
@@ -99,6 +109,9 @@ pub(crate) enum GraphOutput {
   # Compare the working tree with the main branch
   flux inferadb diff main
 
+  # Also compare charts and other sources, and download what both revisions need
+  flux inferadb diff main --download
+
   # Compare two revisions, as a comment for a pull request
   flux inferadb diff main HEAD --output markdown")]
 pub struct DiffArgs {
@@ -111,9 +124,16 @@ pub struct DiffArgs {
     /// Cluster to compare; can be repeated [default: all]
     #[arg(long = "cluster", value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
+    /// Kustomization, ResourceSet or HelmRelease to show, with all that it creates; can be repeated
+    #[arg(long, value_name = "[[KIND/]NAMESPACE/]NAME")]
+    pub(crate) only: Vec<String>,
     /// Output format
     #[arg(long, short, value_enum, default_value_t = DiffOutput::Terminal)]
     pub(crate) output: DiffOutput,
+    /// Keep one comment with the report on the pull request, in GitHub Actions or GitLab CI. Needs
+    /// $GITHUB_TOKEN or $GITLAB_TOKEN. Each NAME has its own comment
+    #[arg(long, value_name = "NAME", num_args = 0..=1, require_equals = true, default_missing_value = "diff")]
+    pub(crate) comment: Option<String>,
     /// Exit with code 1 if there are changes
     #[arg(long)]
     pub(crate) exit_code: bool,

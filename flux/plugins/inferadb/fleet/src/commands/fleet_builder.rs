@@ -2,22 +2,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
 
 use inferadb_terminal::output::{print_note, print_warning};
 
 use crate::analysis::locator::locate_failures;
 use crate::builder::{self, Cluster, Input};
-use crate::cli::{RenderArgs, RepositoryArgs};
+use crate::cli::{DownloadArgs, RenderArgs, RepositoryArgs};
 use crate::clusters::{self, UnbuiltCluster};
+use crate::downloads::Downloads;
 use crate::error::{Error, Result};
 use crate::helm::ReleaseRenderer;
 use crate::render::kustomization::{Kustomize, Renderer};
-use crate::render::sources::{SourceOverride, SourceOverrides};
+use crate::render::sources::{SourceFolder, SourceOverrides};
 use crate::render::variables::ExternalValues;
 use crate::repository::git::{enclosing_repository, is_committed};
+use crate::repository::settings_file::{is_source_name, source_folders};
 use crate::repository::tree::Tree;
 use crate::runtime::cache::Cache;
+use crate::schemas::Pin;
 
 /// Builds the clusters of a repository.
 pub(super) struct FleetBuilder<'a> {
@@ -25,6 +29,8 @@ pub(super) struct FleetBuilder<'a> {
     pub(super) repository: PathBuf,
     pub(super) cache: Cache,
     renderer: Renderer,
+    /// Why pins could not be downloaded.
+    pub(super) failed_pins: Arc<Mutex<BTreeMap<Pin, String>>>,
     /// Read once, as a file may be a pipe.
     pub(super) external_values: ExternalValues,
 }
@@ -49,7 +55,10 @@ impl<'a> FleetBuilder<'a> {
         if let Some(warning) = kustomize.warning() {
             print_warning(&warning);
         }
-        let renderer = Renderer::new(kustomize, cache.clone());
+        let downloads = (args.downloads.download)
+            .then(|| start_downloads(&args.downloads, &cache))
+            .transpose()?;
+        let renderer = Renderer::new(kustomize, cache.clone(), downloads);
         let mut external_values = ExternalValues::read(&args.vars, &args.set)?;
         external_values
             .secret_files
@@ -59,8 +68,14 @@ impl<'a> FleetBuilder<'a> {
             repository,
             cache,
             renderer,
+            failed_pins: Arc::default(),
             external_values,
         })
+    }
+
+    /// Returns nothing without `--download`.
+    pub(super) fn downloads(&self) -> Option<&Arc<Downloads>> {
+        self.renderer.downloads.as_ref()
     }
 
     /// Finds all clusters. There may be none.
@@ -137,7 +152,7 @@ impl<'a> FleetBuilder<'a> {
     ) -> Result<BuiltFleet<R>> {
         let tree = &tree.with_contents(&self.external_values.secret_files);
         let external_values = &self.external_values.with_settings(tree)?;
-        let source_overrides = &self.source_overrides()?;
+        let source_overrides = &self.source_overrides(tree)?;
         let input = Input {
             tree,
             external: external_values,
@@ -158,14 +173,17 @@ impl<'a> FleetBuilder<'a> {
         })
     }
 
-    pub(super) fn source_overrides(&self) -> Result<SourceOverrides> {
-        let mut overrides = SourceOverrides::new();
+    /// Returns the folders of the setting `sources` and of `--source`, which takes precedence.
+    pub(super) fn source_overrides(&self, tree: &Tree) -> Result<SourceOverrides> {
+        let mut overrides: SourceOverrides = source_folders(tree)?
+            .into_iter()
+            .map(|(source, folder)| (source, SourceFolder::Repository(folder).into()))
+            .collect();
         for option in &self.args.source {
             let invalid = |why: &str| Error::Usage(format!("invalid `--source {option}`: {why}"));
             let format = "use the format KIND/NAMESPACE/NAME=DIR";
             let (key, path) = option.split_once('=').ok_or_else(|| invalid(format))?;
-            let parts: Vec<&str> = key.split('/').collect();
-            if parts.len() != 3 || parts.iter().any(|part| part.is_empty()) {
+            if !is_source_name(key) {
                 return Err(invalid(format));
             }
             let path = PathBuf::from(path);
@@ -175,17 +193,24 @@ impl<'a> FleetBuilder<'a> {
                     path.display()
                 )));
             }
-            let secret_files = self.external_values.secret_files.clone();
-            overrides.insert(
-                key.to_owned(),
-                SourceOverride {
+            let folder = match self.path_in_repository(&path) {
+                Some(folder) => SourceFolder::Repository(folder),
+                None => SourceFolder::Disk {
                     path,
-                    secret_files,
-                    is_used: AtomicBool::new(false),
+                    secret_files: self.external_values.secret_files.clone(),
                 },
-            );
+            };
+            overrides.insert(key.to_owned(), folder.into());
         }
         Ok(overrides)
+    }
+
+    /// Returns nothing for a folder outside of the repository, or in another one inside of it.
+    fn path_in_repository(&self, folder: &Path) -> Option<String> {
+        let folder = folder.canonicalize().ok()?;
+        let path = folder.strip_prefix(&self.repository).ok()?.to_str()?;
+        (enclosing_repository(&folder) == enclosing_repository(&self.repository))
+            .then(|| path.replace(std::path::MAIN_SEPARATOR, "/"))
     }
 
     /// Finds options that change nothing, which may be misspelled.
@@ -211,10 +236,14 @@ impl<'a> FleetBuilder<'a> {
             };
             Some((format!("--set {name}"), why))
         });
+        let is_option = |key: &str| {
+            let mut options = self.args.source.iter();
+            options.any(|option| option.split('=').next() == Some(key))
+        };
         let sources = input
             .source_overrides
             .iter()
-            .filter(|(_, source)| !source.is_used.load(Ordering::Relaxed));
+            .filter(|(key, source)| is_option(key) && !source.is_used.load(Ordering::Relaxed));
         let sources =
             sources.map(|(key, _)| (format!("--source {key}"), "nothing uses this source"));
         let warning = |(option, why): (String, &str)| {
@@ -222,6 +251,28 @@ impl<'a> FleetBuilder<'a> {
         };
         variables.chain(sources).map(warning).collect()
     }
+}
+
+impl Drop for FleetBuilder<'_> {
+    fn drop(&mut self) {
+        if let Some(downloads) = self.downloads() {
+            downloads.store.trim();
+        }
+    }
+}
+
+/// Sets up downloads with the options and the environment.
+pub(super) fn start_downloads(args: &DownloadArgs, cache: &Cache) -> Result<Arc<Downloads>> {
+    let with_variable = |options: &[String], variable: &str| -> Vec<String> {
+        let more = std::env::var(variable).unwrap_or_default();
+        let all = options.iter().map(String::as_str).chain(more.split(','));
+        all.filter(|one| !one.is_empty())
+            .map(str::to_owned)
+            .collect()
+    };
+    let mirrors = with_variable(&args.mirror, "FLUX_INFERADB_MIRRORS");
+    let hosts = with_variable(&args.allow_host, "FLUX_INFERADB_ALLOWED_HOSTS");
+    Downloads::new(&mirrors, hosts, cache).map(Arc::new)
 }
 
 /// Returns the root of the repository.

@@ -5,9 +5,11 @@ mod diff;
 mod doctor;
 mod fleet_builder;
 mod graph;
+mod only;
 mod releases;
 mod schemas;
 mod validate;
+mod working_tree;
 
 use inferadb_terminal::{Status, output, process};
 

@@ -5,7 +5,9 @@
 
 mod chart_source;
 mod charts;
+mod dependencies;
 mod go_value;
+mod lookups;
 mod names;
 mod objects;
 mod release_renderer;
@@ -20,7 +22,7 @@ mod values_oracle;
 pub(crate) use chart_source::{
     ChartOrigin, ChartReference, chart_origin, chart_reference, chart_repository,
 };
-pub(crate) use charts::{Charts, has_default_values, unpack};
+pub(crate) use charts::{Candidate, Charts, has_default_values, unpack};
 pub(crate) use names::{check_chart, is_api_version, is_version};
 pub(crate) use release_renderer::{ReleaseRenderer, Settings, release_name, release_namespace};
 pub(crate) use template::{Helm, VERSION};

@@ -5,8 +5,9 @@
 //! | --- | --- |
 //! | something whose result is known (`readers`) | has the objects that change, or says that the file has no effect |
 //! | something whose result is not known, or that no cluster includes | names the file as not compared |
-//! | nothing | names the file if it is a manifest, or part of one |
+//! | nothing | names the file if it is a manifest, or part of one: as not compared if an artifact may contain it (`published`) |
 
+mod published;
 mod readers;
 mod settings;
 mod submodules;
@@ -98,8 +99,10 @@ impl<'r> Inputs<'r> {
                 // It is not applied, or belongs to something that is reported itself.
                 _ => continue,
             };
+            // If the user has asked for the objects of a release, a note is not enough.
+            let has_failed = reader.applier.is_some_and(|one| one.outcome.is_err());
             let (problem, reason, inputs) = match reader.unknown {
-                Unknown::Everything if reader.object.is_helm_release() => {
+                Unknown::Everything if reader.object.is_helm_release() && !has_failed => {
                     if !settings.is_empty()
                         && !changes.not_compared.iter().any(|one| one.subject == *title)
                     {
@@ -116,6 +119,12 @@ impl<'r> Inputs<'r> {
                     reader.reason.as_str(),
                     [self.changed_files(pair, Role::Resource), settings].concat(),
                 ),
+                Unknown::Publication => {
+                    let mut files = self.changed_files(pair, Role::Resource);
+                    files.retain(|file| self.changed.contains(file));
+                    let problem = "has a source that may follow this repository";
+                    (problem, reader.reason.as_str(), files)
+                }
                 Unknown::RemoteObjects => (
                     "has remote objects",
                     reader.reason.as_str(),
@@ -227,29 +236,33 @@ impl<'r> Inputs<'r> {
         };
         let releases = std::mem::take(&mut self.releases);
         note(
-            "these Helm releases change, but are not rendered (`--releases`)",
+            "these Helm releases change, but are not rendered (`--download`)",
             releases.into_iter().collect(),
         );
         // Otherwise, another cluster may read them.
-        if report.has_all_clusters && !self.changed.is_empty() {
+        let sees_all = report.has_all_clusters && !self.changed.is_empty();
+        if sees_all {
             report.not_compared.extend(self.unreached());
-            unread.retain(|file| {
-                !report
-                    .not_compared
-                    .iter()
-                    .any(|one| one.inputs.contains(file))
-            });
-            unread.retain(|file| {
-                self.revisions
-                    .iter()
-                    .any(|revision| is_for_kubernetes(revision, file))
-            });
+        }
+        unread.retain(|file| {
+            let is_reported = |one: &NotCompared| one.inputs.contains(file);
+            let is_manifest = |revision: &&Revision| is_for_kubernetes(revision, file);
+            !report.not_compared.iter().any(is_reported) && self.revisions.iter().any(is_manifest)
+        });
+        let published = published::report(
+            self.revisions,
+            &unread,
+            &mut report.clusters,
+            &mut report.not_compared,
+        );
+        unread.retain(|file| !published.contains(*file));
+        if sees_all {
             note(
                 "no cluster includes these changed files",
                 unread.into_iter().cloned().collect(),
             );
         }
-        if report.clusters.iter().all(ClusterChanges::is_empty) {
+        if report.has_all_appliers && report.clusters.iter().all(ClusterChanges::is_empty) {
             note(
                 "these files change without an effect on the objects",
                 read.into_iter().cloned().collect(),
