@@ -109,6 +109,11 @@ pub enum Error {
          `sparseCheckout`."
     )]
     Sparse(String),
+    #[error(
+        "`{0}` is a symbolic link, which Flux leaves out of the artifact. Replace it with a copy, \
+         or refer to its target."
+    )]
+    Link(String),
     /// A path is in a source that another one includes, and that is not available.
     #[error(
         "its source includes {source_name} at `{path}`, and `flux inferadb` downloads nothing. \
@@ -160,22 +165,30 @@ pub enum Error {
          and `_`, and do not start with a digit."
     )]
     VariableName { object: Box<ObjectId>, name: String },
-    /// An object in `substituteFrom` does not exist.
+    /// A ConfigMap in `substituteFrom` does not exist, but one with a similar name or namespace.
     #[error(
-        "{kind} `{namespace}/{name}` in `substituteFrom` does not exist. Correct the name, set \
-         `optional`, or pass its values with `--vars` if it exists only in the cluster."
+        "{kind} `{namespace}/{name}` in `substituteFrom` does not exist, but `{similar}` does. \
+         Correct the name, set `optional`, or pass its values with `--vars` if it exists only in \
+         the cluster."
     )]
     NoVariables {
         kind: String,
         namespace: String,
         name: String,
+        similar: String,
     },
-    /// A Secret in `substituteFrom` is not in the repository.
+    /// A ConfigMap or Secret in `substituteFrom` is not in the repository.
     #[error(
-        "Secret `{namespace}/{name}` is not in the repository, so its variables are set to the \
-         string \"{PLACEHOLDER}\". Pass a Secret with its keys with `--vars`."
+        "{kind} `{namespace}/{name}` is not in the repository, so its variables are set to the \
+         string \"{PLACEHOLDER}\". Pass a {kind} with its keys with `--vars`."
     )]
-    UnknownSecret { namespace: String, name: String },
+    UnknownVariables {
+        kind: String,
+        namespace: String,
+        name: String,
+        /// Those that the Kustomization uses, and that nothing else defines.
+        variables: Vec<String>,
+    },
     #[error("`{0}` is encrypted with SOPS, but its Kustomization has no `spec.decryption`")]
     Encrypted(Box<ObjectId>),
     #[error(
@@ -241,6 +254,11 @@ impl Error {
             self,
             Error::NotRendered(_) | Error::Remote { .. } | Error::Included { .. }
         )
+    }
+
+    /// Whether it only says that some variables are placeholders.
+    pub(crate) fn is_about_variables(&self) -> bool {
+        matches!(self, Error::UnknownVariables { .. })
     }
 
     /// Replaces the path of the file.

@@ -3,6 +3,7 @@
 //!
 //! Nothing here reads files, or knows about repositories.
 
+pub mod built_in;
 pub mod crd;
 pub mod envsubst;
 pub mod field_path;

@@ -135,13 +135,14 @@ impl<'t> Locator<'t> {
             Error::Substituted { object, .. }
             | Error::Twice { object }
             | Error::Encrypted(object) => text(object, ""),
-            Error::NoPath { .. } | Error::Sparse(_) => field("spec.path"),
+            Error::NoPath { .. } | Error::Sparse(_) | Error::Link(_) => field("spec.path"),
             Error::NoSource(_) | Error::Source(_) | Error::Included { .. } => {
                 field("spec.sourceRef.name")
             }
             Error::OtherNamespace { .. } => field("spec.sourceRef.namespace"),
-            Error::NoVariables { kind, name, .. } => field(&path_of_variables(applier, kind, name)),
-            Error::UnknownSecret { name, .. } => field(&path_of_variables(applier, "Secret", name)),
+            Error::NoVariables { kind, name, .. } | Error::UnknownVariables { kind, name, .. } => {
+                field(&path_of_variables(applier, kind, name))
+            }
             _ => field(""),
         }
     }

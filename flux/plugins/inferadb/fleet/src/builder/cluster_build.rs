@@ -24,6 +24,7 @@ use crate::render::resource_set::{
 use crate::render::sources::{Artifacts, Sources};
 use crate::render::variables::{self, ConfigStore, ExternalValues, MissingReferences};
 use crate::runtime::parallel::{parallel_map_short, parallel_map_waiting};
+use crate::secrets::placeholder::PLACEHOLDER;
 
 pub(super) struct ClusterBuild {
     cluster: UnbuiltCluster,
@@ -344,11 +345,11 @@ impl ClusterBuild {
                     objects,
                     decoys,
                     used_variables,
-                    unknown_secrets,
+                    unknown_objects,
                 } = post_build::process(&rendered, spec, unset, variables)?;
                 let remote = rendered.remote.iter().map(RemoteReference::to_error);
                 let gaps = remote
-                    .chain(unknown_secrets)
+                    .chain(unknown_objects)
                     .chain(std::mem::take(&mut part.gaps))
                     .collect();
                 Ok(Built {
@@ -450,6 +451,13 @@ impl ClusterBuild {
             files: part.files,
             location: None,
             outcome: match part.stage {
+                Stage::Done(Err(Error::NoSource(name) | Error::NoPath { path: name, .. }))
+                    if name.contains(PLACEHOLDER) =>
+                {
+                    Err(Error::NotRendered(
+                        "its path or source has a variable that only the cluster knows.".to_owned(),
+                    ))
+                }
                 Stage::Done(Err(Error::NoSource(source))) => {
                     Err(match self.failed_sources.get(&source) {
                         Some(owner) => Error::NotRendered(format!(

@@ -30,6 +30,7 @@ use crate::repository::tree::Tree;
 use crate::runtime::parallel::{parallel_map, parallel_map_waiting};
 use cluster_build::ClusterBuild;
 use flux_version::FluxVersion;
+pub(crate) use post_build::is_substitution_disabled;
 
 /// What clusters are built from.
 pub(crate) struct Input<'i> {

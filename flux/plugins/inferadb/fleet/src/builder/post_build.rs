@@ -21,8 +21,8 @@ pub(crate) struct Output {
     pub(crate) decoys: Vec<Option<Value>>,
     /// The names of the variables that the objects use.
     pub(crate) used_variables: BTreeSet<String>,
-    /// Secrets whose variables are missing.
-    pub(crate) unknown_secrets: Vec<Error>,
+    /// ConfigMaps and Secrets whose variables are missing.
+    pub(crate) unknown_objects: Vec<Error>,
 }
 
 /// Processes the output of `kustomize build` as the Kustomization's `spec` says. Calls
@@ -40,9 +40,9 @@ pub(crate) fn process(
     let mut collect_variables = Some(collect_variables);
     let Collected {
         mut variables,
-        mut unknown_secrets,
+        mut unknown_objects,
     } = Collected::default();
-    let mut used_variables = BTreeSet::new();
+    let mut used_variables: BTreeSet<String> = BTreeSet::new();
     for (position, document) in documents.iter().enumerate() {
         let object = &document.object;
         if object.name().is_empty() || object.kind().is_empty() || object.api_version().is_empty() {
@@ -60,14 +60,14 @@ pub(crate) fn process(
         if let Some(collect) = collect_variables.take() {
             Collected {
                 variables,
-                unknown_secrets,
+                unknown_objects,
             } = collect()?;
-            if !unknown_secrets.is_empty() {
+            if !unknown_objects.is_empty() {
                 unset = UnsetVariables::BecomePlaceholders;
             }
         }
         if variables.is_empty()
-            && unknown_secrets.is_empty()
+            && unknown_objects.is_empty()
             && spec["postBuild"]["substituteStrategy"] != "Always"
         {
             continue;
@@ -86,13 +86,26 @@ pub(crate) fn process(
         }
         changed[position] = Some(Object(value));
         let current = |at: usize| changed[at].as_ref().unwrap_or(&documents[at].object);
-        if unknown_secrets.is_empty()
+        if unknown_objects.is_empty()
             && (0..documents.len())
                 .any(|other| other != position && is_same(current(position), current(other)))
         {
             return Err(Error::Twice {
                 object: Box::new(id),
             });
+        }
+    }
+    for object in &mut unknown_objects {
+        if let Error::UnknownVariables {
+            variables: names, ..
+        } = object
+        {
+            names.extend(
+                used_variables
+                    .iter()
+                    .filter(|name| !variables.contains_key(*name))
+                    .cloned(),
+            );
         }
     }
     let objects = changed.into_iter().zip(documents.iter());
@@ -104,7 +117,7 @@ pub(crate) fn process(
         objects,
         decoys,
         used_variables,
-        unknown_secrets,
+        unknown_objects,
     })
 }
 
@@ -165,7 +178,7 @@ fn is_decryption_disabled(object: &Object) -> bool {
         .is_some_and(|value| value.eq_ignore_ascii_case("disabled"))
 }
 
-fn is_substitution_disabled(object: &Object) -> bool {
+pub(crate) fn is_substitution_disabled(object: &Object) -> bool {
     let key = "kustomize.toolkit.fluxcd.io/substitute";
     object.label(key) == Some("disabled") || object.annotation(key) == Some("disabled")
 }

@@ -132,19 +132,33 @@ pub(super) fn find_skipped<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                 applier
                     .gaps()
                     .iter()
-                    .filter(|gap| !is_missing_secret(cluster, gap)),
+                    .filter(|gap| !is_reported_elsewhere(cluster, applier, gap)),
             )
             .collect()
     };
     find(checker, unknown)
 }
 
-/// Whether nothing creates a Secret in `substituteFrom`, which the rule `secret` reports.
-fn is_missing_secret(cluster: &Cluster, gap: &Error) -> bool {
-    let Error::UnknownSecret { namespace, name } = gap else {
+/// Whether an object in `substituteFrom` that the repository lacks has another finding: of the rule
+/// `secret` or `config-map` if nothing creates it, or that of an earlier Kustomization.
+fn is_reported_elsewhere(cluster: &Cluster, applier: &Applier, gap: &Error) -> bool {
+    let Error::UnknownVariables {
+        kind,
+        namespace,
+        name,
+        ..
+    } = gap
+    else {
         return false;
     };
-    cluster.is_complete() && !cluster.config.is_created(namespace, name)
+    let message = gap.to_string();
+    let earlier = cluster
+        .appliers()
+        .take_while(|other| !std::ptr::eq(*other, applier));
+    (cluster.is_complete() && !cluster.config.is_created(kind, namespace, name))
+        || earlier
+            .flat_map(Applier::gaps)
+            .any(|other| other.to_string() == message)
 }
 
 fn find<'c>(

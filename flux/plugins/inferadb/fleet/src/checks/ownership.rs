@@ -9,9 +9,11 @@ use super::{Checker, Subject, Violation, subjects, unknown_origin};
 use crate::builder::Cluster;
 use crate::kubernetes::object::Object;
 use crate::kubernetes::scopes::{Scope, Scopes};
+use crate::secrets::placeholder::PLACEHOLDER;
 
 /// Namespaces that Kubernetes creates.
-const BUILT_IN_NAMESPACES: [&str; 4] = ["default", "kube-system", "kube-public", "kube-node-lease"];
+pub(super) const BUILT_IN_NAMESPACES: [&str; 4] =
+    ["default", "kube-system", "kube-public", "kube-node-lease"];
 
 pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
@@ -24,6 +26,15 @@ pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                 let Some(object) = applier.objects().iter().find(|object| object.id() == id) else {
                     continue;
                 };
+                if id.to_string().contains(PLACEHOLDER) {
+                    checker.not_checked(
+                        "duplicate-object",
+                        cluster,
+                        object,
+                        "only the cluster knows its name",
+                    );
+                    continue;
+                }
                 let message = format!(
                     "applied by both {} and {}, which overwrite each other. Remove it from one \
                      of them.",
@@ -127,6 +138,15 @@ fn find_unknown_namespaces<'c>(checker: &Checker<'c>, cluster: &'c Cluster) -> V
         for (namespace, path) in required_namespaces(subject.object)
             .filter(|(namespace, _)| !namespaces.contains(namespace))
         {
+            if namespace.contains(PLACEHOLDER) {
+                checker.not_checked(
+                    "namespace",
+                    cluster,
+                    subject.object,
+                    "only the cluster knows its namespace",
+                );
+                continue;
+            }
             let message = format!(
                 "namespace `{namespace}` does not exist. Correct the name, or add a Namespace. \
                  If the object is created outside this repository, pass its manifest with `--vars \

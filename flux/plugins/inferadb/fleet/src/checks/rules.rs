@@ -6,8 +6,8 @@
 use super::references::ReferenceType;
 use super::{
     Checker, Violation, api_versions, builds, chart_paths, charts, dependencies, inclusion,
-    kustomization_files, network_policies, ownership, references, schemas, signatures, variables,
-    versions, waivers,
+    kustomization_files, links, network_policies, order, ownership, references, schemas,
+    signatures, variables, versions, waivers,
 };
 
 /// A rule that objects must follow.
@@ -58,6 +58,13 @@ static RULES: &[Rule] = &[
         check: kustomization_files::find_mistakes,
     },
     Rule {
+        id: "link",
+        requirement: "Folders of manifests and charts have no symbolic links, which Flux leaves out. \
+             Without `--strict`, this is a warning",
+        is_strict: false,
+        check: links::find_dropped,
+    },
+    Rule {
         id: "duplicate-object",
         requirement: "Kustomizations do not apply conflicting versions of an object. With `--strict`, \
              only one Kustomization applies each object",
@@ -81,6 +88,13 @@ static RULES: &[Rule] = &[
         requirement: "`dependsOn` has no cycles",
         is_strict: false,
         check: dependencies::find_cycles,
+    },
+    Rule {
+        id: "order",
+        requirement: "In an empty cluster, nothing waits forever for a definition, a namespace, a Secret \
+             or another object. Without `--strict`, this is a warning",
+        is_strict: false,
+        check: order::find_deadlocks,
     },
     Rule {
         id: "source",
@@ -205,6 +219,13 @@ static RULES: &[Rule] = &[
              without schemas too",
         is_strict: false,
         check: schemas::find_invalid_objects,
+    },
+    Rule {
+        id: "api-server",
+        requirement: "Names, labels and annotations are valid, and objects of common built-in kinds pass \
+             the API server's own validation",
+        is_strict: false,
+        check: schemas::find_refused_objects,
     },
     Rule {
         id: "crd-rule",

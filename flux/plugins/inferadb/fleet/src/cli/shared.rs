@@ -63,12 +63,12 @@ pub(crate) struct ReleaseArgs {
     /// helm executable [default: $HELM, or helm on PATH]
     #[arg(long, value_name = "FILE")]
     pub(crate) helm: Option<PathBuf>,
-    /// Kubernetes version that charts see [default: 1.36.0]. For schemas, it overrides
-    /// `schemas.kubernetes` in `.flux-inferadb.yaml`
+    /// Kubernetes version of all clusters [default: `schemas.kubernetes` in `.flux-inferadb.yaml`,
+    /// or 1.36.0]
     #[arg(long, value_name = "VERSION")]
     pub(crate) kube_version: Option<String>,
     /// Additional API versions that charts see, as GROUP/VERSION or GROUP/VERSION/KIND. Built-in
-    /// ones and those of the repository's CustomResourceDefinitions are included
+    /// ones and those that the cluster's objects and rendered charts define are included
     #[arg(long, value_name = "VERSION", value_delimiter = ',')]
     pub(crate) api_versions: Vec<String>,
 }

@@ -147,7 +147,10 @@ impl<'a> FleetBuilder<'a> {
         let (mut clusters, results): (Vec<_>, Vec<_>) =
             builder::build(unbuilt, &input, process).into_iter().unzip();
         if let Some(releases) = releases {
-            releases.render(&mut clusters, &input);
+            let settings = crate::schemas::Settings::read(tree, releases.kube_version())?;
+            releases.render(&mut clusters, &input, |cluster| {
+                settings.kubernetes_release(&cluster.name)
+            });
         }
         locate_failures(tree, &mut clusters);
         let unused_options = self.unused_options(&clusters, &input);
@@ -267,9 +270,13 @@ pub(super) fn print_skipped(clusters: &[Cluster]) {
                 .err()
                 .filter(|_| applier.is_skipped());
             let skipped = skipped.map(|why| ("not rendered", why));
+            let gaps = applier
+                .gaps()
+                .iter()
+                .filter(|gap| !gap.is_about_variables());
             for (state, why) in skipped
                 .into_iter()
-                .chain(applier.gaps().iter().map(|gap| ("not fully rendered", gap)))
+                .chain(gaps.map(|gap| ("not fully rendered", gap)))
             {
                 let why = why.to_string();
                 let note = match notes
@@ -304,6 +311,7 @@ pub(super) fn print_skipped(clusters: &[Cluster]) {
         };
         print_note(&format!("{}: {who} {state}: {why}", clusters.join(", ")));
     }
+    super::unknown_variables::print(clusters);
 }
 
 struct Note<'c> {

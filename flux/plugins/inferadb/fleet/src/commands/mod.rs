@@ -7,6 +7,7 @@ mod fleet_builder;
 mod graph;
 mod releases;
 mod schemas;
+mod unknown_variables;
 mod validate;
 
 use inferadb_terminal::{Status, output, process};

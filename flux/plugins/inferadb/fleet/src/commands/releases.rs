@@ -81,7 +81,7 @@ pub(super) fn renderer(
     Ok(Some(ReleaseRenderer::new(Settings {
         helm,
         charts: local_charts(args, folder),
-        kube_version: kube_version.to_owned(),
+        kube_version: args.kube_version.clone(),
         api_versions: args.api_versions.clone(),
         required: when == RenderReleases::Always,
         decoys,

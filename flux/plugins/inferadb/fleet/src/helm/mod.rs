@@ -10,6 +10,7 @@ mod names;
 mod objects;
 mod release_renderer;
 mod self_contained;
+mod served_apis;
 mod strvals;
 mod template;
 mod values;

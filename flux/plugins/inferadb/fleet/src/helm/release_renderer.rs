@@ -10,8 +10,9 @@ use sha2::{Digest as _, Sha256};
 
 use super::chart_source;
 use super::charts::Charts;
-use super::names::{self, MAX_RELEASE_NAME, is_api_version};
+use super::names::{self, MAX_RELEASE_NAME};
 use super::objects::{self, ReleaseObjects};
+use super::served_apis::{self, Questions};
 use super::template::{Helm, Request};
 use super::values::{ComposedValues, SecretValues, compose_values};
 use crate::builder::{Applier, Built, Cluster, Input};
@@ -24,14 +25,18 @@ use crate::runtime::cache::Cache;
 use crate::runtime::parallel::parallel_map;
 
 /// Part of each cache key. Change it when the same input renders differently.
-const CACHE_FORMAT: &str = "helm 2";
+const CACHE_FORMAT: &str = "helm 3";
+
+/// How often a release is rendered again because other releases add APIs that its chart asks for.
+const MAX_REPETITIONS: usize = 3;
 
 /// How to render releases.
 pub(crate) struct Settings {
     /// The helm program, or why there is none.
     pub(crate) helm: std::result::Result<Helm, String>,
     pub(crate) charts: Charts,
-    pub(crate) kube_version: String,
+    /// The option that overrides the Kubernetes version of all clusters.
+    pub(crate) kube_version: Option<String>,
     /// API versions that the cluster serves, in addition to those of Kubernetes and of its
     /// CustomResourceDefinitions.
     pub(crate) api_versions: Vec<String>,
@@ -61,6 +66,9 @@ struct Job {
     decoy: Option<Value>,
 }
 
+/// A job with its position among all, and its chart.
+type ReadyJob = (usize, Job, Arc<Tree>);
+
 impl ReleaseRenderer {
     pub(crate) fn new(settings: Settings) -> Self {
         ReleaseRenderer {
@@ -69,8 +77,18 @@ impl ReleaseRenderer {
         }
     }
 
+    pub(crate) fn kube_version(&self) -> Option<&str> {
+        self.settings.kube_version.as_deref()
+    }
+
     /// Renders the releases of built clusters, and adds the results to `Cluster::releases`.
-    pub(crate) fn render(&self, clusters: &mut [Cluster], input: &Input<'_>) {
+    /// `kubernetes` returns the version of a cluster.
+    pub(crate) fn render(
+        &self,
+        clusters: &mut [Cluster],
+        input: &Input<'_>,
+        kubernetes: impl Fn(&Cluster) -> String,
+    ) {
         let artifacts = Artifacts::default();
         let mut finished = Vec::new();
         let mut ready = Vec::new();
@@ -86,18 +104,7 @@ impl ReleaseRenderer {
                 Err(error) => finished.push((position, job, Err(error))),
             }
         }
-        let apis: Vec<OnceLock<ClusterApis>> = clusters.iter().map(|_| OnceLock::new()).collect();
-        let progress = Progress::new("releases");
-        progress.add_total(ready.len());
-        let outcomes = parallel_map(&ready, |(_, job, chart)| {
-            let cluster = &clusters[job.cluster];
-            let apis = apis[job.cluster]
-                .get_or_init(|| ClusterApis::new(cluster, &self.settings.api_versions));
-            let outcome = self.render_release(cluster, apis, job, chart, input);
-            progress.increment();
-            outcome
-        });
-        drop(progress);
+        let outcomes = self.render_all(clusters, &ready, input, kubernetes);
         finished.extend(
             ready
                 .into_iter()
@@ -124,10 +131,61 @@ impl ReleaseRenderer {
         }
     }
 
+    /// Renders each release, and then again those that ask for APIs from other releases.
+    fn render_all(
+        &self,
+        clusters: &[Cluster],
+        jobs: &[ReadyJob],
+        input: &Input<'_>,
+        kubernetes: impl Fn(&Cluster) -> String,
+    ) -> Vec<Result<Built>> {
+        if jobs.is_empty() {
+            return Vec::new();
+        }
+        let apis_of =
+            |cluster| ClusterApis::new(cluster, kubernetes(cluster), &self.settings.api_versions);
+        let apis: Vec<ClusterApis> = clusters.iter().map(apis_of).collect();
+        let progress = Progress::new("releases");
+        let render = |indices: &[usize], added: &[BTreeSet<String>]| {
+            progress.add_total(indices.len());
+            parallel_map(indices, |index| {
+                let (_, job, chart) = &jobs[*index];
+                let apis = (&apis[job.cluster], &added[*index]);
+                let outcome = self.render_release(&clusters[job.cluster], apis, job, chart, input);
+                progress.increment();
+                outcome
+            })
+        };
+        let mut added = vec![BTreeSet::new(); jobs.len()];
+        let mut outcomes = render(&(0..jobs.len()).collect::<Vec<_>>(), &added);
+        let questions = parallel_map(jobs, |(_, _, chart)| Questions::of(chart));
+        for _ in 0..MAX_REPETITIONS {
+            let mut stale = Vec::new();
+            for (index, (_, job, _)) in jobs.iter().enumerate() {
+                let mut asked = added_by_releases(jobs, &outcomes, index);
+                asked.retain(|api| {
+                    questions[index].include(api) && !apis[job.cluster].versions.contains(api)
+                });
+                if !asked.is_subset(&added[index]) {
+                    added[index].append(&mut asked);
+                    stale.push(index);
+                }
+            }
+            if stale.is_empty() {
+                break;
+            }
+            for (index, outcome) in stale.iter().zip(render(&stale, &added)) {
+                outcomes[*index] = outcome;
+            }
+        }
+        outcomes
+    }
+
+    /// `added` are the APIs from other releases.
     fn render_release(
         &self,
         cluster: &Cluster,
-        apis: &ClusterApis,
+        (apis, added): (&ClusterApis, &BTreeSet<String>),
         job: &Job,
         chart: &Tree,
         input: &Input<'_>,
@@ -148,6 +206,7 @@ impl ReleaseRenderer {
         let is_secret = values.has_secrets || job.decoy.is_some();
         let namespace = release_namespace(release);
         names::check(&release_name(release), &namespace, job.decoy.is_none())?;
+        let api_versions: Vec<String> = apis.versions.union(added).cloned().collect();
         let render = |values: &ComposedValues,
                       integers: &[_],
                       release: &Object,
@@ -159,8 +218,8 @@ impl ReleaseRenderer {
                 namespace: &namespace,
                 values: &values.values,
                 integers,
-                kube_version: &self.settings.kube_version,
-                api_versions: &apis.versions,
+                kube_version: &apis.kubernetes,
+                api_versions: &api_versions,
                 checks_schema,
             };
             let output = self.template(helm, &request, !is_secret)?;
@@ -259,10 +318,13 @@ impl ReleaseRenderer {
             if let Some(cached) = cache.get(&key) {
                 return Ok(cached.into());
             }
-            let output = helm.template(request).map_err(|error| match error {
-                Error::Helm(message) => message,
-                other => other.to_string(),
-            })?;
+            let chart = &served_apis::hide_defaults(request.chart, request.api_versions.len());
+            let output =
+                helm.template(&Request { chart, ..*request })
+                    .map_err(|error| match error {
+                        Error::Helm(message) => message,
+                        other => other.to_string(),
+                    })?;
             cache.put(&key, &output);
             Ok(output.into())
         });
@@ -362,37 +424,50 @@ fn cache_key(helm: &Helm, request: &Request<'_>) -> Result<String> {
     Ok(hex::encode(hash.finalize()))
 }
 
-/// The APIs that a cluster's CustomResourceDefinitions add.
+/// What a cluster serves without its Helm releases.
 struct ClusterApis {
+    kubernetes: String,
     scopes: Scopes,
     /// Includes those from the settings.
-    versions: Vec<String>,
+    versions: BTreeSet<String>,
 }
 
 impl ClusterApis {
-    fn new(cluster: &Cluster, configured: &[String]) -> Self {
+    fn new(cluster: &Cluster, kubernetes: String, configured: &[String]) -> Self {
         let objects = || cluster.kustomizations.iter().flat_map(Applier::objects);
-        let mut versions: BTreeSet<String> = configured.iter().cloned().collect();
-        for object in
-            objects().filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition"))
-        {
-            let spec = &object.0["spec"];
-            let group = spec["group"].as_str().unwrap_or_default();
-            let kind = spec["names"]["kind"].as_str().unwrap_or_default();
-            for version in spec["versions"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .filter(|version| version["served"] == true)
-            {
-                let version = format!("{group}/{}", version["name"].as_str().unwrap_or_default());
-                let both = [format!("{version}/{kind}"), version];
-                versions.extend(both.into_iter().filter(|version| is_api_version(version)));
-            }
-        }
+        let minor = kubernetes
+            .split(['.', '-', '+'])
+            .nth(1)
+            .and_then(|minor| minor.parse().ok());
+        let mut versions = served_apis::of_new_cluster(minor.unwrap_or(u32::MAX));
+        versions.extend(served_apis::added_by(objects()));
+        versions.extend(configured.iter().cloned());
         ClusterApis {
+            kubernetes,
             scopes: Scopes::from_definitions(objects()),
-            versions: versions.into_iter().collect(),
+            versions,
         }
     }
+}
+
+/// Returns the APIs that releases have added to the cluster when the one at `index` is installed.
+/// Helm installs the `crds` folder of a chart before it renders the templates.
+fn added_by_releases(
+    jobs: &[ReadyJob],
+    outcomes: &[Result<Built>],
+    index: usize,
+) -> BTreeSet<String> {
+    let mut apis = BTreeSet::new();
+    for (other, ((_, job, _), outcome)) in jobs.iter().zip(outcomes).enumerate() {
+        if let Ok(built) = outcome
+            && job.cluster == jobs[index].1.cluster
+        {
+            let is_installed =
+                |object: &&Object| other != index || built.kept.contains(&object.id());
+            apis.extend(served_apis::added_by(
+                built.objects.iter().filter(is_installed),
+            ));
+        }
+    }
+    apis
 }

@@ -34,9 +34,9 @@ pub(crate) type Variables = BTreeMap<String, Variable>;
 #[derive(Default)]
 pub(crate) struct Collected {
     pub(crate) variables: Variables,
-    /// An error for each Secret that the repository does not contain. People and controllers often
-    /// create them in the cluster.
-    pub(crate) unknown_secrets: Vec<Error>,
+    /// An error for each ConfigMap and Secret that the repository does not contain. People, Terraform
+    /// and controllers often create them in the cluster.
+    pub(crate) unknown_objects: Vec<Error>,
 }
 
 /// The data of a cluster's ConfigMaps and Secrets.
@@ -92,9 +92,29 @@ impl ConfigStore {
         self.data.entry(key).or_insert(data);
     }
 
-    /// Whether a controller creates a Secret.
-    pub(crate) fn is_created(&self, namespace: &str, name: &str) -> bool {
-        self.created.contains("Secret", namespace, name)
+    /// Whether a controller creates a ConfigMap or Secret.
+    pub(crate) fn is_created(&self, kind: &str, namespace: &str, name: &str) -> bool {
+        self.created.contains(kind, namespace, name)
+    }
+
+    /// Returns `NAMESPACE/NAME` of a ConfigMap that a reference probably means: one in another
+    /// namespace, with one other letter, or with the hash that kustomize adds.
+    fn find_similar_config_map(&self, namespace: &str, name: &str) -> Option<String> {
+        let has_hash = |other: &str| {
+            other.rsplit_once('-').is_some_and(|(start, hash)| {
+                start == name
+                    && hash.len() == 10
+                    && hash.chars().all(|c| "2456789bcdfghkmt".contains(c))
+            })
+        };
+        let is_similar = |(kind, other_namespace, other): &&(String, String, String)| {
+            kind == "ConfigMap"
+                && (other == name
+                    || (other_namespace == namespace
+                        && (strsim::osa_distance(other, name) == 1 || has_hash(other))))
+        };
+        let (_, namespace, name) = self.data.keys().filter(is_similar).min()?;
+        Some(format!("{namespace}/{name}"))
     }
 
     pub(crate) fn data(&self, kind: &str, namespace: &str, name: &str) -> Option<&Variables> {
@@ -281,7 +301,7 @@ pub(crate) fn collect(
 ) -> Result<Collected> {
     let Collected {
         mut variables,
-        mut unknown_secrets,
+        mut unknown_objects,
     } = Collected::default();
     // The controller removes line feeds, which could break the manifest.
     let one_line = |value: &str| value.replace('\n', "");
@@ -308,19 +328,8 @@ pub(crate) fn collect(
                     },
                 );
             }
-        } else if reference.kind == "Secret" {
-            if !reference.optional || config.is_created(namespace, reference.name) {
-                unknown_secrets.push(Error::UnknownSecret {
-                    namespace: namespace.to_owned(),
-                    name: reference.name.to_owned(),
-                });
-            }
-        } else if !reference.optional {
-            return Err(Error::NoVariables {
-                kind: reference.kind.to_owned(),
-                namespace: namespace.to_owned(),
-                name: reference.name.to_owned(),
-            });
+        } else {
+            unknown_objects.extend(describe_missing(&reference, namespace, config)?);
         }
     }
     for (name, value) in spec["postBuild"]["substitute"]
@@ -338,8 +347,37 @@ pub(crate) fn collect(
     }
     Ok(Collected {
         variables,
-        unknown_secrets,
+        unknown_objects,
     })
+}
+
+/// Says that the variables of an object that the repository lacks are unknown, unless it is
+/// optional and nothing creates it. Fails if the reference looks like a mistake.
+fn describe_missing(
+    reference: &Reference<'_>,
+    namespace: &str,
+    config: &ConfigStore,
+) -> Result<Option<Error>> {
+    let is_created = config.is_created(reference.kind, namespace, reference.name);
+    if reference.optional && !is_created {
+        return Ok(None);
+    }
+    let similar = config.find_similar_config_map(namespace, reference.name);
+    let [kind, namespace, name] = [reference.kind, namespace, reference.name].map(str::to_owned);
+    match similar.filter(|_| kind == "ConfigMap" && !is_created) {
+        Some(similar) => Err(Error::NoVariables {
+            kind,
+            namespace,
+            name,
+            similar,
+        }),
+        None => Ok(Some(Error::UnknownVariables {
+            kind,
+            namespace,
+            name,
+            variables: Vec::new(),
+        })),
+    }
 }
 
 fn to_text(value: &Value) -> String {

@@ -25,6 +25,8 @@ pub struct Tree {
 enum Content {
     Disk(PathBuf),
     Memory(Vec<u8>),
+    /// A symbolic link in a commit.
+    Link,
 }
 
 impl Content {
@@ -34,6 +36,15 @@ impl Content {
         match self {
             Content::Disk(file) => file.symlink_metadata().is_ok_and(|meta| meta.is_file()),
             Content::Memory(_) => true,
+            Content::Link => false,
+        }
+    }
+
+    fn is_link(&self) -> bool {
+        match self {
+            Content::Disk(file) => file.is_symlink(),
+            Content::Memory(_) => false,
+            Content::Link => true,
         }
     }
 }
@@ -138,7 +149,10 @@ impl Tree {
                     .any(|link| format!("{path}/").starts_with(link))
         };
         folders.retain(|folder| !is_behind_link(folder));
+        let outermost = links.iter().map(|link| link.trim_end_matches('/'));
+        let outermost = outermost.filter(|link| !is_behind_link(parent_of(link)));
         let paths = paths.into_iter().filter(|path| !is_behind_link(path));
+        let paths = paths.chain(outermost.map(str::to_owned));
         let files = paths
             .map(|path| (path.clone(), Content::Disk(root.join(path))))
             .collect();
@@ -154,8 +168,12 @@ impl Tree {
     pub(crate) fn from_commit(repository: &Path, commit: &str, folder: &str) -> Result<Self> {
         let git::Commit { files, links } = git::read_commit(repository, commit, folder)?;
         let mut tree = Tree::from_memory(files);
-        for (path, target) in links.into_iter().filter(|(path, _)| is_ignore_file(path)) {
-            tree.follow_link(path, &String::from_utf8_lossy(&target))?;
+        for (path, target) in links {
+            if is_ignore_file(&path) {
+                tree.follow_link(path, &String::from_utf8_lossy(&target))?;
+            } else {
+                tree.insert(path, Content::Link);
+            }
         }
         Ok(tree)
     }
@@ -304,6 +322,28 @@ impl Tree {
         paths
     }
 
+    /// Returns the symbolic links below a folder that no pattern excludes.
+    pub(crate) fn links_below<'t>(&'t self, folder: &'t str) -> impl Iterator<Item = &'t str> {
+        self.files
+            .range(folder.to_owned()..)
+            .take_while(move |(path, _)| path.starts_with(folder))
+            .filter(move |(path, content)| {
+                *path != folder
+                    && is_within(path, folder)
+                    && content.is_link()
+                    && !self.excludes(path)
+            })
+            .map(|(path, _)| path.as_str())
+    }
+
+    /// Returns the symbolic link that a path is, or leads through.
+    pub(crate) fn link_on<'p>(&self, path: &'p str) -> Option<&'p str> {
+        let mut paths = std::iter::successors(Some(path), |path| {
+            (!path.is_empty()).then(|| parent_of(path))
+        });
+        paths.find(|path| self.files.get(*path).is_some_and(Content::is_link))
+    }
+
     /// Returns the content of a file.
     pub fn bytes(&self, path: &str) -> Result<Vec<u8>> {
         match self
@@ -316,7 +356,7 @@ impl Tree {
                 source,
             }),
             Some(Content::Memory(content)) => Ok(content.clone()),
-            None => Err(Error::Read {
+            Some(Content::Link) | None => Err(Error::Read {
                 path: PathBuf::from(path),
                 source: std::io::ErrorKind::NotFound.into(),
             }),

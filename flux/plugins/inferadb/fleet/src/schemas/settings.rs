@@ -70,15 +70,26 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Returns the Kubernetes version of a cluster as `MAJOR.MINOR`. Patch releases do not change
-    /// the API.
-    pub(super) fn kubernetes(&self, cluster: &str) -> String {
+    /// Returns the Kubernetes version of a cluster, with a patch version, as a server reports it.
+    pub(crate) fn kubernetes_release(&self, cluster: &str) -> String {
         let version = self
             .kubernetes
             .get(cluster)
             .or(self.kubernetes.get(DEFAULT))
             .map_or(KUBERNETES_VERSION, String::as_str);
-        version
+        let (numbers, suffix) = version.split_at(version.find(['-', '+']).unwrap_or(version.len()));
+        let patch = if numbers.matches('.').count() == 1 {
+            ".0"
+        } else {
+            ""
+        };
+        format!("{numbers}{patch}{suffix}")
+    }
+
+    /// Returns the Kubernetes version of a cluster as `MAJOR.MINOR`. Patch releases do not change
+    /// the API.
+    pub(super) fn kubernetes(&self, cluster: &str) -> String {
+        self.kubernetes_release(cluster)
             .trim_start_matches('v')
             .split(['.', '-', '+'])
             .take(2)

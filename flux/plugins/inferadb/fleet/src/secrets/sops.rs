@@ -16,7 +16,7 @@ pub(crate) const CIPHERTEXT: &str = "ENC[AES256_GCM,";
 
 /// Has the fingerprint of an object's encrypted numbers and booleans, whose placeholders cannot
 /// contain one.
-const ANNOTATION: &str = "inferadb.com/encrypted-values";
+pub(crate) const ANNOTATION: &str = "inferadb.com/encrypted-values";
 
 fn placeholder(ciphertext: &str) -> String {
     format!(

@@ -182,15 +182,13 @@ fn does_not_blame_the_users_of_a_source_whose_kustomization_fails() {
         ("clusters/one/addons.yaml", &addons),
         (
             "clusters/one/apps.yaml",
-            &format!(
-                "{ROOT}  postBuild: {{substituteFrom: [{{kind: ConfigMap, name: missing}}]}}\n"
-            ),
+            &format!("{ROOT}  postBuild: {{substitute: {{OTHER: a}}}}\n"),
         ),
         ("apps/source.yaml", source),
     ]);
     let ran = repo.run(&["validate"]);
     assert!(
-        ran.out.lines().count() == 1 && ran.out.contains("`flux-system/missing`"),
+        ran.out.lines().count() == 1 && ran.out.contains("URL"),
         "{}",
         ran.out
     );

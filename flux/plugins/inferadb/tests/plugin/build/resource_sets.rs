@@ -196,7 +196,7 @@ fn copies_data_of_other_objects() {
     let ran = repo.run(&["build"]);
     assert!(
         ran.err
-            .contains("ConfigMap `flux-system/copy` in `substituteFrom` does not exist"),
+            .contains("ConfigMap `flux-system/copy` is not in the repository"),
         "{}",
         ran.err
     );

@@ -322,7 +322,8 @@ fn rejects_sources_in_other_namespaces_if_the_cluster_forbids_them() {
         "clusters/one/instance.yaml",
         "apiVersion: apps/v1\nkind: Deployment\n\
          metadata: {name: kustomize-controller, namespace: flux-system}\n\
-         spec: {template: {spec: {containers: [{name: manager, args: [--no-cross-namespace-refs=true]}]}}}\n",
+         spec: {selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, \
+         spec: {containers: [{name: manager, image: a, args: [--no-cross-namespace-refs=true]}]}}}\n",
     );
     assert_eq!(repo.run(&["validate"]).out, finding);
     let release = "---\napiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: blue}\nspec:\n  chart: {spec: {chart: web, version: 1.0.0, sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}\n  interval: 1h\n";

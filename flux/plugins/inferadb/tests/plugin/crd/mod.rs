@@ -314,7 +314,7 @@ fn counts_unsupported_rules_and_reports_them_with_require_schemas() {
         );
         assert!(
             ran.err
-                .contains("; 1 CRD rule not supported: example.com/v1 Widget"),
+                .contains("\n  1 CRD rule not supported: example.com/v1 Widget"),
             "{}",
             ran.err
         );

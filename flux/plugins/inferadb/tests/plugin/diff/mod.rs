@@ -11,6 +11,7 @@ mod pruning;
 pub(crate) mod rejections;
 mod release_guide;
 mod sync;
+mod unapplied;
 
 use crate::repo::{Ran, Repo};
 

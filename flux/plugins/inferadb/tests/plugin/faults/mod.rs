@@ -56,6 +56,8 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
             "--vars",
             "flux/bootstrap.yaml",
         ])
+        // Objects are added to random files, which may come before their namespace.
+        .arg("--skip-rule=order")
         .args(options)
         .current_dir(folder.path())
         .env("KUSTOMIZE", program("kustomize"))

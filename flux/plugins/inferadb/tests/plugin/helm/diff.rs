@@ -82,10 +82,8 @@ fn diff_leaves_out_releases_that_fail_on_one_side() {
     repo.write("charts/web/templates/a.yaml", "{{ fail \"no\" }}\n");
     let ran = run(&repo, &helm, &["diff", "HEAD", "--releases", "auto"]);
     assert_eq!(ran.code, 2);
-    assert_eq!(
-        ran.out,
-        "cluster one\n  ! HelmRelease team/web is not rendered in the new revision; 1 object is not compared\n      changed: charts/web/templates/a.yaml\n"
-    );
+    let expected = "cluster one\n  ! HelmRelease team/web is not rendered in the new revision; 1 object is not compared\n      changed: charts/web/templates/a.yaml\n  note: ";
+    assert!(ran.out.starts_with(expected), "{}", ran.out);
     assert!(
         ran.err.contains(
             "error: one: in the new revision: HelmRelease team/web (apps/web.yaml:1): helm \

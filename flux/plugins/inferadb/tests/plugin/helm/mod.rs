@@ -1,5 +1,6 @@
 //! Rendered Helm releases in `build`, `validate` and `diff`.
 
+pub(crate) mod capabilities;
 mod chart_values;
 mod charts;
 mod diff;

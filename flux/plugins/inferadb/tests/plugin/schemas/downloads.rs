@@ -55,7 +55,7 @@ fn downloads_charts_with_their_definitions_once() {
     fleet.downloads(&[]);
     fleet.validates(
         0,
-        "0 findings, 0 waived; 1 object not fully checked, see `--not-checked`\n",
+        "0 findings, 0 waived\n  1 object not fully checked, see `--not-checked`\n",
     );
     assert_eq!(fleet.registry.take_requests(), Vec::<String>::new());
     fleet
@@ -92,7 +92,7 @@ fn a_chart_from_another_repository_replaces_none_with_its_name() {
     fleet.repo.write("clusters/one/release.yaml", &release);
     fleet.validates(
         0,
-        "0 findings, 0 waived; 1 object not fully checked, see `--not-checked`\n",
+        "0 findings, 0 waived\n  1 object not fully checked, see `--not-checked`\n",
     );
 }
 
@@ -175,7 +175,7 @@ fn a_new_version_never_uses_the_schemas_of_the_old_one() {
     fleet.validates(
         0,
         &format!(
-            "{missing}; run `flux inferadb schemas`; no schema for 1 object: example.com/v1 Widget"
+            "{missing}; run `flux inferadb schemas`\n  no schema for 1 object: example.com/v1 Widget"
         ),
     );
 

@@ -17,9 +17,11 @@ spec:
       containers:
         - name: web
           image: web:1.0.0
-          readinessProbe: {port: 80}
-          livenessProbe: {port: http}
+          readinessProbe: {tcpSocket: {port: 80}}
+          livenessProbe: {tcpSocket: {port: http}}
           memory: 1
+    metadata: {labels: {app: web}}
+  selector: {matchLabels: {app: web}}
 ";
 
 const INSTANCE: &str = "apiVersion: fluxcd.controlplane.io/v1
@@ -91,9 +93,10 @@ impl Fleet {
             container["properties"][probe] = reference("Probe");
         }
         let pod = object(
-            json!({"spec": object(json!({"containers": {"type": "array", "items": reference("Container")}}))}),
+            json!({"metadata": {}, "spec": object(json!({"containers": {"type": "array", "items": reference("Container")}}))}),
         );
-        let spec = object(json!({"replicas": {"type": "integer"}, "template": pod}));
+        let spec =
+            object(json!({"replicas": {"type": "integer"}, "selector": {}, "template": pod}));
         let mut deployment = object(
             json!({"apiVersion": text, "kind": text, "metadata": {"type": "object"}, "spec": spec}),
         );
@@ -102,7 +105,7 @@ impl Fleet {
         let document = json!({"definitions": {
             "Deployment": deployment,
             "Container": container,
-            "Probe": object(json!({"port": reference("IntOrString"), "fallback": reference("Probe")})),
+            "Probe": object(json!({"port": reference("IntOrString"), "tcpSocket": reference("Probe")})),
             "IntOrString": {"type": "string", "format": "int-or-string"},
             "api.resource.Quantity": text,
         }});

@@ -189,6 +189,8 @@ spec:
         - name: tls
           secret:
             secretName: web-tls
+    metadata: {labels: {app: web}}
+  selector: {matchLabels: {app: web}}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -237,6 +239,8 @@ metadata:
   namespace: web
 spec:
   storageClassName: fast
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 1Gi}}
 ";
 
 pub(crate) const KUSTOMIZATION: &str = "resources:
@@ -251,7 +255,7 @@ secretGenerator:
 ";
 
 const SCHEMA: &str = r#"{"type": "object", "properties": {"apiVersion": {}, "kind": {}, "metadata": {}, "spec": {"type": "object",
-    "required": ["template"], "additionalProperties": false, "properties": {"replicas": {"type": "integer"}, "template": {}}}}}"#;
+    "required": ["template"], "additionalProperties": false, "properties": {"replicas": {"type": "integer"}, "selector": {}, "template": {}}}}}"#;
 
 /// A repository with two clusters and no findings.
 pub(crate) fn repo() -> Repo {

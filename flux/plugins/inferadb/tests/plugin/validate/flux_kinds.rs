@@ -239,7 +239,7 @@ fn groups_that_flux_does_not_have_are_findings_unless_the_summary_says_otherwise
     repo.write(".flux-inferadb.yaml", "skip-rules: [schema]\n");
     let ran = repo.run(&["validate"]);
     assert!(
-        ran.err.contains("; `skip-rules` turns off schema"),
+        ran.err.contains("\n  `skip-rules` turns off schema"),
         "{ran:?}"
     );
 }

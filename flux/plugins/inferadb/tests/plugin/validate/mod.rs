@@ -2,16 +2,22 @@
 //! finding, `reports` tests the output.
 
 mod active_regions;
+mod advice;
+mod api_server;
 mod artifacts;
 mod created_objects;
 mod fixture;
 mod flux_kinds;
+#[cfg(unix)]
+mod links;
 mod manifests;
 mod not_checked;
+mod order;
 mod reports;
 mod rules;
 mod settings;
 mod signatures;
+mod unknown_variables;
 mod working_fleets;
 
 use crate::repo::{Ran, Repo};

@@ -22,7 +22,7 @@ fn a_foreign_source_makes_a_missing_dependency_a_warning() {
          flux-system/app: {message} [a]\n"
     );
     assert!(
-        ran.code == 0 && ran.err.contains(&warning) && ran.err.contains("0 waived, 1 warning;"),
+        ran.code == 0 && ran.err.contains(&warning) && ran.err.contains("0 waived, 1 warning\n"),
         "{ran:?}"
     );
     assert!(
@@ -142,7 +142,7 @@ fn lists_each_object_that_was_not_checked() {
     );
     assert!(
         ran.err
-            .ends_with("; 6 objects not fully checked, see `--not-checked`\n"),
+            .ends_with("\n  6 objects not fully checked, see `--not-checked`\n"),
         "{}",
         ran.err
     );
@@ -207,7 +207,8 @@ fn names_kustomizations_that_no_cluster_includes() {
     ] {
         let err = repo.run(options).err;
         assert!(
-            !err.contains("included") && err.contains("; rules that need all clusters not checked"),
+            !err.contains("included")
+                && err.contains("\n  rules that need all clusters not checked"),
             "{err}"
         );
     }

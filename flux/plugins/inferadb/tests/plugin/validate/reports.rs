@@ -12,7 +12,7 @@ fn summarizes_a_valid_repository() {
     assert_eq!((ran.code, ran.out.as_str()), (0, ""), "{}", ran.err);
     assert_eq!(
         ran.err,
-        "44 objects checked: 0 findings, 0 waived; 2 objects not fully checked, see \
+        "44 objects checked: 0 findings, 0 waived\n  2 objects not fully checked, see \
          `--not-checked`\n"
     );
 }
@@ -163,14 +163,14 @@ fn reports_missing_schemas_if_they_are_required() {
     let run = |options: &[&str]| repo.run(&[&["validate"], &OPTIONS[..], options].concat());
     for option in ["--require-schemas", "--strict"] {
         let ran = run(&[option]);
-        let finding = "apps/all.yaml:36: schema-missing: ServiceAccount web/web: no schema for \
+        let finding = "apps/all.yaml:38: schema-missing: ServiceAccount web/web: no schema for \
                        v1 ServiceAccount";
         assert!(ran.code == 1 && ran.out.contains(finding), "{ran:?}");
     }
     for options in [&[][..], &["--strict", "--skip-rule=schema-missing"]] {
         let ran = run(options);
         assert!(
-            ran.code == 0 && ran.err.contains("0 waived; no schema for 32 objects: "),
+            ran.code == 0 && ran.err.contains("0 waived\n  no schema for 32 objects: "),
             "{ran:?}"
         );
     }
@@ -202,13 +202,15 @@ fn escapes_control_characters_and_workflow_commands() {
         "apps/kustomization.yaml",
         &KUSTOMIZATION.replace("all.yaml\n", "all.yaml\n  - evil %1.yaml\n"),
     );
-    let text = validate(&repo, &[]).out;
+    // The name is invalid too.
+    let skip = "--skip-rule=api-server";
+    let text = validate(&repo, &[skip]).out;
     assert!(
         text.starts_with("apps/evil %1.yaml:4: priority-class: Pod web/x\\n::error file=evil::pwned\\u{1b}[31m: PriorityClass"),
         "{text}"
     );
     assert_eq!(text.lines().count(), 1, "{text}");
-    let github = validate(&repo, &["--output", "github"]).out;
+    let github = validate(&repo, &[skip, "--output", "github"]).out;
     assert!(
         github.starts_with(
             "::error file=apps/evil %251.yaml,line=4,title=priority-class::Pod web/x%0A::error file=evil::pwned\\u{1b}[31m: PriorityClass"

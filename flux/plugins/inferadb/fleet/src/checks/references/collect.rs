@@ -6,19 +6,26 @@ use serde_json::Value;
 use super::ReferenceType;
 use crate::kubernetes::object::{FLUX_GENERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
 
-pub(super) struct Reference {
-    pub(super) reference_type: ReferenceType,
-    pub(super) group: String,
-    pub(super) kind: String,
+pub(in crate::checks) struct Reference {
+    pub(in crate::checks) reference_type: ReferenceType,
+    pub(in crate::checks) group: String,
+    pub(in crate::checks) kind: String,
     /// Empty for cluster-scoped objects.
-    pub(super) namespace: String,
-    pub(super) name: String,
+    pub(in crate::checks) namespace: String,
+    pub(in crate::checks) name: String,
     /// The field with the name.
-    pub(super) path: Vec<PathSegment>,
+    pub(in crate::checks) path: Vec<PathSegment>,
+}
+
+impl Reference {
+    pub(in crate::checks) fn is_for_variables(&self) -> bool {
+        self.path
+            .starts_with(&parse_path("spec.postBuild.substituteFrom"))
+    }
 }
 
 /// Returns the references that must name an existing object.
-pub(super) fn collect(object: &Object) -> Vec<Reference> {
+pub(in crate::checks) fn collect(object: &Object) -> Vec<Reference> {
     let mut collector = Collector {
         object,
         references: Vec::new(),

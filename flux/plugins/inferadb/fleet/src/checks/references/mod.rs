@@ -3,13 +3,17 @@
 mod collect;
 mod existing;
 
-use inferadb_go_compat::field_path::parse_path;
+use std::collections::BTreeSet;
+
+use serde_json::Value;
 
 use super::{Checker, Subject, Violation, subjects, unknown_origin};
 use crate::builder::Applier;
 use crate::error::Error;
+use crate::kubernetes::object::Object;
 use crate::secrets::placeholder::PLACEHOLDER;
-use collect::{Reference, collect, other_namespaces};
+use collect::other_namespaces;
+pub(super) use collect::{Reference, collect};
 use existing::ExistingObjects;
 
 /// The type of a reference. Each has a rule of its own.
@@ -64,6 +68,8 @@ fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
     let mut missing = Vec::new();
     for cluster in checker.context.clusters {
         let existing = ExistingObjects::of(cluster, checker.context);
+        // Most Kustomizations of a cluster share their variables, so each object is reported once.
+        let mut missing_variables = BTreeSet::new();
         for subject in subjects(cluster) {
             for (namespace, path) in other_namespaces(subject.object)
                 .into_iter()
@@ -82,10 +88,12 @@ fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
                 .into_iter()
                 .filter(|reference| !reference.name.is_empty())
             {
-                missing.extend(
-                    check(checker, subject, &reference, &existing)
-                        .map(|violation| (reference.reference_type, violation)),
-                );
+                if let Some(violation) = check(checker, subject, &reference, &existing)
+                    && (!reference.is_for_variables()
+                        || missing_variables.insert(violation.message.clone()))
+                {
+                    missing.push((reference.reference_type, violation));
+                }
             }
         }
     }
@@ -137,7 +145,7 @@ fn check<'c>(
         && cluster
             .appliers()
             .flat_map(Applier::gaps)
-            .any(|gap| matches!(gap, Error::UnknownSecret { .. }))
+            .any(Error::is_about_variables)
     {
         checker.not_checked(
             reference_type.rule(),
@@ -145,6 +153,12 @@ fn check<'c>(
             object,
             format!("only the cluster knows the name of a {kind}"),
         );
+        return None;
+    }
+    if *reference_type == ReferenceType::Secret && has_hook_for_secrets(subject.applier, namespace)
+    {
+        let reason = format!("a hook of its chart may create the Secret `{id}`");
+        checker.not_checked(reference_type.rule(), cluster, object, reason);
         return None;
     }
     let message = format!(
@@ -158,6 +172,25 @@ fn check<'c>(
     )
 }
 
+/// Whether a release has a hook that may create Secrets in a namespace, as those that generate the
+/// certificates of webhooks do.
+fn has_hook_for_secrets(applier: &Applier, namespace: &str) -> bool {
+    let allows = |rule: &Value, key: &str, wanted: &str| {
+        let mut values = rule[key].as_array().into_iter().flatten();
+        values.any(|value| value == wanted || value == "*")
+    };
+    let creates_secrets = |role: &Object| {
+        let mut rules = role.0["rules"].as_array().into_iter().flatten();
+        rules.any(|rule| allows(rule, "resources", "secrets") && allows(rule, "verbs", "create"))
+    };
+    applier.is_release()
+        && applier.objects().iter().any(|object| {
+            object.annotation("helm.sh/hook").is_some()
+                && ["", namespace].contains(&object.namespace())
+                && creates_secrets(object)
+        })
+}
+
 /// Whether the build of a Kustomization has reported that the object is missing, or was given the
 /// variables that it would have.
 fn is_settled_by_build(checker: &Checker<'_>, subject: Subject<'_>, reference: &Reference) -> bool {
@@ -169,9 +202,7 @@ fn is_settled_by_build(checker: &Checker<'_>, subject: Subject<'_>, reference: &
     else {
         return false;
     };
-    let is_for_variables = reference
-        .path
-        .starts_with(&parse_path("spec.postBuild.substituteFrom"));
+    let is_for_variables = reference.is_for_variables();
     match &applier.outcome {
         Ok(built) => {
             is_for_variables

@@ -10,9 +10,29 @@ use serde_json::Value;
 const MAX_LISTED_VALUES: usize = 12;
 
 /// Returns the paths and messages of all mismatches, sorted.
-pub(super) fn schema_errors(schema: &Validator, value: &Value) -> Vec<(String, String)> {
+///
+/// The API server does not use the schemas of its own kinds, and accepts some objects that lack a
+/// required field, or have a null or an empty string. If `is_built_in`, these mismatches are left
+/// to the rule `api-server`.
+pub(super) fn schema_errors(
+    schema: &Validator,
+    value: &Value,
+    is_built_in: bool,
+) -> Vec<(String, String)> {
+    let is_left_out = |error: &ValidationError<'_>| {
+        is_built_in
+            && (error.instance().is_null()
+                || matches!(
+                    error.kind(),
+                    ValidationErrorKind::Required { .. } | ValidationErrorKind::Enum { .. }
+                ))
+    };
     let error = |error: ValidationError<'_>| (error.instance_path().to_string(), describe(&error));
-    let mut errors: Vec<(String, String)> = schema.iter_errors(value).map(error).collect();
+    let mut errors: Vec<(String, String)> = schema
+        .iter_errors(value)
+        .filter(|error| !is_left_out(error))
+        .map(error)
+        .collect();
     errors.sort();
     errors
 }

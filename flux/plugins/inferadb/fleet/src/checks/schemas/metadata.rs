@@ -4,7 +4,7 @@
 use inferadb_go_compat::field_path::PathSegment;
 use serde_json::Value;
 
-use crate::checks::{Checker, Subject, Violation};
+use crate::kubernetes::object::Object;
 
 const FIELDS: [&str; 2] = ["annotations", "labels"];
 
@@ -15,18 +15,18 @@ pub(super) fn is_checked_here(pointer: &str) -> bool {
         .any(|field| pointer.starts_with(&format!("/metadata/{field}")))
 }
 
-pub(super) fn check<'c>(checker: &Checker<'c>, subject: Subject<'c>) -> Vec<Violation<'c>> {
+/// Returns the invalid fields, each with a message.
+pub(super) fn check(object: &Object) -> Vec<(Vec<PathSegment>, String)> {
     let mut violations = Vec::new();
     for field in FIELDS {
-        let value = &subject.object.0["metadata"][field];
+        let value = &object.0["metadata"][field];
         let path = [
             PathSegment::Key("metadata".to_owned()),
             PathSegment::Key(field.to_owned()),
         ];
         if !value.is_null() && !value.is_object() {
-            violations.push(checker.violation(
-                subject,
-                &path,
+            violations.push((
+                path.to_vec(),
                 format!("`metadata.{field}` must be a mapping"),
             ));
         }
@@ -45,7 +45,7 @@ pub(super) fn check<'c>(checker: &Checker<'c>, subject: Subject<'c>) -> Vec<Viol
                  value. If it comes from a variable, quote the value of the variable twice, as in \
                  `NAME: '\"VALUE\"'`."
             );
-            violations.push(checker.violation(subject, &path, message));
+            violations.push((path, message));
         }
     }
     violations

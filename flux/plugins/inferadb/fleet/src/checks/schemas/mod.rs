@@ -1,6 +1,7 @@
-//! Rules `schema`, `crd-rule` and `schema-missing`. If the CustomResourceDefinition of an object is
-//! available, it is used instead of a JSON schema, as the API server uses it too.
+//! Rules `schema`, `api-server`, `crd-rule` and `schema-missing`. If the CustomResourceDefinition
+//! of an object is available, it is used instead of a JSON schema, as the API server uses it too.
 
+mod api_server;
 mod files;
 mod flux_fields;
 mod messages;
@@ -10,6 +11,7 @@ mod tolerated;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use inferadb_go_compat::built_in;
 use inferadb_go_compat::crd::{self, Version};
 use inferadb_go_compat::field_path::{PathSegment, format_path, parse_path};
 use jsonschema::Validator;
@@ -36,10 +38,11 @@ impl ClusterSchemas {
     }
 }
 
-/// The violations of the three rules, found in one pass.
+/// The violations of these rules, found in one pass.
 #[derive(Default)]
 pub(super) struct Results<'c> {
     invalid_objects: Vec<Violation<'c>>,
+    refused_objects: Vec<Violation<'c>>,
     broken_crd_rules: Vec<Violation<'c>>,
     missing_schemas: Vec<Violation<'c>>,
     /// Kinds without a schema, with the number of their objects.
@@ -58,6 +61,10 @@ pub(super) fn find_invalid_objects<'c>(checker: &Checker<'c>) -> Vec<Violation<'
     checker.schema_results().invalid_objects.clone()
 }
 
+pub(super) fn find_refused_objects<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
+    checker.schema_results().refused_objects.clone()
+}
+
 pub(super) fn find_broken_crd_rules<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     checker.schema_results().broken_crd_rules.clone()
 }
@@ -71,6 +78,7 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
         checker,
         results: Results::default(),
         valid_custom_resources: Vec::new(),
+        reported: Vec::new(),
     };
     for (cluster, schemas) in checker.context.clusters.iter().zip(checker.context.schemas) {
         let objects = subjects(cluster).map(|subject| subject.object);
@@ -78,10 +86,14 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
             .filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition"))
             .collect();
         for subject in subjects(cluster) {
-            pass.results
-                .invalid_objects
-                .extend(metadata::check(checker, subject));
+            for (path, message) in metadata::check(subject.object) {
+                pass.report(subject, &path, message);
+            }
             pass.check_object(subject, schemas, &definitions);
+            let reported = std::mem::take(&mut pass.reported);
+            pass.results
+                .refused_objects
+                .extend(api_server::check(checker, subject, &reported));
         }
     }
     pass.evaluate_crd_rules();
@@ -92,6 +104,8 @@ struct Pass<'p, 'c> {
     checker: &'p Checker<'c>,
     results: Results<'c>,
     valid_custom_resources: Vec<CustomResource<'c>>,
+    /// The fields of the current object that the rule `schema` reports.
+    reported: Vec<Vec<PathSegment>>,
 }
 
 /// A custom resource that matches the schema of its definition.
@@ -172,6 +186,7 @@ impl<'c> Pass<'_, 'c> {
     }
 
     fn report(&mut self, subject: Subject<'c>, path: &[PathSegment], message: String) {
+        self.reported.push(path.to_vec());
         self.results
             .invalid_objects
             .push(self.checker.violation(subject, path, message));
@@ -262,7 +277,7 @@ impl<'c> Pass<'_, 'c> {
     }
 
     fn matches_schema(&mut self, subject: Subject<'c>, schema: &Validator, object: &Value) -> bool {
-        let mut errors = messages::schema_errors(schema, object);
+        let mut errors = messages::schema_errors(schema, object, built_in::is_covered(object));
         errors.retain(|(pointer, _)| {
             !metadata::is_checked_here(pointer) && !self.tolerates(subject, pointer)
         });

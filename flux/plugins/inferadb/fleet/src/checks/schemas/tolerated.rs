@@ -14,13 +14,21 @@ pub(super) fn is_tolerated(object: &Object, pointer: &str) -> bool {
     let Some(value) = object.0.pointer(pointer) else {
         return false;
     };
-    let parent = pointer.rsplit('/').nth(1).unwrap_or_default();
-    // Kubernetes reads a number as a quantity.
-    (value.is_number() && matches!(parent, "limits" | "requests"))
+    // Kubernetes reads a number as a quantity, but some schemas allow only strings.
+    (value.is_number() && is_quantity(pointer))
         || (object.group() == "notification.toolkit.fluxcd.io"
             && value
                 .as_str()
                 .is_some_and(|kind| KINDS_OF_FLUX_OPERATOR.contains(&kind)))
+}
+
+fn is_quantity(pointer: &str) -> bool {
+    matches!(
+        pointer.rsplit('/').take(2).collect::<Vec<_>>()[..],
+        [_, "limits" | "overhead" | "requests"]
+            | ["averageValue" | "divisor" | "sizeLimit" | "tolerance", _]
+            | ["value", "target"]
+    )
 }
 
 /// Whether a value contains something that only the cluster knows. Some clusters substitute

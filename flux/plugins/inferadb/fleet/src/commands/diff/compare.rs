@@ -85,6 +85,7 @@ impl Comparison<'_> {
             changes
                 .notes
                 .extend(guarded.filter_map(|setting| setting.check(before, after)));
+            changes.notes.extend(super::unapplied::notes(before, after));
             self.add_resumed(&mut changes);
             self.add_redirection(&mut changes);
             self.add_conflicts(&mut changes);

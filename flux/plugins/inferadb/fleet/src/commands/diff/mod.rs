@@ -17,6 +17,7 @@ mod network;
 mod object_diff;
 mod rejections;
 mod side;
+mod unapplied;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -129,6 +130,7 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
         notes: Vec::new(),
     };
     inputs.finish(&mut report);
+    report.notes.extend(unapplied::new_links(&old, &new));
     inputs::add_submodules(
         &builder.repository,
         (&args.old, args.new.as_deref()),

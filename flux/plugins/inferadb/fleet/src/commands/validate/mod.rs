@@ -2,9 +2,10 @@
 
 mod report;
 mod schemas;
+mod summary;
 
 use inferadb_terminal::Status;
-use inferadb_terminal::output::{escape_line, has_colors, print, print_message, print_warning};
+use inferadb_terminal::output::{has_colors, print, print_message, print_warning};
 
 use super::fleet_builder::{FleetBuilder, print_skipped};
 use super::releases;
@@ -90,11 +91,11 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
     print_skipped(&clusters);
     report::warnings(&report).for_each(|warning| print_warning(&warning));
     let turned_off = rules.turned_off(&args.skip_rule);
-    print_message(&escape_line(&report::summary(
+    print_message(&summary::format(
         &report,
         schemas.missing.as_deref(),
         &turned_off,
-    )));
+    ));
     if let Some(missing) = schemas
         .missing
         .filter(|_| rules.requires_schemas(args.require_schemas))

@@ -1,9 +1,7 @@
 //! Formats findings.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use inferadb_terminal::output;
 use inferadb_terminal::output::{escape_line, escape_lines};
 use serde_json::{Value, json};
 
@@ -115,86 +113,6 @@ fn clusters(finding: &Finding) -> String {
     } else {
         format!(" [{}]", finding.clusters.join(", "))
     }
-}
-
-/// Summarizes the report in one line, with everything that was not checked.
-pub(super) fn summary(
-    report: &Report,
-    missing_schemas: Option<&str>,
-    turned_off: &[&str],
-) -> String {
-    let mut out = format!(
-        "{} checked: {}, {} waived",
-        output::count(report.objects, "object"),
-        output::count(report.findings.len(), "finding"),
-        report.waived.len()
-    );
-    if !report.warnings.is_empty() {
-        let _ = write!(out, ", {}", output::count(report.warnings.len(), "warning"));
-    }
-    if !turned_off.is_empty() {
-        let _ = write!(out, "; `skip-rules` turns off {}", turned_off.join(", "));
-    }
-    if let Some(missing) = missing_schemas {
-        let _ = write!(out, "; {missing}");
-    }
-    if !report.kinds_without_schema.is_empty() {
-        let objects = report.kinds_without_schema.values().sum();
-        let _ = write!(
-            out,
-            "; no schema for {}: {}",
-            output::count(objects, "object"),
-            keys(&report.kinds_without_schema)
-        );
-    }
-    if !report.unsupported_crd_rules.is_empty() {
-        let rules = report
-            .unsupported_crd_rules
-            .values()
-            .map(BTreeSet::len)
-            .sum();
-        let _ = write!(
-            out,
-            "; {} not supported: {}",
-            output::count(rules, "CRD rule"),
-            keys(&report.unsupported_crd_rules)
-        );
-    }
-    if !report.unavailable_charts.is_empty() {
-        let _ = write!(
-            out,
-            "; charts not available: {}; add them with `flux inferadb schemas` or \
-             `--chart-location`",
-            keys(&report.unavailable_charts)
-        );
-    }
-    if !report.has_all_clusters {
-        out.push_str("; rules that need all clusters not checked");
-    }
-    let partly: BTreeSet<(&String, &String)> = report
-        .not_checked
-        .iter()
-        .flat_map(|one| {
-            one.clusters
-                .iter()
-                .map(move |cluster| (cluster, &one.object))
-        })
-        .collect();
-    if !partly.is_empty() {
-        let _ = write!(
-            out,
-            "; {} not fully checked, see `--not-checked`",
-            output::count(partly.len(), "object")
-        );
-    }
-    out
-}
-
-fn keys<V>(map: &BTreeMap<String, V>) -> String {
-    map.keys()
-        .map(String::as_str)
-        .collect::<Vec<_>>()
-        .join(", ")
 }
 
 pub(super) fn json(report: &Report) -> String {

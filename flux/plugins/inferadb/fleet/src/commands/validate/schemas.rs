@@ -47,7 +47,7 @@ pub(super) fn find(
     let missing = if !missing.is_empty() {
         Some(format!(
             "the schemas of {} are not downloaded",
-            Vec::from_iter(missing).join(", ")
+            super::summary::some_of(&missing)
         ))
     } else if schemas.iter().all(|schemas| schemas.is_empty()) {
         Some("schemas not checked, as none are available".to_owned())

@@ -114,14 +114,27 @@ impl Artifact {
             .find(overlaps)
             .map(not_included)
             .or_else(|| is_sparse.then(|| Error::Sparse(path.to_owned())))
+            .or_else(|| Some(Error::Link(self.tree.link_on(path)?.to_owned())))
     }
 
     fn explain(&self, error: Error) -> Error {
         let explained = match &error {
             Error::NoPath { path, .. } => self.explain_missing(&join_secure(path)),
             Error::NoFile {
-                path, reference, ..
-            } => join(parent_of(path), reference).and_then(|path| self.explain_missing(&path)),
+                path,
+                line,
+                reference,
+            } => {
+                match join(parent_of(path), reference).and_then(|path| self.explain_missing(&path))
+                {
+                    Some(link @ Error::Link(_)) => Some(Error::KustomizeAt {
+                        path: path.clone(),
+                        line: *line,
+                        message: link.to_string(),
+                    }),
+                    other => other,
+                }
+            }
             // Components of the Flux Kustomization are in no file.
             Error::Kustomize(message) => self
                 .unavailable()

@@ -11,6 +11,7 @@ mod dry_run;
 mod faults;
 mod image_policies;
 mod immutable_fields;
+mod mutations;
 mod objects;
 mod pod_security;
 mod pod_templates;

@@ -2,6 +2,7 @@
 //! `pkg/apis/*/validation` of Kubernetes 1.36. The test `immutable_fields` compares them with a
 //! real API server.
 
+use inferadb_go_compat::built_in::parse_quantity;
 use inferadb_go_compat::field_path::{parse_path, value_at};
 use serde_json::{Value, json};
 
@@ -16,6 +17,7 @@ const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
         &[
             "spec.accessModes",
             "spec.selector",
+            "spec.resources.limits",
             "spec.volumeMode=Filesystem",
             "spec.dataSource",
             "spec.dataSourceRef",
@@ -43,11 +45,7 @@ const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
     (
         "apps",
         &["StatefulSet"],
-        &[
-            "spec.serviceName",
-            "spec.podManagementPolicy=OrderedReady",
-            "spec.volumeClaimTemplates",
-        ],
+        &["spec.serviceName", "spec.podManagementPolicy=OrderedReady"],
     ),
     (
         "batch",
@@ -114,7 +112,19 @@ const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
 ];
 
 /// Defaults that manifests often state in some revisions only, wherever the field is.
-const DEFAULTS: [(&str, &str); 8] = [
+const DEFAULTS: [(&str, &str); 20] = [
+    ("enableServiceLinks", "true"),
+    ("hostIPC", "false"),
+    ("hostNetwork", "false"),
+    ("hostPID", "false"),
+    ("imagePullPolicy", "IfNotPresent"),
+    ("preemptionPolicy", "PreemptLowerPriority"),
+    ("readOnly", "false"),
+    ("restartPolicy", "Always"),
+    ("stdin", "false"),
+    ("stdinOnce", "false"),
+    ("terminationGracePeriodSeconds", "30"),
+    ("tty", "false"),
     ("volumeMode", "Filesystem"),
     ("kind", "PersistentVolumeClaim"),
     ("apiVersion", "v1"),
@@ -155,7 +165,7 @@ impl Update<'_> {
     }
 
     fn changes(&self, path: &str, default: &str) -> bool {
-        let default = serde_json::from_str(default).unwrap_or_else(|_| json!(default));
+        let default = parse_default(default);
         let [old, new] = self
             .values(path)
             .map(|value| normalize(value).unwrap_or_else(|| default.clone()));
@@ -215,9 +225,14 @@ impl Update<'_> {
     fn special_case(&self) -> Option<&'static str> {
         match (self.new.group(), self.new.kind()) {
             ("", "PersistentVolumeClaim") => {
-                let [old, new] = self.values("spec.resources.requests.storage").map(quantity);
+                let [old, new] = self
+                    .values("spec.resources.requests.storage")
+                    .map(parse_quantity);
                 (new? < old?).then_some("spec.resources.requests.storage cannot shrink")
             }
+            ("apps", "StatefulSet") => self
+                .changes_besides("spec.volumeClaimTemplates", &["apiVersion", "kind"])
+                .then_some("spec.volumeClaimTemplates is immutable"),
             ("", "Pod") => {
                 let mutable = [
                     "image",
@@ -252,6 +267,11 @@ impl Update<'_> {
     }
 }
 
+/// Reads JSON, or a string without quotes.
+fn parse_default(text: &str) -> Value {
+    serde_json::from_str(text).unwrap_or_else(|_| json!(text))
+}
+
 /// Returns a value without empty parts and defaults, or nothing if it is empty.
 fn normalize(value: &Value) -> Option<Value> {
     without(value, &[])
@@ -272,12 +292,12 @@ fn without(value: &Value, left_out: &[&str]) -> Option<Value> {
             let is_default = |key: &str, value: &Value| {
                 DEFAULTS
                     .iter()
-                    .any(|(name, default)| *name == key && value == default)
+                    .any(|(name, default)| *name == key && *value == parse_default(default))
             };
             let kept = map.iter().filter(|(key, value)| {
                 !left_out.contains(&key.as_str()) && !is_default(key, value)
             });
-            let field = |(key, value): (&String, &Value)| match quantity(value)
+            let field = |(key, value): (&String, &Value)| match parse_quantity(value)
                 .filter(|_| key == "storage")
             {
                 Some(bytes) => Some((key.clone(), json!(bytes))),
@@ -288,21 +308,4 @@ fn without(value: &Value, left_out: &[&str]) -> Option<Value> {
         }
         other => Some(other.clone()),
     }
-}
-
-/// Parses a size such as `10Gi`.
-fn quantity(value: &Value) -> Option<f64> {
-    let Some(text) = value.as_str() else {
-        return value.as_f64();
-    };
-    let (text, base) = text
-        .strip_suffix('i')
-        .map_or((text, 1000_f64), |text| (text, 1024.0));
-    let mut units = [&['k', 'K'][..], &['M'], &['G'], &['T'], &['P'], &['E']]
-        .into_iter()
-        .zip(1..);
-    let (number, power) = units
-        .find_map(|(unit, power)| Some((text.strip_suffix(unit)?, power)))
-        .unwrap_or((text, 0));
-    Some(number.parse::<f64>().ok()? * base.powi(power))
 }

@@ -1,0 +1,79 @@
+//! Rule `api-server`: what the API server checks besides a schema. It needs no downloads.
+
+use inferadb_go_compat::built_in::{self, Condition, Refusal};
+use inferadb_go_compat::field_path::{PathSegment, parse_path, value_at};
+
+use super::messages::field_name;
+use super::tolerated;
+use crate::checks::{Checker, Subject, Violation};
+use crate::render::resource_set::copy_source;
+use crate::secrets::sops;
+
+const RULE: &str = "api-server";
+
+/// Checks an object, except for the fields in `reported`, which already have a finding.
+pub(super) fn check<'c>(
+    checker: &Checker<'c>,
+    subject: Subject<'c>,
+    reported: &[Vec<PathSegment>],
+) -> Vec<Violation<'c>> {
+    let Subject {
+        cluster,
+        applier,
+        object,
+    } = subject;
+    let minor = checker.context.settings.kubernetes_minor(&cluster.name);
+    let is_strict = checker.context.rules.is_strict;
+    let doubt = (minor > built_in::MINOR).then_some(
+        "The cluster has a newer Kubernetes than this plugin knows, which may accept it.",
+    );
+    // Flux documents this for changes to objects that something else has installed.
+    let is_patch = object.has_flux_setting("ssa", "merge");
+    // Flux Operator adds the keys that the type of a Secret requires.
+    let is_copy = copy_source(object).is_some();
+    // Encrypted numbers and booleans look like any other.
+    let has_unknown_numbers = object.annotation(sops::ANNOTATION).is_some();
+    let refusals = built_in::validate(&object.0, minor, &|value| {
+        tolerated::is_unknown(value, is_strict)
+    });
+    let mut violations = Vec::new();
+    for Refusal {
+        path,
+        message,
+        condition,
+    } in refusals
+    {
+        if reported.iter().any(|field| path.starts_with(field)) {
+            continue;
+        }
+        let field = field_name(&path);
+        if condition == Condition::Unknown
+            || has_unknown_numbers
+            || (is_copy && path == parse_path("type"))
+        {
+            let reason = format!("only the cluster knows whether {field} is valid");
+            checker.not_checked(RULE, cluster, object, reason);
+            continue;
+        }
+        if is_patch && value_at(&object.0, &path).is_null() {
+            checker.not_checked(
+                RULE,
+                cluster,
+                object,
+                format!("the existing object may have {field}"),
+            );
+            continue;
+        }
+        let violation = checker
+            .violation(subject, &path, format!("{field}: {message}."))
+            .unless(doubt.or(is_patch.then_some("The object that it patches may resolve that.")));
+        // Releases that an older Flux has installed keep using client-side apply.
+        let may_work = condition == Condition::ServerSideApply && applier.is_release();
+        violations.push(if may_work {
+            violation.strict()
+        } else {
+            violation
+        });
+    }
+    violations
+}
