@@ -8,6 +8,7 @@ mod graph;
 mod only;
 mod releases;
 mod schemas;
+mod unknown_variables;
 mod validate;
 mod working_tree;
 

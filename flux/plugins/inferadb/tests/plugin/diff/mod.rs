@@ -14,6 +14,7 @@ pub(crate) mod rejections;
 mod release_guide;
 mod selection;
 mod sync;
+mod unapplied;
 
 use crate::repo::{Ran, Repo};
 

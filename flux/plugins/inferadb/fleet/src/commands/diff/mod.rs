@@ -20,6 +20,7 @@ mod object_diff;
 mod rejections;
 mod selection;
 mod side;
+mod unapplied;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -182,6 +183,7 @@ fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report
         notes: Vec::new(),
     };
     inputs.finish(&mut report);
+    report.notes.extend(unapplied::new_links(&old, &new));
     inputs::add_submodules(
         &builder.repository,
         (&args.old, args.new.as_deref()),
