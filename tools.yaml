@@ -199,6 +199,18 @@ tofu:
     checksums: "tofu_{version}_SHA256SUMS"
   go: { module: tools/tofu, package: github.com/opentofu/opentofu/cmd/tofu }
 
+# A version with resource identity and `terraform query`.
+terraform-query:
+  version: 1.15.5
+  original: terraform
+  release:
+    url: https://releases.hashicorp.com/terraform/{version}/terraform_{version}_{os}_{arch}.zip
+    checksums: "terraform_{version}_SHA256SUMS"
+  conda:
+    package: terraform==1.15.5
+    pins:
+      linux_amd64: { build: h76a2195_0, sha256: d44ba975db5801a2e841c0aebfc1d6743c7010450ab38d196a259102e9cb7c1e }
+
 terraform-provider-aws:
   version: 6.46.0
   release:

@@ -6,8 +6,6 @@ use std::error::Error;
 /// Files in `proto/` to compile, together with their imports.
 const FILES: &[&str] = &[
     "cosi/state.proto",
-    "health.proto",
-    "plugin.proto",
     "talos/cluster.proto",
     "talos/inspect.proto",
     "talos/machine.proto",
@@ -17,14 +15,13 @@ const FILES: &[&str] = &[
     "talos/security.proto",
     "talos/storage.proto",
     "talos/time.proto",
-    "tfplugin5.proto",
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");
     let descriptors = protox::compile(FILES, ["proto"])?;
     tonic_prost_build::configure()
-        // Callers create the transports (Unix sockets, pinned TLS), so `connect` methods are not
+        // Callers create the transports (pinned TLS), so `connect` methods are not
         // needed.
         .build_transport(false)
         .compile_fds(descriptors)?;

@@ -3,24 +3,6 @@
 //! The `.proto` files contain only the messages, fields and methods that this repository uses. They
 //! are compatible with the originals: prost ignores unknown fields.
 
-/// Terraform's plugin protocol, version 5.10.
-#[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
-pub mod tfplugin5 {
-    tonic::include_proto!("tfplugin5");
-}
-
-/// The services that HashiCorp's go-plugin requires of every plugin: broker, controller and stdio.
-#[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
-pub mod plugin {
-    tonic::include_proto!("plugin");
-}
-
-/// The gRPC health checking protocol.
-#[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
-pub mod health {
-    tonic::include_proto!("grpc.health.v1");
-}
-
 /// The Talos API, v1.8 to v1.14. Nodes serve it on port 50000 (apid), and `security` on port 50001
 /// (trustd).
 #[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]

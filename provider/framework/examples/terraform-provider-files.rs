@@ -4,12 +4,11 @@ use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::Duration;
 
 use tf_provider::{
-    ApplyContext, ConfigureContext, DataSource, DefaultTimeouts, Diagnostic, Diagnostics,
+    ApplyContext, BasicResource, ConfigureContext, DataSource, Diagnostic, Diagnostics,
     EphemeralResource, ErasedDataSource, ErasedEphemeralResource, ErasedResource, Lease, Model,
-    OpenResult, PlanContext, Provider, ReadContext, ReadResult, Resource, Timeouts, Value, path,
+    OpenResult, OrDiagnostic, Provider, ReadContext, Timeouts, Value, path,
 };
 use tokio::fs;
 
@@ -74,7 +73,7 @@ struct File {
     content: Value<String>,
     /// Size of the file in bytes.
     #[attr(computed)]
-    size: Value<i64>,
+    size: Value<usize>,
     /// Timeouts of the resource's operations.
     #[block]
     timeouts: Value<Timeouts>,
@@ -92,41 +91,14 @@ fn validate_name(name: &str) -> Result<(), String> {
 
 struct FileResource;
 
-impl Resource for FileResource {
+impl BasicResource for FileResource {
     const NAME: &'static str = "file";
-    const TIMEOUTS: DefaultTimeouts = DefaultTimeouts::all(Duration::from_mins(1));
     type ProviderData = Directory;
     type Model = File;
-    // This resource needs no private data, neither in the state nor in plans.
-    type Private = ();
-    type PlannedPrivate = ();
 
-    fn timeouts(model: &File) -> &Value<Timeouts> {
-        &model.timeouts
-    }
-
-    async fn plan_update(
-        &self,
-        _cx: &PlanContext<Directory>,
-        _private: Option<&()>,
-        prior: &File,
-        _config: &File,
-        plan: &mut File,
-    ) -> Result<(), Diagnostics> {
-        if plan.content != prior.content {
-            plan.size = Value::unknown();
-        }
-        Ok(())
-    }
-
-    async fn create(
-        &self,
-        cx: &ApplyContext<Self>,
-        _planned_private: (),
-        plan: File,
-    ) -> Result<(File, ()), Diagnostics> {
-        let file_path = cx.provider_data.path_of(&plan);
-        if fs::try_exists(&file_path).await.unwrap_or(false) {
+    async fn create(&self, cx: &ApplyContext<Self>, plan: File) -> Result<File, Diagnostics> {
+        let file_path = cx.provider_data.path_of(&plan.name)?;
+        if fs::try_exists(&file_path).await? {
             return Err(Diagnostic::error("The file already exists")
                 .detail(format!(
                     "Choose a different `name`, or delete `{}`.",
@@ -141,71 +113,48 @@ impl Resource for FileResource {
     async fn read(
         &self,
         cx: &ReadContext<Directory>,
-        _private: Option<()>,
         mut state: File,
-    ) -> ReadResult<Self> {
-        let file_path = cx.provider_data.path_of(&state);
-        match fs::read_to_string(&file_path).await {
-            Ok(content) => {
-                state.size = size(&content);
-                state.content = content.into();
-                Ok(Some((state, Some(()))))
-            }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(io_error("Cannot read the file", &error).into()),
-        }
+    ) -> Result<Option<File>, Diagnostics> {
+        let content = match fs::read_to_string(cx.provider_data.path_of(&state.name)?).await {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            result => result.or_diagnostic("Cannot read the file")?,
+        };
+        state.size = content.len().into();
+        state.content = content.into();
+        Ok(Some(state))
     }
 
     async fn update(
         &self,
         cx: &ApplyContext<Self>,
-        _private: Option<()>,
-        _planned_private: (),
         _prior: File,
         plan: File,
-    ) -> Result<(File, ()), Diagnostics> {
+    ) -> Result<File, Diagnostics> {
         cx.provider_data.write(plan).await
     }
 
-    async fn delete(
-        &self,
-        cx: &ApplyContext<Self>,
-        _private: Option<()>,
-        _planned_private: (),
-        prior: File,
-    ) -> Result<(), Diagnostics> {
-        let file_path = cx.provider_data.path_of(&prior);
-        match fs::remove_file(&file_path).await {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(io_error("Cannot delete the file", &error).into())
-            }
+    async fn delete(&self, cx: &ApplyContext<Self>, prior: File) -> Result<(), Diagnostics> {
+        match fs::remove_file(cx.provider_data.path_of(&prior.name)?).await {
             // A file that is already gone counts as deleted.
-            _ => Ok(()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            result => Ok(result.or_diagnostic("Cannot delete the file")?),
         }
     }
 }
 
 impl Directory {
-    fn path_of(&self, file: &File) -> PathBuf {
-        self.0.join(file.name.as_str().unwrap_or_default())
+    fn path_of(&self, name: &Value<String>) -> Result<PathBuf, Diagnostic> {
+        Ok(self.0.join(name.require("name")?))
     }
 
-    async fn write(&self, mut file: File) -> Result<(File, ()), Diagnostics> {
-        let content = file.content.as_str().unwrap_or_default();
-        fs::write(self.path_of(&file), content)
+    async fn write(&self, mut file: File) -> Result<File, Diagnostics> {
+        let content = file.content.require("content")?;
+        fs::write(self.path_of(&file.name)?, content)
             .await
-            .map_err(|error| io_error("Cannot write the file", &error))?;
-        file.size = size(content);
-        Ok((file, ()))
+            .or_diagnostic("Cannot write the file")?;
+        file.size = content.len().into();
+        Ok(file)
     }
-}
-
-fn size(content: &str) -> Value<i64> {
-    i64::try_from(content.len()).ok().into()
-}
-
-fn io_error(summary: &str, error: &io::Error) -> Diagnostic {
-    Diagnostic::error(summary).detail(format!("{error}."))
 }
 
 /// Lists the files in the directory.
@@ -228,12 +177,11 @@ impl DataSource for ListDataSource {
         cx: &ReadContext<Directory>,
         mut config: List,
     ) -> Result<List, Diagnostics> {
-        let cannot_list = |error: io::Error| io_error("Cannot list the directory", &error);
         let mut entries = fs::read_dir(&cx.provider_data.0)
             .await
-            .map_err(cannot_list)?;
+            .or_diagnostic("Cannot list the directory")?;
         let mut names = Vec::new();
-        while let Some(entry) = entries.next_entry().await.map_err(cannot_list)? {
+        while let Some(entry) = entries.next_entry().await? {
             names.push(Value::Known(
                 entry.file_name().to_string_lossy().into_owned(),
             ));
@@ -264,13 +212,9 @@ impl EphemeralResource for SecretResource {
     type Private = ();
 
     async fn open(&self, cx: &ReadContext<Directory>, mut config: Secret) -> OpenResult<Self> {
-        let file_path = cx
-            .provider_data
-            .0
-            .join(config.name.as_str().unwrap_or_default());
-        let content = fs::read_to_string(file_path)
+        let content = fs::read_to_string(cx.provider_data.path_of(&config.name)?)
             .await
-            .map_err(|error| io_error("Cannot read the secret", &error).at(path!("name")))?;
+            .or_diagnostic("Cannot read the secret")?;
         config.content = content.into();
         Ok((config, Lease::default()))
     }

@@ -1,6 +1,7 @@
 //! Errors and warnings that Terraform shows to users.
 
-use std::fmt;
+use std::error::Error;
+use std::{fmt, io};
 
 use crate::path::Path;
 
@@ -42,6 +43,12 @@ impl Diagnostic {
     /// Creates a warning. `summary` is a short phrase without a period.
     pub fn warning(summary: impl Into<String>) -> Self {
         Self::new(Severity::Warning, summary)
+    }
+
+    fn caused_by(summary: impl Into<String>, error: &dyn Error) -> Self {
+        let causes = std::iter::successors(Some(error), |&error| error.source());
+        let causes: Vec<String> = causes.map(ToString::to_string).collect();
+        Self::error(summary).detail(format!("{}.", causes.join(": ").trim_end_matches('.')))
     }
 
     fn new(severity: Severity, summary: impl Into<String>) -> Self {
@@ -230,5 +237,36 @@ impl fmt::Display for Diagnostics {
             write!(f, "{diagnostic}")?;
         }
         Ok(())
+    }
+}
+
+impl From<io::Error> for Diagnostic {
+    fn from(error: io::Error) -> Self {
+        Self::caused_by("An I/O operation failed", &error)
+    }
+}
+
+impl From<io::Error> for Diagnostics {
+    fn from(error: io::Error) -> Self {
+        Diagnostic::from(error).into()
+    }
+}
+
+/// Turns the errors of other libraries into diagnostics.
+///
+/// ```
+/// use tf_provider::OrDiagnostic;
+///
+/// let error = "eighty".parse::<u16>().or_diagnostic("Invalid port").unwrap_err();
+/// assert_eq!(error.to_string(), "Invalid port: invalid digit found in string.");
+/// ```
+pub trait OrDiagnostic<T> {
+    /// Returns an error with this summary. Its detail has the original error and its causes.
+    fn or_diagnostic(self, summary: impl Into<String>) -> Result<T, Diagnostic>;
+}
+
+impl<T, E: Error> OrDiagnostic<T> for Result<T, E> {
+    fn or_diagnostic(self, summary: impl Into<String>) -> Result<T, Diagnostic> {
+        self.map_err(|error| Diagnostic::caused_by(summary, &error))
     }
 }

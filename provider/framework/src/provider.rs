@@ -5,7 +5,10 @@ use std::sync::Arc;
 
 use crate::context::ConfigureContext;
 use crate::diagnostics::Diagnostics;
-use crate::erased::{ErasedDataSource, ErasedEphemeralResource, ErasedResource};
+use crate::erased::function::ErasedFunction;
+use crate::erased::{
+    ErasedDataSource, ErasedEphemeralResource, ErasedListResource, ErasedResource,
+};
 use crate::model::Model;
 
 /// A provider: its configuration, resources, data sources and ephemeral resources. Run it with
@@ -58,6 +61,17 @@ pub trait Provider: Send + Sync + 'static {
     fn data_sources() -> Vec<Box<dyn ErasedDataSource<Self::ProviderData>>> {
         Vec::new()
     }
+
+    /// Returns the list resources. Wrap each in [`list_resource()`](crate::list_resource()).
+    fn list_resources() -> Vec<Box<dyn ErasedListResource<Self::ProviderData>>> {
+        Vec::new()
+    }
+
+    /// Returns the functions. Create each with [`function()`](crate::function()).
+    fn functions() -> Vec<ErasedFunction> {
+        Vec::new()
+    }
+
     /// Returns the ephemeral resources. Wrap each in
     /// [`ephemeral_resource()`](crate::ephemeral_resource()).
     fn ephemeral_resources() -> Vec<Box<dyn ErasedEphemeralResource<Self::ProviderData>>> {

@@ -22,7 +22,11 @@ use crate::value::Value;
 pub type ReadResult<R> =
     Result<Option<(<R as Resource>::Model, Option<<R as Resource>::Private>)>, Diagnostics>;
 
-/// A managed resource. Methods can be `async fn`.
+/// A managed resource with private state. Without one, implement
+/// [`BasicResource`](crate::BasicResource). Methods can be `async fn`.
+///
+/// Write-only attributes have their values in `config` and `plan`, and are null in `prior` and in
+/// a state. The framework removes them from all that a method returns.
 ///
 /// An operation does not need to watch its timeout or the user's interrupt: its future is dropped
 /// in both cases. Call [`ApplyContext::checkpoint`] after each step of a create, update or delete.
@@ -35,7 +39,7 @@ pub trait Resource: Send + Sync + 'static {
     /// and implement [`Resource::upgrade`].
     const SCHEMA_VERSION: i64 = 0;
     /// Timeouts that apply if the configuration does not set its own.
-    const TIMEOUTS: DefaultTimeouts;
+    const TIMEOUTS: DefaultTimeouts = DefaultTimeouts::STANDARD;
     /// Whether the next apply resumes an incomplete create. This only changes the advice after an
     /// interrupt, a panic or a timeout.
     ///
@@ -53,8 +57,10 @@ pub trait Resource: Send + Sync + 'static {
     /// Private data that a plan passes to its apply.
     type PlannedPrivate: Serialize + DeserializeOwned + Default + Send + Sync;
 
-    /// Returns the model's `timeouts` block.
-    fn timeouts(model: &Self::Model) -> &Value<Timeouts>;
+    /// Returns the configured timeouts. Defaults to the model's block `timeouts`, if it has one.
+    fn timeouts(model: &Self::Model) -> &Value<Timeouts> {
+        model.timeouts_block()
+    }
 
     /// Validates attributes that depend on each other. Accept values that are unknown: they are
     /// validated again later.
@@ -74,9 +80,9 @@ pub trait Resource: Send + Sync + 'static {
         async { Ok(Self::PlannedPrivate::default()) }
     }
 
-    /// Modifies the plan for an update. `plan` is the configuration with defaults, and with the
-    /// prior values of computed attributes: set those that will change to unknown. If `plan` equals
-    /// `prior`, there is no update.
+    /// Modifies the plan for an update. `plan` is the configuration with defaults. If that differs
+    /// from `prior`, computed attributes are unknown, except for `stable` ones. Otherwise, all have
+    /// their prior values. If `plan` ends up equal to `prior`, there is no update.
     fn plan_update(
         &self,
         cx: &PlanContext<Self::ProviderData>,
@@ -146,11 +152,13 @@ pub trait Resource: Send + Sync + 'static {
     ) -> impl Future<Output = Result<(Self::Model, Option<Self::Private>), Diagnostics>> + Send
     {
         let _ = (cx, id);
-        async {
-            Err(Diagnostic::error("Import is not supported")
-                .detail("Resources of this type cannot be imported.")
-                .into())
-        }
+        async { Err(import_unsupported()) }
+    }
+
+    /// Returns the ID for an `import` block with `identity`. Only the model's `identity` attributes
+    /// are set. The default requires that there is only one, and that it is the ID.
+    fn import_id(&self, identity: &Self::Model) -> Result<String, Diagnostics> {
+        only_attribute(identity)
     }
 
     /// Upgrades the state from an older [`Resource::SCHEMA_VERSION`]. Returns `None` if `version`
@@ -162,6 +170,29 @@ pub trait Resource: Send + Sync + 'static {
     ) -> Result<Option<serde_json::Map<String, serde_json::Value>>, Diagnostics> {
         let _ = (version, state);
         Ok(None)
+    }
+}
+
+pub(crate) fn import_unsupported() -> Diagnostics {
+    Diagnostic::error("Import is not supported")
+        .detail("Resources of this type cannot be imported.")
+        .into()
+}
+
+/// Returns the value of an identity that consists of one string or number.
+pub(crate) fn only_attribute<M: Model>(identity: &M) -> Result<String, Diagnostics> {
+    let (names, identity) = (M::schema().identity().attributes, identity.to_cty());
+    let values: Vec<&Cty> = names.keys().map(|name| identity.get(name)).collect();
+    match values.as_slice() {
+        [Cty::String(id)] => Ok(id.clone()),
+        [Cty::Number(id)] => Ok(id.to_string()),
+        [Cty::Null] => Err(Diagnostic::error("The identity is null")
+            .detail("Set its attribute in the `import` block.")
+            .into()),
+        _ => Err(Diagnostic::error("Cannot import by identity")
+            .detail("The resource does not implement `import_id`. Set `id` in the `import` block.")
+            .bug()
+            .into()),
     }
 }
 

@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 
 use crate::cty::{Cty, Type};
+use crate::path::Path;
 
 /// The schema of a block: of a resource, data source or provider, or a nested block.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 pub struct Block {
     /// Description in Markdown.
     pub description: String,
@@ -17,7 +18,7 @@ pub struct Block {
 }
 
 /// The schema of an attribute.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct Attribute {
     /// Type of the value.
     pub ty: Type,
@@ -37,10 +38,45 @@ pub struct Attribute {
     pub requires_replace: bool,
     /// Value if the configuration does not set the attribute.
     pub default: Option<Cty>,
+    /// Whether a computed value keeps its prior value in the plan of an update.
+    pub stable: bool,
+    /// Whether the value is in no plan and no state.
+    pub write_only: bool,
+    /// Whether the value is part of the resource's identity.
+    pub identity: bool,
+    /// Whether the configuration can have null elements in lists and sets.
+    pub null_elements: bool,
+    /// Converts a value to the attribute's Rust type and back. Two values mean the same if that
+    /// makes them equal. Returns `None` if the type cannot hold the value.
+    pub normalize: fn(&Cty) -> Option<Cty>,
+}
+
+/// The signature of a function.
+#[derive(Clone, Debug)]
+pub struct Signature {
+    /// Description in Markdown. Its first paragraph is the summary.
+    pub description: String,
+    /// Parameters in their order.
+    pub parameters: Vec<Parameter>,
+}
+
+/// A parameter of a function.
+#[derive(Clone, Debug)]
+pub struct Parameter {
+    /// Name in errors and in the documentation.
+    pub name: &'static str,
+    /// Description in Markdown.
+    pub description: &'static str,
+    /// Type of each argument.
+    pub ty: Type,
+    /// Whether an argument can be null.
+    pub allows_null: bool,
+    /// Whether the parameter takes all remaining arguments.
+    pub is_variadic: bool,
 }
 
 /// The schema of a nested block.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct NestedBlock {
     /// Schema of each block.
     pub block: Block,
@@ -52,6 +88,8 @@ pub struct NestedBlock {
     pub max_items: i64,
     /// Whether adding or removing a block replaces the resource.
     pub requires_replace: bool,
+    /// The attribute that identifies a block in a list or set.
+    pub key: Option<&'static str>,
 }
 
 /// How nested blocks of the same name are collected into a value.
@@ -142,6 +180,16 @@ impl Block {
         Cty::Map(attributes.chain(blocks).collect())
     }
 
+    /// Returns the attributes that form the identity of a resource.
+    pub(crate) fn identity(&self) -> Self {
+        let mut attributes = self.attributes.clone();
+        attributes.retain(|_, attribute| attribute.identity);
+        Self {
+            attributes,
+            ..Self::default()
+        }
+    }
+
     /// Adds the attributes and blocks that `value` lacks, as null or empty collections.
     pub(crate) fn fill_missing(&self, value: Cty) -> Cty {
         let Cty::Map(mut entries) = value else {
@@ -176,6 +224,25 @@ impl Block {
 }
 
 impl NestedBlock {
+    /// Returns the blocks in `value` with their paths. Blocks in a set have the path of the set.
+    pub(crate) fn blocks<'v>(&self, value: &'v Cty, path: &Path) -> Vec<(Path, &'v Cty)> {
+        match (self.nesting, value) {
+            (Nesting::List, Cty::List(blocks)) => (0_usize..)
+                .map(|index| path.clone().element(index))
+                .zip(blocks)
+                .collect(),
+            (Nesting::Set, Cty::List(blocks)) => {
+                blocks.iter().map(|block| (path.clone(), block)).collect()
+            }
+            (Nesting::Map, Cty::Map(blocks)) => blocks
+                .iter()
+                .map(|(label, block)| (path.clone().element(label), block))
+                .collect(),
+            (_, Cty::Map(_)) if *value != self.absent() => vec![(path.clone(), value)],
+            _ => Vec::new(),
+        }
+    }
+
     /// Returns the type of the value that collects all blocks of this name.
     pub fn ty(&self) -> Type {
         let block = self.block.ty();

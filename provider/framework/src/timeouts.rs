@@ -40,6 +40,9 @@ pub struct DefaultTimeouts {
 }
 
 impl DefaultTimeouts {
+    /// 20 minutes for each operation.
+    pub const STANDARD: Self = Self::all(Duration::from_mins(20));
+
     /// Uses the same timeout for all operations.
     pub const fn all(timeout: Duration) -> Self {
         Self {
@@ -132,15 +135,20 @@ pub fn validate_duration(text: &str) -> Result<(), String> {
 /// Parses a duration such as `1h30m`: integers with the units `h`, `m` and `s`, each at most once
 /// and in this order. Returns `None` for zero and for more than a century.
 pub fn parse_duration(text: &str) -> Option<Duration> {
-    let units: Vec<&str> = text
-        .split(|c: char| c.is_ascii_digit())
-        .filter(|unit| !unit.is_empty())
-        .collect();
-    // Their order in the alphabet is also that of their size.
-    let is_simple =
-        units.iter().all(|unit| ["h", "m", "s"].contains(unit)) && units.is_sorted_by(|a, b| a < b);
-    go_duration::parse(text)
-        .filter(|duration| is_simple && !duration.is_zero() && *duration <= MAX_TIMEOUT)
+    let mut rest = text;
+    let mut seconds = 0_u64;
+    for (unit, length) in [('h', 3600), ('m', 60), ('s', 1)] {
+        let Some((digits, after)) = rest.split_once(unit) else {
+            continue;
+        };
+        if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+            return None;
+        }
+        seconds = seconds.checked_add(digits.parse::<u64>().ok()?.checked_mul(length)?)?;
+        rest = after;
+    }
+    Some(Duration::from_secs(seconds))
+        .filter(|duration| rest.is_empty() && !duration.is_zero() && *duration <= MAX_TIMEOUT)
 }
 
 /// Formats a duration for [`parse_duration`].
@@ -193,6 +201,7 @@ mod tests {
             "1h1h",
             "1.5h",
             "-1m",
+            "+1m",
             "1 h",
             "1d",
             "5ms",

@@ -1,11 +1,15 @@
 //! Validates configurations: required values, then the validators of attributes, then those of the
 //! whole block.
 
+use std::collections::BTreeSet;
+
 use crate::cty::{Cty, Type};
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::model::{BlockValue, decode};
 use crate::path::Path;
-use crate::schema::{Block, Nesting};
+use crate::plan::with_defaults;
+use crate::schema::{Attribute, Block, NestedBlock, Nesting};
+use crate::transform::normalized;
 
 /// Decodes a configuration and runs all validators. `validate` is the one of the resource, data
 /// source or provider.
@@ -15,7 +19,7 @@ pub(crate) fn validate_config<M: BlockValue>(
     validate: impl FnOnce(&M, &mut Diagnostics),
 ) -> Diagnostics {
     let mut diagnostics = Diagnostics::new();
-    check_nulls(block, &config, &Path::root(), &mut diagnostics);
+    check_block(block, &config, &Path::root(), &mut diagnostics);
     let model: M = match decode(config) {
         Ok(model) => model,
         Err(errors) => {
@@ -28,62 +32,73 @@ pub(crate) fn validate_config<M: BlockValue>(
     diagnostics
 }
 
-/// Reports required attributes that are null, and null elements of lists and sets. Terraform
-/// accepts both, for example from variables without a value. Null values in maps are not reported.
-fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagnostics) {
+/// Checks what Terraform leaves to providers, in a block and all blocks in it.
+fn check_block(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagnostics) {
     if !matches!(config, Cty::Map(_)) {
         return;
     }
     for (name, attribute) in &block.attributes {
-        let value = config.get(name);
         let path = path.clone().attribute(name);
-        if attribute.required && value.is_null() {
-            diagnostics.push(
-                Diagnostic::error(format!("`{name}` is required"))
-                    .detail(format!(
-                        "`{path}` is null, for example because a variable has no value. Set a \
-                         value."
-                    ))
-                    .at(path),
-            );
-        } else {
-            check_elements(name, &attribute.ty, value, &path, diagnostics);
-        }
+        check_attribute(name, attribute, config.get(name), &path, diagnostics);
     }
     for (name, nested) in &block.blocks {
         let path = path.clone().attribute(name);
-        match (nested.nesting, config.get(name)) {
-            (Nesting::List, Cty::List(blocks)) => {
-                for (index, config) in blocks.iter().enumerate() {
-                    check_nulls(
-                        &nested.block,
-                        config,
-                        &path.clone().element(index),
-                        diagnostics,
-                    );
-                }
-            }
-            // Elements of a set have no path of their own.
-            (Nesting::Set, Cty::List(blocks)) => {
-                for config in blocks {
-                    check_nulls(&nested.block, config, &path, diagnostics);
-                }
-            }
-            (Nesting::Map, Cty::Map(blocks)) => {
-                for (label, config) in blocks {
-                    check_nulls(
-                        &nested.block,
-                        config,
-                        &path.clone().element(label),
-                        diagnostics,
-                    );
-                }
-            }
-            // The configuration omits the block, so its attributes are not required.
-            (Nesting::Group, config) if *config == nested.absent() => {}
-            (_, config) => check_nulls(&nested.block, config, &path, diagnostics),
+        let blocks = nested.blocks(config.get(name), &path);
+        for (path, config) in &blocks {
+            check_block(&nested.block, config, path, diagnostics);
         }
+        diagnostics.extend(find_duplicate(name, nested, &blocks));
     }
+}
+
+/// Terraform accepts null in required attributes and in lists and sets, for example from variables
+/// without a value. Null values in maps are not reported.
+fn check_attribute(
+    name: &str,
+    attribute: &Attribute,
+    value: &Cty,
+    path: &Path,
+    diagnostics: &mut Diagnostics,
+) {
+    if attribute.required && value.is_null() {
+        diagnostics.push(
+            Diagnostic::error(format!("`{name}` is required"))
+                .detail(format!(
+                    "`{path}` is null, for example because a variable has no value. Set a value."
+                ))
+                .at(path.clone()),
+        );
+    }
+    if !attribute.null_elements {
+        check_elements(name, &attribute.ty, value, path, diagnostics);
+    }
+    // An unknown value can turn out to be null.
+    if let Some(advice) = &attribute.deprecated
+        && !value.is_null()
+        && !value.is_unknown()
+    {
+        let warning = Diagnostic::warning(format!("`{name}` is deprecated"));
+        diagnostics.push(warning.detail(advice).at(path.clone()));
+    }
+}
+
+/// Reports blocks with the same key, and blocks that would become one element of a set.
+fn find_duplicate(name: &str, nested: &NestedBlock, blocks: &[(Path, &Cty)]) -> Option<Diagnostic> {
+    let problem = match (nested.key, nested.nesting) {
+        (Some(key), _) => format!("have the same `{key}`"),
+        (None, Nesting::Set) => "are equal once their defaults are applied".to_owned(),
+        (None, _) => return None,
+    };
+    let mut seen = BTreeSet::new();
+    let (path, _) = blocks.iter().find(|(_, config)| {
+        let block = normalized(&nested.block, &with_defaults(&nested.block, config));
+        let identity = nested.key.map_or(&block, |key| block.get(key));
+        identity.is_wholly_known() && !seen.insert(identity.clone())
+    })?;
+    let error = Diagnostic::error(format!("Duplicate `{name}` block")).detail(format!(
+        "Two blocks {problem}. Change or remove one of them."
+    ));
+    Some(error.at(path.clone()))
 }
 
 /// Reports null elements of all lists and sets in `value`, which is the attribute `name` or a part

@@ -84,47 +84,47 @@ pub(crate) struct BackupModel {
 
     /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such
     /// as `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) id: Value<String>,
     /// Random ownership ID. The provider only changes the bucket if it has a tag with this ID.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) ownership_id: Value<String>,
     /// `ready`, or `unfinished` if creation was interrupted.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) status: Value<String>,
     /// Out-of-band changes, which the next apply reverts.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) drift: Value<Vec<Value<String>>>,
     /// Environment that the backup store belongs to.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) environment: Value<String>,
     /// ID of the cloud account.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) account_id: Value<String>,
     /// Name of the bucket.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) bucket: Value<String>,
     /// Host name of the bucket's S3 endpoint.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) host: Value<String>,
     /// Backup URL for FoundationDB:
     /// `blobstore://@HOST/ENVIRONMENT-REGION?bucket=BUCKET&region=PROVIDER_REGION&secure_connection=1`.
     /// FoundationDB reads the credentials for `@HOST` from its blob credentials file
     /// (`FDB_BLOB_CREDENTIALS`). The path is the name of the backup. To store several backups in
     /// one bucket, change the path.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) url: Value<String>,
     /// Name of the replica bucket. Null without a `replica` block.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) replica_bucket: Value<String>,
     /// Role that replicates the objects (its ARN on AWS). Null without a `replica` block.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) replication_role: Value<String>,
     /// Former replica buckets that still exist, as `PROVIDER_REGION/BUCKET`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) former_replicas: Value<Vec<Value<String>>>,
     /// All tags of the bucket, including the provider's `default_tags`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) tags_all: Value<BTreeMap<String, Value<String>>>,
 
     /// Replica of the bucket in a second region. Only objects written after the replica exists are
@@ -144,7 +144,7 @@ pub(crate) struct Replica {
     #[attr(required)]
     pub(crate) provider_region: Value<String>,
     /// Name of the replica bucket. Defaults to the bucket's name with `-replica` at the end.
-    #[attr(optional, computed, validate = validators::bucket)]
+    #[attr(optional, computed, stable, validate = validators::bucket)]
     pub(crate) name: Value<String>,
     /// Another account that owns the replica bucket. Create the bucket there first, with the module
     /// `fdb-backup-replica`: the provider never changes or deletes it. Defaults to a bucket that the

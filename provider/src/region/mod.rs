@@ -24,9 +24,7 @@ mod validators;
 use std::time::Duration;
 
 use clouds::{ResourceKind, shared_read};
-use tf_provider::{
-    ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
-};
+use tf_provider::{ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource};
 
 use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
@@ -51,10 +49,6 @@ impl Resource for RegionResource {
     type Model = RegionModel;
     type Private = ();
     type PlannedPrivate = ReplacementKey;
-
-    fn timeouts(model: &RegionModel) -> &Value<Timeouts> {
-        &model.timeouts
-    }
 
     fn validate(&self, config: &RegionModel, diagnostics: &mut Diagnostics) {
         plan::validate(config, diagnostics);

@@ -32,7 +32,7 @@ pub(crate) struct RegionModel {
     pub(crate) provider_type: Value<String>,
     /// Cloud region, such as `us-east-1`, or one of the provider's names, such as `nyc1`. Defaults
     /// to the one that `name` stands for. A change replaces the resource.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) provider_region: Value<String>,
     /// IPv4 CIDR block of the network, from `/16` to `/23`, such as `10.10.0.0/16`. It must not
     /// overlap other networks of the account in the same cloud region, or the default CIDR blocks
@@ -46,7 +46,7 @@ pub(crate) struct RegionModel {
     /// nodes' private addresses, or the cluster needs `public_endpoint = true`. Defaults to
     /// `public`. You cannot change it on an existing region. Only supported on AWS and Google
     /// Cloud.
-    #[attr(optional, computed, validate = validators::topology)]
+    #[attr(optional, computed, stable, validate = validators::topology)]
     pub(crate) topology: Value<String>,
     /// Whether a private region has one NAT gateway instead of one in each availability zone. This
     /// costs less, but an outage of that zone disconnects all nodes from the internet. Defaults to
@@ -61,11 +61,11 @@ pub(crate) struct RegionModel {
     /// Availability zones to create subnets in, at most 8. Defaults to the first three that offer
     /// the machine types `small`, `medium` and `large`. With a `network` block, do not set it: the
     /// zones are those of its subnets. A change replaces the resource.
-    #[attr(optional, computed, validate = validators::zones)]
+    #[attr(optional, computed, stable, validate = validators::zones)]
     pub(crate) zones: Value<Vec<Value<String>>>,
     /// IPv4 CIDR blocks allowed to reach ports 80 and 443 of the ingress load balancer. Defaults to
     /// `0.0.0.0/0`. Not supported on Docker.
-    #[attr(optional, computed, validate = validators::allowed_cidrs)]
+    #[attr(optional, computed, stable, validate = validators::allowed_cidrs)]
     pub(crate) ingress_allowed_cidrs: Value<Vec<Value<String>>>,
     /// Whether the ingress load balancer sends the address of each client to the nodes, with the
     /// PROXY protocol: version 2 on AWS, and version 1 on other clouds. Your ingress controller
@@ -84,7 +84,7 @@ pub(crate) struct RegionModel {
     pub(crate) ingress_idle_timeout_seconds: Value<i64>,
     /// Host ports for ports `80` and `443` of the ingress load balancer. Defaults to
     /// `{ "80" = 8080, "443" = 8443 }`. Only supported on Docker.
-    #[attr(optional, computed, validate = validators::ports)]
+    #[attr(optional, computed, stable, validate = validators::ports)]
     pub(crate) ports: Value<BTreeMap<String, Value<i64>>>,
     /// Tags for all cloud resources of the region. They override the provider's `default_tags`.
     #[attr(optional, validate = crate::tags::check)]
@@ -92,46 +92,46 @@ pub(crate) struct RegionModel {
 
     /// ID of the region: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as
     /// `production/aws/us-east-1/nyc1`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) id: Value<String>,
     /// Random ownership ID. The provider only changes the region if the network has a tag with this
     /// ID. With a `network` block, the tag is on the security group of the ingress load balancer
     /// instead.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) ownership_id: Value<String>,
     /// `ready`, or `unfinished` if creation was interrupted.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) status: Value<String>,
     /// Out-of-band changes, which the next apply reverts.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) drift: Value<Vec<Value<String>>>,
     /// Environment that the region belongs to.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) environment: Value<String>,
     /// ID of the cloud account.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) account_id: Value<String>,
     /// ID of the network (the VPC on AWS).
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) network_id: Value<String>,
     /// IDs of the subnets by availability zone.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) subnet_ids: Value<BTreeMap<String, Value<String>>>,
     /// IDs of the subnets of a private region that can have public addresses, by availability zone.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) public_subnet_ids: Value<BTreeMap<String, Value<String>>>,
     /// Public addresses of the NAT gateways, from which the nodes of a private region connect to
     /// the internet.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) nat_addresses: Value<Vec<Value<String>>>,
     /// DNS name or IP address of the ingress load balancer.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) ingress_address: Value<String>,
     /// Fully qualified name of the DNS record. Null without a `dns` block.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) fqdn: Value<String>,
     /// All tags of the region's cloud resources, including the provider's `default_tags`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) tags_all: Value<BTreeMap<String, Value<String>>>,
 
     /// Existing network to use instead of a new one. The provider creates load balancers, nodes and
@@ -172,7 +172,7 @@ pub(crate) struct Dns {
     /// Cloud whose DNS service has the zone. Set it to `aws` to use Route 53 for a region on
     /// another cloud. A `PRIMARY` record then requires `health_check`. Defaults to the region's
     /// cloud.
-    #[attr(optional, computed, validate = validators::provider_type)]
+    #[attr(optional, computed, stable, validate = validators::provider_type)]
     pub(crate) provider_type: Value<String>,
     /// Domain of the hosted zone, such as `inferadb.com`. The zone must be public and exist in the
     /// account.

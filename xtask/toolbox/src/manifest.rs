@@ -18,6 +18,8 @@ pub(crate) struct Tool {
     /// What it puts into `.build/bin`, the main program first. Defaults to the name of the tool.
     #[serde(default)]
     pub(crate) programs: Vec<String>,
+    /// The name of its only program in the package, if it is a second version of another tool.
+    pub(crate) original: Option<String>,
     /// The tools that it starts.
     #[serde(default)]
     pub(crate) needs: Vec<String>,

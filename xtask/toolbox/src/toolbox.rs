@@ -137,6 +137,7 @@ impl Toolbox {
         } else {
             self.fill_package(name, tool)?;
             for (program, target) in programs.iter().zip(&targets) {
+                let program = tool.original.as_deref().unwrap_or(program);
                 symlink(search(&self.package(name), program)?, target)?;
             }
         }

@@ -155,15 +155,16 @@ impl ModelField {
                 .then(|| quote!(nested.block.description = ::std::string::String::from(#doc);));
             let min_items = options.min_items.iter();
             let max_items = options.max_items.iter();
+            let key = options.key.iter();
             // Terraform would reject the schema of the whole provider.
-            let check_nesting = (options.min_items.is_some() || options.max_items.is_some()).then(|| {
+            let check_nesting = (options.min_items.is_some() || options.max_items.is_some() || options.key.is_some()).then(|| {
                 quote! {
                     const _: () = ::std::assert!(
                         ::std::matches!(
                             <<#ty as ::tf_provider::__private::BlockField>::Inner as ::tf_provider::__private::BlockValue>::NESTING,
                             ::tf_provider::__private::Nesting::List | ::tf_provider::__private::Nesting::Set
                         ),
-                        "`min_items` and `max_items` need a `Vec` or `Set` of blocks"
+                        "`key`, `min_items` and `max_items` need a `Vec` or `Set` of blocks"
                     );
                 }
             });
@@ -174,14 +175,20 @@ impl ModelField {
                 nested.requires_replace = #requires_replace;
                 #(nested.min_items = #min_items;)*
                 #(nested.max_items = #max_items;)*
+                #(nested.key = ::std::option::Option::Some(#key);)*
                 block.blocks.insert(::std::string::String::from(#name), nested);
             };
         }
         let Options {
             required,
             sensitive,
+            write_only,
+            identity,
+            null_elements,
             ..
         } = *options;
+        // If it became unknown, every update would replace the resource or lose its identity.
+        let stable = options.stable || requires_replace || identity;
         let has_default = options.default.is_some();
         let optional = options.optional || has_default;
         let computed = options.computed || has_default;
@@ -215,8 +222,19 @@ impl ModelField {
                 deprecated: #deprecated,
                 requires_replace: #requires_replace,
                 default,
+                stable: #stable,
+                write_only: #write_only,
+                identity: #identity,
+                null_elements: #null_elements,
+                normalize: <#ty as ::tf_provider::__private::AttributeField>::normalize,
             });
         }
+    }
+
+    /// Returns whether this is the framework's block `timeouts`.
+    pub(crate) fn is_timeouts(&self) -> bool {
+        let ty = &self.ty;
+        self.name == "timeouts" && quote!(#ty).to_string().ends_with(" Timeouts >")
     }
 
     /// Generates the field of a struct expression, decoded with `reader`.
@@ -259,7 +277,7 @@ impl ModelField {
             #(::tf_provider::__private::run_validator(
                 &self.#ident,
                 |value| #validators(value),
-                path.clone().attribute(#name),
+                &path.clone().attribute(#name),
                 diagnostics,
             );)*
             #nested

@@ -30,6 +30,14 @@ fn generate(input: &DeriveInput, fields: &[ModelField], description: &str) -> To
     let read = fields.iter().map(ModelField::read);
     let write = fields.iter().map(ModelField::write);
     let validate = fields.iter().map(ModelField::validate);
+    let names = fields.iter().map(|field| &field.name);
+    let timeouts = fields.iter().any(ModelField::is_timeouts).then(|| {
+        quote! {
+            fn timeouts_block(&self) -> &::tf_provider::Value<::tf_provider::Timeouts> {
+                &self.timeouts
+            }
+        }
+    });
     quote! {
         #[automatically_derived]
         #[allow(clippy::all, clippy::pedantic, unused_variables, unused_mut)]
@@ -71,7 +79,10 @@ fn generate(input: &DeriveInput, fields: &[ModelField], description: &str) -> To
         }
 
         #[automatically_derived]
-        impl ::tf_provider::Model for #ident {}
+        impl ::tf_provider::Model for #ident {
+            const FIELDS: &'static [&'static str] = &[#(#names),*];
+            #timeouts
+        }
     }
 }
 
@@ -142,9 +153,10 @@ mod tests {
                 "add `required`, `optional`, `computed`, `optional, computed` or `default = …`",
                 "`required` cannot be combined with `optional`, `computed` or `default`",
                 "unknown option: expected `required`, `optional`, `computed`, `sensitive`, \
+                 `stable`, `write_only`, `identity`, `null_elements`, \
                  `requires_replace`, `default = …`, `validate = …` or `deprecated = \"…\"`",
-                "unknown option: expected `requires_replace`, `validate = …`, `min_items = …` or \
-                 `max_items = …`",
+                "unknown option: expected `requires_replace`, `validate = …`, `key = \"…\"`, \
+                     `min_items = …` or `max_items = …`",
                 "add either `#[attr(…)]` or `#[block]`",
                 "add a doc comment, which becomes the block's description",
             ]
@@ -166,6 +178,33 @@ mod tests {
             errors(&parse_quote! { #[doc = " Documented."] struct Generic<T> { } }),
             ["type parameters are not supported, because a schema has a fixed type"]
         );
+    }
+
+    #[test]
+    fn rejects_options_that_contradict_each_other() {
+        for (options, start) in [
+            (quote!(optional, stable), "`stable` needs"),
+            (quote!(optional, computed, write_only), "a `write_only`"),
+            (
+                quote!(required, write_only, requires_replace),
+                "a `write_only`",
+            ),
+            (quote!(required, identity), "an `identity`"),
+            (quote!(computed, identity, sensitive), "an `identity`"),
+        ] {
+            let errors = errors(&parse_quote! {
+                #[doc = " Documented."]
+                struct Bad {
+                    #[doc = " Documented."]
+                    #[attr(#options)]
+                    name: Value<String>,
+                }
+            });
+            assert!(
+                matches!(&errors[..], [error] if error.starts_with(start)),
+                "{errors:?}"
+            );
+        }
     }
 
     #[test]

@@ -13,6 +13,11 @@ pub(crate) struct Options {
     pub(crate) computed: bool,
     pub(crate) sensitive: bool,
     pub(crate) requires_replace: bool,
+    pub(crate) stable: bool,
+    pub(crate) write_only: bool,
+    pub(crate) identity: bool,
+    pub(crate) null_elements: bool,
+    pub(crate) key: Option<LitStr>,
     pub(crate) default: Option<Expr>,
     pub(crate) validators: Vec<Path>,
     pub(crate) deprecated: Option<LitStr>,
@@ -56,6 +61,11 @@ impl Options {
             (Kind::Attribute, "optional") => self.optional = true,
             (Kind::Attribute, "computed") => self.computed = true,
             (Kind::Attribute, "sensitive") => self.sensitive = true,
+            (Kind::Attribute, "stable") => self.stable = true,
+            (Kind::Attribute, "write_only") => self.write_only = true,
+            (Kind::Attribute, "identity") => self.identity = true,
+            (Kind::Attribute, "null_elements") => self.null_elements = true,
+            (Kind::Block, "key") => self.key = Some(meta.value()?.parse()?),
             (Kind::Attribute, "default") => self.default = Some(meta.value()?.parse()?),
             (Kind::Attribute, "deprecated") => self.deprecated = Some(meta.value()?.parse()?),
             (Kind::Block, "min_items") => self.min_items = Some(meta.value()?.parse()?),
@@ -65,13 +75,14 @@ impl Options {
             (Kind::Attribute, _) => {
                 return Err(meta.error(
                     "unknown option: expected `required`, `optional`, `computed`, `sensitive`, \
+                     `stable`, `write_only`, `identity`, `null_elements`, \
                      `requires_replace`, `default = …`, `validate = …` or `deprecated = \"…\"`",
                 ));
             }
             (Kind::Block, _) => {
                 return Err(meta.error(
-                    "unknown option: expected `requires_replace`, `validate = …`, `min_items \
-                     = …` or `max_items = …`",
+                    "unknown option: expected `requires_replace`, `validate = …`, `key = \"…\"`, \
+                     `min_items = …` or `max_items = …`",
                 ));
             }
         }
@@ -87,6 +98,27 @@ impl Options {
             errors.at(
                 attribute,
                 "`required` cannot be combined with `optional`, `computed` or `default`",
+            );
+        }
+        let has_default = self.default.is_some();
+        if self.stable && (!self.computed || has_default) {
+            errors.at(attribute, "`stable` needs `computed`, without `default`");
+        }
+        if self.write_only
+            && (self.computed || has_default || self.requires_replace || self.identity)
+        {
+            errors.at(
+                attribute,
+                "a `write_only` value is not stored, so it cannot be combined with `computed`, \
+                 `default`, `requires_replace` or `identity`",
+            );
+        }
+        let can_change = (self.required || self.optional || has_default) && !self.requires_replace;
+        if self.identity && (can_change || self.sensitive) {
+            errors.at(
+                attribute,
+                "an `identity` is public and never changes: it cannot be `sensitive`, and needs \
+                 `requires_replace` unless it is only `computed`",
             );
         }
     }

@@ -128,7 +128,7 @@ impl Violations {
         let config = config.without_refinements();
         let planned = planned.without_refinements();
         let is_set_by_provider = attribute.computed && (config.is_null() || !attribute.optional);
-        if planned == config || is_set_by_provider {
+        if planned == config || is_set_by_provider || attribute.write_only {
             return;
         }
         // Semantic equality: the prior value can stay if it means the same as the configured one.
@@ -318,7 +318,7 @@ fn find_difference<'v>(planned: &'v Cty, state: &'v Cty) -> Option<Vec<&'v str>>
 }
 
 /// Returns whether `state` contains everything that was known in `planned`.
-fn conforms(planned: &Cty, state: &Cty) -> bool {
+pub(crate) fn conforms(planned: &Cty, state: &Cty) -> bool {
     match (planned, state) {
         (Cty::Unknown(refinement), state) => satisfies(state, refinement),
         (Cty::List(planned), Cty::List(state)) => {

@@ -15,6 +15,31 @@ pub(crate) struct Error {
     actual: &'static str,
 }
 
+/// Parses JSON. Numbers that a float may round become strings, which [`decode`] accepts as numbers.
+pub(crate) fn parse(bytes: &[u8]) -> serde_json::Result<Json> {
+    let is_in_number = |byte: &u8| byte.is_ascii_digit() || b"+-.eE".contains(byte);
+    let mut quoted = Vec::with_capacity(bytes.len());
+    let mut is_in_string = false;
+    let mut rest = bytes;
+    while let Some(&first) = rest.first() {
+        let is_number = !is_in_string && (first == b'-' || first.is_ascii_digit());
+        let length = match first {
+            b'\\' => rest.len().min(2),
+            _ if is_number => rest.iter().take_while(|byte| is_in_number(byte)).count(),
+            _ => 1,
+        };
+        let (token, after) = rest.split_at(length);
+        if is_number && length > f64::DIGITS as usize {
+            quoted.extend([b"\"", token, b"\""].concat());
+        } else {
+            quoted.extend(token);
+        }
+        is_in_string ^= first == b'"';
+        rest = after;
+    }
+    serde_json::from_slice(&quoted)
+}
+
 /// Decodes a value of type `ty`. The state can be older than the schema: attributes that are not in
 /// the schema are dropped, and missing ones are null.
 pub(crate) fn decode(json: Json, ty: &Type) -> Result<Cty, Error> {
@@ -104,6 +129,21 @@ fn noun(json: &Json) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_numbers_keep_all_digits_and_strings_stay_as_they_are() {
+        let third = "-0.33333333333333333333333333333333333333";
+        let text = format!(r#"["\"{third}\\", {third}, 7]"#);
+        let ty = Type::Tuple(vec![Type::String, Type::Number, Type::Number]);
+        assert_eq!(
+            decode(parse(text.as_bytes()).unwrap(), &ty).unwrap(),
+            Cty::List(vec![
+                Cty::String(format!("\"{third}\\")),
+                Cty::Number(Number::Decimal(third.to_owned())),
+                Cty::Number(7.into()),
+            ])
+        );
+    }
 
     #[test]
     fn floats_keep_their_last_digit() {

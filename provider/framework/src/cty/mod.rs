@@ -44,9 +44,12 @@ impl Cty {
         Self::Unknown(Refinement::none())
     }
 
-    /// Returns whether the value is not set.
+    /// Returns whether the value is not set. A dynamic value can be null and still have a type.
     pub fn is_null(&self) -> bool {
-        matches!(self, Self::Null)
+        match self {
+            Self::Dynamic(_, value) => value.is_null(),
+            value => matches!(value, Self::Null),
+        }
     }
 
     /// Returns whether the value itself is unknown. A known collection can contain unknown values.
@@ -70,6 +73,14 @@ impl Cty {
         match self {
             Self::Map(entries) => entries.get(name).unwrap_or(&Self::Null),
             _ => &Self::Null,
+        }
+    }
+
+    /// Returns the elements of a list, tuple or set. Other values have none.
+    pub(crate) fn elements(&self) -> &[Self] {
+        match self {
+            Self::List(elements) => elements,
+            _ => &[],
         }
     }
 
@@ -189,6 +200,17 @@ impl Type {
                 }
             }
             _ => None,
+        }
+    }
+
+    /// Returns whether the type is `any`, or has it in a part.
+    pub(crate) fn has_dynamic(&self) -> bool {
+        match self {
+            Self::Bool | Self::Number | Self::String => false,
+            Self::Dynamic => true,
+            Self::List(element) | Self::Set(element) | Self::Map(element) => element.has_dynamic(),
+            Self::Tuple(elements) => elements.iter().any(Self::has_dynamic),
+            Self::Object(attributes) => attributes.values().any(Self::has_dynamic),
         }
     }
 

@@ -1,20 +1,24 @@
 //! Decodes requests for a [`DataSource`], runs it with its timeout, and encodes the result.
 
+use std::sync::Arc;
+
 use futures_util::future::BoxFuture;
 
-use super::{ErasedDataSource, NOTHING_CHANGED, RequestContext};
-use crate::context::{ReadContext, Warnings};
+use super::{ErasedDataSource, RequestContext};
+use crate::context::ReadContext;
 use crate::cty::Cty;
 use crate::data_source::DataSource;
+use crate::definition::{OF_DATA_SOURCES, forbid_meta_arguments};
 use crate::diagnostics::Diagnostics;
-use crate::model::{BlockValue, decode};
-use crate::runner::Runner;
+use crate::model::{BlockValue, Model, decode};
 use crate::schema::Block;
+use crate::transform::keep_spelling;
 use crate::validation::validate_config;
 use crate::{consistency, plan};
 
 /// Wraps a data source for [`Provider::data_sources`](crate::Provider::data_sources).
 pub fn data_source<D: DataSource>(data_source: D) -> Box<dyn ErasedDataSource<D::ProviderData>> {
+    const { forbid_meta_arguments(D::Model::FIELDS, OF_DATA_SOURCES) };
     Box::new(DataSourceAdapter {
         block: D::Model::schema(),
         data_source,
@@ -48,35 +52,16 @@ impl<D: DataSource> ErasedDataSource<D::ProviderData> for DataSourceAdapter<D> {
     ) -> BoxFuture<'_, Result<(Cty, Diagnostics), Diagnostics>> {
         Box::pin(async move {
             let description = format!("Reading the data source `{}`", request_cx.type_name);
-            let runner = Runner {
-                description: &description,
-                advice: NOTHING_CHANGED,
-                timeout_advice: None,
-                timeout: D::TIMEOUT,
-                stop: &request_cx.stop,
-            };
-            let cx = ReadContext {
-                provider_data: request_cx.provider_data,
-                stop: request_cx.stop.clone(),
-                deadline: runner.deadline(),
-                warnings: Warnings::default(),
-            };
             let config = plan::with_defaults(&self.block, &config);
-            let result = runner
-                .run(async {
-                    let state = self.data_source.read(&cx, decode(config)?).await?.to_cty();
-                    consistency::check_known(&self.block, &state)?;
-                    Ok(state)
-                })
-                .await;
-            let mut diagnostics = cx.warnings.take();
-            match result {
-                Ok(state) => Ok((state, diagnostics)),
-                Err(errors) => {
-                    diagnostics.extend(errors);
-                    Err(diagnostics)
-                }
-            }
+            let read = |cx: Arc<ReadContext<_>>| async move {
+                let model = self.data_source.read(&cx, decode(config.clone())?).await?;
+                let state = keep_spelling(&self.block, &config, &model.to_cty());
+                consistency::check_known(&self.block, &state)?;
+                Ok(state)
+            };
+            request_cx
+                .run_read_only(&description, D::TIMEOUT, read)
+                .await
         })
     }
 }

@@ -12,12 +12,14 @@ use super::{
 };
 use crate::context::{ReadContext, Warnings};
 use crate::cty::Cty;
+use crate::definition::{OF_DATA_SOURCES, forbid_meta_arguments};
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::ephemeral_resource::{EphemeralResource, Lease};
-use crate::model::{BlockValue, decode};
+use crate::model::{BlockValue, Model, decode};
 use crate::runner::Runner;
 use crate::schema::Block;
 use crate::timeouts::deadline_after;
+use crate::transform::keep_spelling;
 use crate::validation::validate_config;
 use crate::{consistency, plan, terraform_command};
 
@@ -29,6 +31,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 pub fn ephemeral_resource<R: EphemeralResource>(
     resource: R,
 ) -> Box<dyn ErasedEphemeralResource<R::ProviderData>> {
+    const { forbid_meta_arguments(R::Model::FIELDS, OF_DATA_SOURCES) };
     Box::new(EphemeralResourceAdapter {
         block: R::Model::schema(),
         resource,
@@ -50,11 +53,12 @@ impl<R: EphemeralResource> EphemeralResourceAdapter<R> {
     ) -> OperationResult<(Cty, EncodedLease)> {
         let call = Call::new(request_cx, "Opening", R::TIMEOUT, NOTHING_CHANGED);
         let open = async {
+            let config = plan::with_defaults(&self.block, config);
             let (model, lease) = self
                 .resource
-                .open(&call.cx, decode(plan::with_defaults(&self.block, config))?)
+                .open(&call.cx, decode(config.clone())?)
                 .await?;
-            Ok((model.to_cty(), lease))
+            Ok((keep_spelling(&self.block, &config, &model.to_cty()), lease))
         };
         let ((result, lease), mut diagnostics) = call.run(open).await?;
         let errors = match consistency::check_ephemeral(&self.block, config, &result)

@@ -4,18 +4,22 @@
 
 pub(crate) mod data_source;
 pub(crate) mod ephemeral_resource;
+pub(crate) mod function;
+pub(crate) mod list_resource;
 pub(crate) mod resource;
 
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use futures_util::future::BoxFuture;
 use serde_json::{Map as JsonMap, Value as Json};
 use tokio_util::sync::CancellationToken;
 
+use crate::context::{ReadContext, Warnings};
 use crate::cty::Cty;
 use crate::diagnostics::Diagnostics;
 use crate::path::Path;
+use crate::runner::Runner;
 use crate::schema::Block;
 
 /// Advice in the error message of a read-only operation.
@@ -30,6 +34,39 @@ pub struct RequestContext<P> {
     pub(crate) type_name: String,
     /// [`Provider::DESTROYS_DESPITE_ERRORS`](crate::Provider::DESTROYS_DESPITE_ERRORS).
     pub(crate) destroys_despite_errors: bool,
+}
+
+impl<P> RequestContext<P> {
+    /// Runs an operation that changes nothing, and whose timeout the user cannot set.
+    pub(crate) async fn run_read_only<T, F: Future<Output = Result<T, Diagnostics>>>(
+        self,
+        description: &str,
+        timeout: Duration,
+        operation: impl FnOnce(Arc<ReadContext<P>>) -> F,
+    ) -> OperationResult<T> {
+        let runner = Runner {
+            description,
+            advice: NOTHING_CHANGED,
+            timeout_advice: None,
+            timeout,
+            stop: &self.stop,
+        };
+        let cx = Arc::new(ReadContext {
+            provider_data: self.provider_data,
+            stop: self.stop.clone(),
+            deadline: runner.deadline(),
+            warnings: Warnings::default(),
+        });
+        let result = runner.run(operation(Arc::clone(&cx))).await;
+        let mut diagnostics = cx.warnings.take();
+        match result {
+            Ok(value) => Ok((value, diagnostics)),
+            Err(errors) => {
+                diagnostics.extend(errors);
+                Err(diagnostics)
+            }
+        }
+    }
 }
 
 /// A request to plan a change. `config` is null to plan a destroy.
@@ -52,6 +89,8 @@ pub struct PlanResponse {
 pub struct ApplyRequest {
     pub(crate) prior: Cty,
     pub(crate) planned: Cty,
+    /// The source of the write-only values.
+    pub(crate) config: Cty,
     pub(crate) private: Vec<u8>,
 }
 
@@ -90,6 +129,8 @@ pub trait ErasedResource<P>: Send + Sync {
         state: Cty,
         private: Vec<u8>,
     ) -> BoxFuture<'_, StateResponse>;
+    /// Returns the ID with which the resource with this identity can be imported.
+    fn import_id(&self, identity: Cty) -> Result<String, Diagnostics>;
     /// Imports an existing resource.
     fn import(&self, cx: RequestContext<P>, id: String) -> BoxFuture<'_, StateResponse>;
 }
@@ -105,6 +146,23 @@ pub trait ErasedDataSource<P>: Send + Sync {
     fn validate(&self, config: Cty) -> Diagnostics;
     /// Reads the data source.
     fn read(&self, cx: RequestContext<P>, config: Cty) -> BoxFuture<'_, OperationResult<Cty>>;
+}
+
+/// An object-safe [`ListResource`](crate::ListResource). Create it with
+/// [`list_resource()`](crate::list_resource()).
+pub trait ErasedListResource<P>: Send + Sync {
+    /// Returns [`ListResource::NAME`](crate::ListResource::NAME).
+    fn name(&self) -> &'static str;
+    /// Returns the schema.
+    fn block(&self) -> &Block;
+    /// Validates a configuration.
+    fn validate(&self, config: Cty) -> Diagnostics;
+    /// Returns the IDs of the resources.
+    fn list(
+        &self,
+        cx: RequestContext<P>,
+        config: Cty,
+    ) -> BoxFuture<'_, OperationResult<Vec<String>>>;
 }
 
 /// The [`Lease`](crate::Lease) of an open ephemeral resource.

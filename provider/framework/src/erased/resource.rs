@@ -1,7 +1,7 @@
 //! Decodes requests for a [`Resource`], runs its operations with their timeouts, checks the results
 //! against Terraform's rules, and encodes them.
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -13,13 +13,15 @@ use super::{
 };
 use crate::context::{PlanContext, ReadContext, Warnings, lock};
 use crate::cty::Cty;
+use crate::definition::{OF_RESOURCES, forbid_meta_arguments};
 use crate::diagnostics::{Diagnostic, Diagnostics};
-use crate::model::{BlockValue, decode};
+use crate::model::{BlockValue, Model, decode};
 use crate::path::Path;
 use crate::resource::{ApplyContext, EncodedState, Resource};
 use crate::runner::Runner;
 use crate::schema::Block;
 use crate::timeouts::TimeoutKind;
+use crate::transform::{keep_prior_spelling, keep_spelling, with_write_only, without_write_only};
 use crate::validation::validate_config;
 use crate::value::Value;
 use crate::{consistency, plan, private, terraform_command};
@@ -33,7 +35,31 @@ enum Action {
 }
 
 /// Wraps a resource for [`Provider::resources`](crate::Provider::resources).
+///
+/// A model with the name of a meta-argument does not compile, because users could not set it:
+///
+/// ```compile_fail,E0080
+/// # use tf_provider::*;
+/// /// A pool.
+/// #[derive(Model, Clone, PartialEq)]
+/// struct Pool {
+///     /// Number of nodes.
+///     #[attr(optional)]
+///     count: Value<i64>,
+/// }
+/// # impl BasicResource for Pool {
+/// #     const NAME: &'static str = "pool";
+/// #     type ProviderData = ();
+/// #     type Model = Self;
+/// #     async fn create(&self, _: &ApplyContext<Self>, plan: Self) -> Result<Self, Diagnostics> { Ok(plan) }
+/// #     async fn read(&self, _: &ReadContext<()>, _: Self) -> Result<Option<Self>, Diagnostics> { Ok(None) }
+/// #     async fn update(&self, _: &ApplyContext<Self>, _: Self, plan: Self) -> Result<Self, Diagnostics> { Ok(plan) }
+/// #     async fn delete(&self, _: &ApplyContext<Self>, _: Self) -> Result<(), Diagnostics> { Ok(()) }
+/// # }
+/// # resource(Pool { count: Value::Null });
+/// ```
 pub fn resource<R: Resource>(resource: R) -> Box<dyn ErasedResource<R::ProviderData>> {
+    const { forbid_meta_arguments(R::Model::FIELDS, OF_RESOURCES) };
     let mut block = R::Model::schema();
     R::TIMEOUTS.describe(&mut block);
     Box::new(ResourceAdapter { block, resource })
@@ -94,6 +120,10 @@ impl<R: Resource> ErasedResource<R::ProviderData> for ResourceAdapter<R> {
         private: Vec<u8>,
     ) -> BoxFuture<'_, StateResponse> {
         Box::pin(self.run_read(cx, EncodedState { state, private }))
+    }
+
+    fn import_id(&self, identity: Cty) -> Result<String, Diagnostics> {
+        self.resource.import_id(&decode(identity)?)
     }
 
     fn import(
@@ -193,7 +223,7 @@ impl<R: Resource> ResourceAdapter<R> {
         if config.is_null() {
             return None;
         }
-        let planned = plan::propose(&self.block, prior, config);
+        let planned = without_write_only(&self.block, &plan::propose(&self.block, prior, config));
         let requires_replace = self.requires_replace(cx, prior, &planned);
         let private = private::encode_placeholder(
             &request.private,
@@ -229,7 +259,8 @@ impl<R: Resource> ResourceAdapter<R> {
                 ..PlanResponse::default()
             });
         }
-        let mut plan: R::Model = decode(plan::propose(&self.block, prior, config))?;
+        let proposed = plan::propose(&self.block, prior, config);
+        let mut plan: R::Model = decode(proposed.clone())?;
         let config_model: R::Model = decode(config.clone())?;
         let planned_private = if prior.is_null() {
             self.resource
@@ -247,7 +278,9 @@ impl<R: Resource> ResourceAdapter<R> {
                 )
                 .await?
         };
-        let planned = plan.to_cty();
+        let planned = keep_spelling(&self.block, &proposed, &plan.to_cty());
+        let planned = keep_prior_spelling(&self.block, prior, &planned);
+        let planned = without_write_only(&self.block, &planned);
         consistency::check_plan(&self.block, prior, config, &planned)?;
         let requires_replace = self.requires_replace(cx, prior, &planned);
         Ok(PlanResponse {
@@ -325,13 +358,18 @@ impl<R: Resource> ResourceAdapter<R> {
             warnings: Warnings::default(),
             checkpoint: Mutex::default(),
         };
+        let planned = request.planned.clone();
         let result = runner.run(self.apply_change(&cx, action, request)).await;
         let mut diagnostics = cx.warnings.take();
         let EncodedState { state, private } = result.unwrap_or_else(|errors| {
             diagnostics.extend(errors);
             // Without a checkpoint, return a null state. Terraform then keeps the state and private
             // state that it has.
-            lock(&cx.checkpoint).take().unwrap_or_default()
+            let checkpoint = lock(&cx.checkpoint).take().unwrap_or_default();
+            EncodedState {
+                state: self.stored(&planned, &checkpoint.state),
+                ..checkpoint
+            }
         });
         StateResponse {
             state,
@@ -359,22 +397,18 @@ impl<R: Resource> ResourceAdapter<R> {
                 .into());
         }
         let (prior_private, planned_private) = Self::decode_private(&request.private)?;
-        let ApplyRequest { prior, planned, .. } = request;
+        let ApplyRequest {
+            prior,
+            planned,
+            config,
+            ..
+        } = request;
+        let plan = || decode::<R::Model>(with_write_only(&self.block, &config, &planned));
         let (model, new_private) = match action {
-            Action::Create => {
-                self.resource
-                    .create(cx, planned_private, decode(planned.clone())?)
-                    .await?
-            }
+            Action::Create => self.resource.create(cx, planned_private, plan()?).await?,
             Action::Update => {
                 self.resource
-                    .update(
-                        cx,
-                        prior_private,
-                        planned_private,
-                        decode(prior)?,
-                        decode(planned.clone())?,
-                    )
+                    .update(cx, prior_private, planned_private, decode(prior)?, plan()?)
                     .await?
             }
             Action::Delete => {
@@ -386,7 +420,7 @@ impl<R: Resource> ResourceAdapter<R> {
         };
         // The resource exists even if its state is inconsistent with the plan.
         cx.checkpoint(&model, &new_private);
-        let encoded = self.encode_state(&model, Some(&new_private))?;
+        let encoded = self.encode_state(&planned, &model, Some(&new_private))?;
         consistency::check_apply(&self.block, &planned, &encoded.state)?;
         Ok(encoded)
     }
@@ -419,7 +453,9 @@ impl<R: Resource> ResourceAdapter<R> {
                 let (prior_private, _) = Self::decode_private(&prior.private)?;
                 let prior_model = decode(prior.state.clone())?;
                 match self.resource.read(&cx, prior_private, prior_model).await? {
-                    Some((model, new_private)) => self.encode_state(&model, new_private.as_ref()),
+                    Some((model, new_private)) => {
+                        self.encode_state(&prior.state, &model, new_private.as_ref())
+                    }
                     None => Ok(EncodedState::default()),
                 }
             })
@@ -442,40 +478,29 @@ impl<R: Resource> ResourceAdapter<R> {
         id: String,
     ) -> StateResponse {
         let description = format!("Importing `{}` with the ID `{id}`", request_cx.type_name);
-        let runner = Runner {
-            description: &description,
-            advice: NOTHING_CHANGED,
-            timeout_advice: None,
-            timeout: R::TIMEOUTS.read,
-            stop: &request_cx.stop,
+        let import = |cx: Arc<ReadContext<_>>| async move {
+            let (model, private) = self.resource.import(&cx, &id).await?;
+            self.encode_state(&Cty::Null, &model, private.as_ref())
         };
-        let cx = ReadContext {
-            provider_data: request_cx.provider_data,
-            stop: request_cx.stop.clone(),
-            deadline: runner.deadline(),
-            warnings: Warnings::default(),
-        };
-        let result = runner
-            .run(async {
-                let (model, private) = self.resource.import(&cx, &id).await?;
-                self.encode_state(&model, private.as_ref())
-            })
+        let result = request_cx
+            .run_read_only(&description, R::TIMEOUTS.read, import)
             .await;
-        let mut diagnostics = cx.warnings.take();
-        match result {
-            Ok(EncodedState { state, private }) => StateResponse {
-                state,
-                private,
-                diagnostics,
-            },
-            Err(errors) => {
-                diagnostics.extend(errors);
-                StateResponse {
-                    diagnostics,
-                    ..StateResponse::default()
-                }
-            }
+        let (EncodedState { state, private }, diagnostics) =
+            result.unwrap_or_else(|errors| (EncodedState::default(), errors));
+        StateResponse {
+            state,
+            private,
+            diagnostics,
         }
+    }
+
+    /// Returns the state that Terraform gets. `reference` is the plan or the prior state.
+    fn stored(&self, reference: &Cty, state: &Cty) -> Cty {
+        keep_spelling(
+            &self.block,
+            reference,
+            &without_write_only(&self.block, state),
+        )
     }
 
     fn decode_private(
@@ -488,10 +513,11 @@ impl<R: Resource> ResourceAdapter<R> {
 
     fn encode_state(
         &self,
+        reference: &Cty,
         model: &R::Model,
         private: Option<&R::Private>,
     ) -> Result<EncodedState, Diagnostics> {
-        let state = model.to_cty();
+        let state = self.stored(reference, &model.to_cty());
         consistency::check_known(&self.block, &state)?;
         let private = private::encode_state(private).map_err(|e| unencodable_private(&e))?;
         Ok(EncodedState { state, private })

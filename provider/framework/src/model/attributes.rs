@@ -1,14 +1,23 @@
-//! Attribute types: primitives and collections.
+//! Attribute types: strings, booleans and collections.
 
 use std::collections::BTreeMap;
 
+use unicode_normalization::UnicodeNormalization;
+
 use super::{AttributeField, AttributeValue, wrong_type};
-use crate::cty::number::Number;
 use crate::cty::{Cty, Type};
 use crate::diagnostics::Diagnostic;
 use crate::path::Path;
 use crate::set::Set;
 use crate::value::Value;
+
+/// Returns the text in Unicode's form NFC, to which Terraform converts all strings.
+pub(super) fn composed(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_owned();
+    }
+    text.nfc().collect()
+}
 
 impl AttributeValue for String {
     fn ty() -> Type {
@@ -23,7 +32,7 @@ impl AttributeValue for String {
     }
 
     fn to_cty(&self) -> Cty {
-        Cty::String(self.clone())
+        Cty::String(composed(self))
     }
 }
 
@@ -41,54 +50,6 @@ impl AttributeValue for bool {
 
     fn to_cty(&self) -> Cty {
         Cty::Bool(*self)
-    }
-}
-
-impl AttributeValue for i64 {
-    fn ty() -> Type {
-        Type::Number
-    }
-
-    fn from_cty(value: Cty, path: &Path) -> Result<Self, Diagnostic> {
-        match value {
-            Cty::Number(number) => number.as_i64().ok_or_else(|| {
-                Diagnostic::error(format!("`{path}` is not an integer"))
-                    .detail(format!("Expected a 64-bit integer, got {number}."))
-                    .at(path.clone())
-            }),
-            _ => Err(wrong_type(path, Type::Number.noun())),
-        }
-    }
-
-    fn to_cty(&self) -> Cty {
-        Cty::Number(Number::Integer(*self))
-    }
-}
-
-impl AttributeValue for f64 {
-    fn ty() -> Type {
-        Type::Number
-    }
-
-    fn from_cty(value: Cty, path: &Path) -> Result<Self, Diagnostic> {
-        let Cty::Number(number) = value else {
-            return Err(wrong_type(path, Type::Number.noun()));
-        };
-        let float = number.as_f64();
-        // Terraform rejects a plan in which a configured number was rounded.
-        if Number::from_f64(float).as_ref() == Some(&number) {
-            return Ok(float);
-        }
-        Err(Diagnostic::error(format!("`{path}` has too many digits"))
-            .detail(format!(
-                "Expected a 64-bit floating-point number, got {number}."
-            ))
-            .at(path.clone()))
-    }
-
-    fn to_cty(&self) -> Cty {
-        // Terraform has no NaN.
-        Number::from_f64(*self).map_or(Cty::Null, Cty::Number)
     }
 }
 
@@ -155,7 +116,7 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, Value<T>> {
     fn to_cty(&self) -> Cty {
         Cty::Map(
             self.iter()
-                .map(|(key, entry)| (key.clone(), entry.write()))
+                .map(|(key, entry)| (composed(key), entry.write()))
                 .collect(),
         )
     }

@@ -5,8 +5,12 @@
 //! nested block is one where `T` is a [`BlockValue`]. The modules `attributes` and `blocks`
 //! implement these traits for primitives and collections.
 
+pub(crate) mod arguments;
 mod attributes;
 pub(crate) mod blocks;
+pub(crate) mod custom;
+pub(crate) mod dynamic;
+mod numbers;
 
 use std::collections::BTreeMap;
 
@@ -14,6 +18,7 @@ use crate::cty::{Cty, Type};
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::path::Path;
 use crate::schema::{Block, NestedBlock, Nesting};
+use crate::timeouts::Timeouts;
 use crate::value::Value;
 
 /// A struct that represents a block. Implemented by `#[derive(Model)]`.
@@ -40,7 +45,7 @@ use crate::value::Value;
 /// struct Disk {
 ///     /// Size in GB.
 ///     #[attr(required)]
-///     size: Value<u8>,
+///     size: Value<char>,
 /// }
 /// ```
 ///
@@ -68,14 +73,25 @@ use crate::value::Value;
 ///     timeouts: Value<Timeouts>,
 /// }
 /// ```
-pub trait Model: BlockValue + PartialEq {}
+pub trait Model: BlockValue + PartialEq {
+    /// Names of the attributes and nested blocks.
+    #[doc(hidden)]
+    const FIELDS: &'static [&'static str];
+
+    /// Returns the block `timeouts`, or null if the model has none.
+    #[doc(hidden)]
+    fn timeouts_block(&self) -> &Value<Timeouts> {
+        &Value::Null
+    }
+}
 
 /// The type inside an attribute's [`Value`]: a primitive, a collection of values, or a struct with
 /// `#[derive(Object)]`.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not an attribute type",
-    note = "use `String`, `bool`, `i64`, `f64`, `Vec<Value<T>>`, `Set<T>`, `BTreeMap<String, \
-            Value<T>>` or a struct with `#[derive(Object)]`"
+    note = "use `String`, `bool`, an integer, `f64`, `Number`, `Dynamic`, `Vec<Value<T>>`, \
+            `Set<T>`, `BTreeMap<String, Value<T>>`, a struct with `#[derive(Object)]` or a \
+            `CustomType`"
 )]
 pub trait AttributeValue: Sized + Clone + Send + Sync + 'static {
     /// Returns the Terraform type.
@@ -91,7 +107,7 @@ pub trait AttributeValue: Sized + Clone + Send + Sync + 'static {
 /// The type of a field that is an attribute: [`Value<T>`](crate::Value).
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the type of an `#[attr]` field",
-    note = "use `Value<{Self}>`, because an attribute can be null or unknown"
+    note = "an attribute can be null or unknown: write `Value<T>` instead of `T` or `Option<T>`"
 )]
 pub trait AttributeField: Sized {
     /// The type inside the [`Value`].
@@ -102,6 +118,12 @@ pub trait AttributeField: Sized {
 
     /// Encodes the field.
     fn write(&self) -> Cty;
+
+    /// See [`Attribute::normalize`](crate::schema::Attribute::normalize).
+    fn normalize(value: &Cty) -> Option<Cty> {
+        let field = Self::read(value.clone(), &Path::root()).ok()?;
+        Some(field.write())
+    }
 }
 
 impl<T: AttributeValue> AttributeField for Value<T> {
@@ -111,6 +133,9 @@ impl<T: AttributeValue> AttributeField for Value<T> {
         match value {
             Cty::Null => Ok(Self::Null),
             Cty::Unknown(refinement) => Ok(Self::Unknown(refinement)),
+            Cty::Dynamic(_, value) if value.is_null() || value.is_unknown() => {
+                <Self as AttributeField>::read(*value, path)
+            }
             value => T::from_cty(value, path).map(Self::Known),
         }
     }
@@ -159,7 +184,7 @@ pub(crate) fn decode<M: BlockValue>(value: Cty) -> Result<M, Diagnostics> {
 /// The type of a field that is a nested block: [`Value<T>`](crate::Value).
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the type of a `#[block]` field",
-    note = "use `Value<{Self}>`, because a block can be absent, or unknown if it is `dynamic`"
+    note = "a block can be absent or unknown: write `Value<T>` instead of `T` or `Option<T>`"
 )]
 pub trait BlockField: Sized {
     /// The type inside the [`Value`].
@@ -182,6 +207,7 @@ pub trait BlockField: Sized {
             min_items: 0,
             max_items: 0,
             requires_replace: false,
+            key: None,
         }
     }
 }
@@ -247,18 +273,20 @@ impl<'a> ObjectReader<'a> {
 pub fn run_validator<T>(
     value: &Value<T>,
     validator: impl FnOnce(&T) -> Result<(), String>,
-    path: Path,
+    path: &Path,
     diagnostics: &mut Diagnostics,
 ) {
     if let Value::Known(known) = value
         && let Err(message) = validator(known)
     {
-        diagnostics.push(
-            Diagnostic::error(format!("Invalid `{path}`"))
-                .detail(message)
-                .at(path),
-        );
+        diagnostics.push(invalid(path, message));
     }
+}
+
+fn invalid(path: &Path, message: String) -> Diagnostic {
+    Diagnostic::error(format!("Invalid `{path}`"))
+        .detail(message)
+        .at(path.clone())
 }
 
 fn wrong_type(path: &Path, expected: &str) -> Diagnostic {

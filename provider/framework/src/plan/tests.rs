@@ -1,9 +1,10 @@
 use std::collections::BTreeMap;
 
 use super::*;
+use crate::cty::Cty;
 use crate::model::BlockValue;
 use crate::test_models::{Everything, Nested, applied, configured};
-use crate::{GroupBlock, Model, Set, Value, consistency, path};
+use crate::{GroupBlock, Model, Path, Set, Value, consistency, path};
 
 fn proposed(prior: Option<&Everything>, config: &Everything) -> Everything {
     let prior = prior.map_or(Cty::Null, BlockValue::to_cty);
@@ -49,7 +50,7 @@ fn new_resources_have_defaults_and_unknown_computed_attributes() {
 }
 
 #[test]
-fn computed_attributes_keep_their_prior_values() {
+fn computed_attributes_keep_their_prior_values_if_nothing_changes() {
     let prior = Everything {
         optional: "o".into(),
         optional_computed: "oc".into(),
@@ -287,4 +288,90 @@ fn unknown_blocks_replace_the_resource_if_their_final_value_could() {
         ),
         [path!("group")]
     );
+}
+
+/// A firewall.
+#[derive(Model, Clone, Debug, PartialEq, Default)]
+struct Firewall {
+    /// Changes with every update.
+    #[attr(computed)]
+    etag: Value<String>,
+    /// Chosen once.
+    #[attr(optional, computed, requires_replace)]
+    zone: Value<String>,
+    #[block]
+    unkeyed: Value<Vec<Rule>>,
+    #[block(key = "name")]
+    keyed: Value<Vec<Rule>>,
+}
+
+/// A rule.
+#[derive(Model, Clone, Debug, PartialEq)]
+struct Rule {
+    /// Name.
+    #[attr(required)]
+    name: Value<String>,
+    /// Port.
+    #[attr(required, requires_replace)]
+    port: Value<u16>,
+    /// ID.
+    #[attr(computed, stable)]
+    id: Value<String>,
+}
+
+/// Plans to change the rules `a` on port 1 and `b` on port 2, in both lists.
+fn change_rules(rules: &[(&str, u16)]) -> (Firewall, Vec<Path>) {
+    let firewall = |rules: &[(&str, u16)], is_applied: bool| {
+        let computed = |text: &str| Value::from(is_applied.then(|| text.to_owned()));
+        let rule = |&(name, port): &(&str, u16)| Rule {
+            name: name.into(),
+            port: port.into(),
+            id: computed(name),
+        };
+        let rules = Value::Known(rules.iter().map(rule).collect::<Vec<_>>());
+        Firewall {
+            etag: computed("1"),
+            zone: computed("east"),
+            unkeyed: rules.clone(),
+            keyed: rules,
+        }
+        .to_cty()
+    };
+    let (block, prior) = (Firewall::schema(), firewall(&[("a", 1), ("b", 2)], true));
+    let plan = propose(&block, &prior, &firewall(rules, false));
+    let paths = requires_replace(&block, &prior, &plan);
+    (Firewall::from_cty(plan, &Path::root()).unwrap(), paths)
+}
+
+fn ids(rules: &Value<Vec<Rule>>) -> Vec<&str> {
+    let rules = rules.known().unwrap().iter();
+    rules.map(|rule| rule.id.as_str().unwrap_or("?")).collect()
+}
+
+#[test]
+fn blocks_in_a_list_never_get_the_values_of_a_neighbor() {
+    for (rules, unkeyed, keyed) in [
+        (&[("b", 2)][..], &["b"][..], &["b"][..]),
+        (&[("b", 2), ("a", 1)], &["b", "a"], &["b", "a"]),
+        (&[("c", 3), ("a", 1)], &["?", "a"], &["?", "a"]),
+        (&[("b", 3)], &["?"], &["b"]),
+        (&[("b", 2), ("b", 2)], &["?", "b"], &["?", "b"]),
+    ] {
+        let (plan, _) = change_rules(rules);
+        assert_eq!(ids(&plan.unkeyed), unkeyed, "{rules:?}");
+        assert_eq!(ids(&plan.keyed), keyed, "{rules:?}");
+    }
+}
+
+#[test]
+fn an_update_keeps_only_stable_values() {
+    let (plan, _) = change_rules(&[("a", 1)]);
+    assert_eq!((plan.etag, plan.zone), (Value::unknown(), "east".into()));
+}
+
+#[test]
+fn a_block_with_a_key_replaces_the_resource_only_if_it_changes_itself() {
+    let replaces = |rules| change_rules(rules).1.contains(&path!("keyed"));
+    assert!(!replaces(&[("b", 2)]));
+    assert!(replaces(&[("b", 1)]));
 }

@@ -4,13 +4,13 @@
 use std::pin::Pin;
 
 use futures_util::{Stream, StreamExt, future, stream};
-use proto::health::health_check_response::ServingStatus;
-use proto::health::health_server::Health;
-use proto::health::{HealthCheckRequest, HealthCheckResponse};
-use proto::plugin::grpc_broker_server::GrpcBroker;
-use proto::plugin::grpc_controller_server::GrpcController;
-use proto::plugin::grpc_stdio_server::GrpcStdio;
-use proto::plugin::{ConnInfo, Empty, StdioData};
+use tf_provider_protocol::health::health_check_response::ServingStatus;
+use tf_provider_protocol::health::health_server::Health;
+use tf_provider_protocol::health::{HealthCheckRequest, HealthCheckResponse};
+use tf_provider_protocol::plugin::grpc_broker_server::GrpcBroker;
+use tf_provider_protocol::plugin::grpc_controller_server::GrpcController;
+use tf_provider_protocol::plugin::grpc_stdio_server::GrpcStdio;
+use tf_provider_protocol::plugin::{ConnInfo, Empty, StdioData};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 

@@ -11,11 +11,11 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use proto::health::health_server::HealthServer;
-use proto::plugin::grpc_broker_server::GrpcBrokerServer;
-use proto::plugin::grpc_controller_server::GrpcControllerServer;
-use proto::plugin::grpc_stdio_server::GrpcStdioServer;
-use proto::tfplugin5::provider_server::ProviderServer;
+use tf_provider_protocol::health::health_server::HealthServer;
+use tf_provider_protocol::plugin::grpc_broker_server::GrpcBrokerServer;
+use tf_provider_protocol::plugin::grpc_controller_server::GrpcControllerServer;
+use tf_provider_protocol::plugin::grpc_stdio_server::GrpcStdioServer;
+use tf_provider_protocol::tfplugin5::provider_server::ProviderServer;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::Server;

@@ -1,6 +1,6 @@
 //! Translates between the protocol's messages and the crate's types.
 
-use proto::tfplugin5;
+use tf_provider_protocol::tfplugin5;
 
 use crate::cty::{Cty, Type, json, msgpack};
 use crate::diagnostics::{Diagnostic, Diagnostics, Severity};
@@ -25,10 +25,22 @@ pub(super) fn decode_value(
     decode_json(&value.json, block)
 }
 
+/// Decodes an argument of a function.
+pub(super) fn decode_argument(
+    value: &tfplugin5::DynamicValue,
+    ty: &Type,
+) -> Result<Cty, Diagnostics> {
+    // OpenTofu sends no bytes for null.
+    if value.msgpack.is_empty() {
+        return Ok(Cty::Null);
+    }
+    msgpack::decode(&value.msgpack, ty).map_err(|error| invalid_value(&error))
+}
+
 /// Decodes the value of a block from JSON. Ignores attributes that are not in the schema, and fills
 /// in missing ones.
 pub(super) fn decode_json(bytes: &[u8], block: &Block) -> Result<Cty, Diagnostics> {
-    let json = serde_json::from_slice(bytes).map_err(|error| invalid_value(&error))?;
+    let json = json::parse(bytes).map_err(|error| invalid_value(&error))?;
     let value = json::decode(json, &block.ty()).map_err(|error| invalid_value(&error))?;
     Ok(block.fill_missing(value))
 }
@@ -149,7 +161,7 @@ fn encode_attribute(name: &str, attribute: &Attribute) -> tfplugin5::schema::Att
         sensitive: attribute.sensitive,
         deprecated: attribute.deprecated.is_some(),
         deprecation_message: attribute.deprecated.clone().unwrap_or_default(),
-        write_only: false,
+        write_only: attribute.write_only,
     }
 }
 

@@ -1,6 +1,6 @@
 //! Opens, renews and closes ephemeral resources.
 
-use proto::tfplugin5::{
+use tf_provider_protocol::tfplugin5::{
     close_ephemeral_resource, open_ephemeral_resource, renew_ephemeral_resource,
 };
 
@@ -15,7 +15,11 @@ impl<P: Provider> Service<P> {
         &self,
         type_name: &str,
     ) -> Result<&dyn ErasedEphemeralResource<P::ProviderData>, Diagnostics> {
-        let resource = self.ephemeral_resources.get(type_name).map(AsRef::as_ref);
+        let resource = self
+            .types
+            .ephemeral_resources
+            .get(type_name)
+            .map(AsRef::as_ref);
         resource.ok_or_else(|| unknown_type("ephemeral resource", type_name))
     }
 

@@ -1,31 +1,35 @@
-//! The provider service of protocol 5. `rpc` has its methods; this module and `ephemeral` dispatch
-//! them to the provider's types, and `convert` translates messages.
+//! The provider service of protocol 5. `rpc` has its methods; the other modules dispatch them to
+//! the provider's types, which are in `registry`. `convert` translates messages.
 
 mod convert;
 mod ephemeral;
+mod functions;
+mod identity;
+mod list;
+mod registry;
 mod rpc;
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use proto::tfplugin5;
+use tf_provider_protocol::tfplugin5;
 use tokio_util::sync::CancellationToken;
 
 use crate::context::{ConfigureContext, Warnings, lock};
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::erased::{
-    ApplyRequest, ErasedDataSource, ErasedEphemeralResource, ErasedResource, NOTHING_CHANGED,
-    PlanRequest, PlanResponse, RequestContext, StateResponse,
+    ApplyRequest, ErasedDataSource, ErasedResource, NOTHING_CHANGED, PlanRequest, PlanResponse,
+    RequestContext, StateResponse,
 };
 use crate::lifetime::Lifetime;
-use crate::model::{BlockValue, decode};
+use crate::model::decode;
 use crate::plan;
 use crate::provider::Provider;
 use crate::runner::Runner;
-use crate::schema::Block;
+use crate::transform::without_write_only;
+use registry::Registry;
 
 /// Timeout of [`Provider::configure`].
 const CONFIGURE_TIMEOUT: Duration = Duration::from_mins(2);
@@ -33,11 +37,7 @@ const CONFIGURE_TIMEOUT: Duration = Duration::from_mins(2);
 /// Serves one provider.
 pub(crate) struct Service<P: Provider> {
     provider: P,
-    /// Schema of the `provider` block.
-    block: Block,
-    resources: BTreeMap<String, Arc<dyn ErasedResource<P::ProviderData>>>,
-    data_sources: BTreeMap<String, Box<dyn ErasedDataSource<P::ProviderData>>>,
-    ephemeral_resources: BTreeMap<String, Box<dyn ErasedEphemeralResource<P::ProviderData>>>,
+    types: Registry<P::ProviderData>,
     /// The result of [`Provider::configure`].
     provider_data: Mutex<Option<Arc<P::ProviderData>>>,
     lifetime: Lifetime,
@@ -50,22 +50,9 @@ pub(crate) struct Service<P: Provider> {
 
 impl<P: Provider> Service<P> {
     pub(crate) fn new(provider: P, lifetime: Lifetime, shutdown: CancellationToken) -> Self {
-        let type_name = |name: &str| format!("{}_{name}", P::NAME);
         Self {
             provider,
-            block: P::Config::schema(),
-            resources: P::resources()
-                .into_iter()
-                .map(|resource| (type_name(resource.name()), Arc::from(resource)))
-                .collect(),
-            data_sources: P::data_sources()
-                .into_iter()
-                .map(|source| (type_name(source.name()), source))
-                .collect(),
-            ephemeral_resources: P::ephemeral_resources()
-                .into_iter()
-                .map(|resource| (type_name(resource.name()), resource))
-                .collect(),
+            types: Registry::of::<P>(),
             provider_data: Mutex::default(),
             lifetime,
             stop: Mutex::new(shutdown.child_token()),
@@ -77,7 +64,8 @@ impl<P: Provider> Service<P> {
         &self,
         type_name: &str,
     ) -> Result<&Arc<dyn ErasedResource<P::ProviderData>>, Diagnostics> {
-        self.resources
+        self.types
+            .resources
             .get(type_name)
             .ok_or_else(|| unknown_type("resource", type_name))
     }
@@ -86,7 +74,8 @@ impl<P: Provider> Service<P> {
         &self,
         type_name: &str,
     ) -> Result<&dyn ErasedDataSource<P::ProviderData>, Diagnostics> {
-        self.data_sources
+        self.types
+            .data_sources
             .get(type_name)
             .map(AsRef::as_ref)
             .ok_or_else(|| unknown_type("data source", type_name))
@@ -134,9 +123,12 @@ impl<P: Provider> Service<P> {
             stop: &cx.stop,
         };
         let configure = async {
-            let config = convert::decode_value(request.config, &self.block)?;
+            let config = convert::decode_value(request.config, &self.types.block)?;
             self.provider
-                .configure(&cx, decode(plan::with_defaults(&self.block, &config))?)
+                .configure(
+                    &cx,
+                    decode(plan::with_defaults(&self.types.block, &config))?,
+                )
                 .await
         };
         let result = runner.run(configure).await;
@@ -184,6 +176,7 @@ impl<P: Provider> Service<P> {
         let apply_request = ApplyRequest {
             prior: convert::decode_value(request.prior_state, block)?,
             planned: convert::decode_value(request.planned_state, block)?,
+            config: convert::decode_value(request.config, block)?,
             private: request.planned_private,
         };
         Ok(resource
@@ -211,16 +204,20 @@ impl<P: Provider> Service<P> {
         request: tfplugin5::import_resource_state::Request,
     ) -> Result<StateResponse, Diagnostics> {
         let resource = self.resource(&request.type_name)?;
-        if request.id.is_empty() {
-            return Err(Diagnostic::error("Import requires an ID")
-                .detail(format!(
-                    "`{}` does not support import by identity. Set `id` in the `import` block.",
-                    request.type_name
-                ))
-                .into());
-        }
+        let id = match request.identity.and_then(|it| it.identity_data) {
+            Some(identity) if request.id.is_empty() => {
+                let block = resource.block().identity();
+                resource.import_id(convert::decode_value(Some(identity), &block)?)?
+            }
+            _ if request.id.is_empty() => {
+                return Err(Diagnostic::error("Import requires an ID")
+                    .detail("Set `id` in the `import` block.")
+                    .into());
+            }
+            _ => request.id,
+        };
         Ok(resource
-            .import(self.request_context(&request.type_name)?, request.id)
+            .import(self.request_context(&request.type_name)?, id)
             .await)
     }
 
@@ -256,6 +253,8 @@ impl<P: Provider> Service<P> {
                 convert::decode_json(json.as_bytes(), resource.block())?
             }
         };
+        // An earlier version can have stored an attribute that is now write-only.
+        let state = without_write_only(resource.block(), &state);
         convert::encode_value(&state, &resource.block().ty())
     }
 
@@ -266,7 +265,7 @@ impl<P: Provider> Service<P> {
         state: &Cty,
         diagnostics: &mut Diagnostics,
     ) -> Option<tfplugin5::DynamicValue> {
-        let block = self.resources.get(type_name)?.block();
+        let block = self.types.resources.get(type_name)?.block();
         match convert::encode_value(state, &block.ty()) {
             Ok(value) => Some(value),
             Err(errors) => {
@@ -302,12 +301,4 @@ fn older_state(type_name: &str, version: i64, current: i64) -> Diagnostics {
              of the provider, or remove the resource from the state and import it."
         ))
         .into()
-}
-
-fn server_capabilities() -> tfplugin5::ServerCapabilities {
-    tfplugin5::ServerCapabilities {
-        plan_destroy: true,
-        get_provider_schema_optional: true,
-        ..Default::default()
-    }
 }

@@ -1,20 +1,24 @@
 //! The methods of the provider service. Each decodes its request, runs it, and encodes the
 //! response. Failures are diagnostics in the response; a method itself never fails.
 
-use std::collections::HashMap;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use proto::tfplugin5::{self, provider_server};
+use futures_util::stream::{self, BoxStream, StreamExt};
+use tf_provider_protocol::tfplugin5::{self, provider_server};
 use tonic::{Request, Response, Status};
 
-use super::{Service, convert, server_capabilities};
+use super::list::diagnostics_event;
+use super::{Service, convert};
 use crate::context::lock;
+use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::erased::{PlanResponse, StateResponse};
 use crate::panics;
 use crate::provider::Provider;
+use crate::schema::Block;
+use crate::transform::without_write_only;
 use crate::validation::validate_config;
 use crate::{runner, terraform_command};
 
@@ -51,6 +55,20 @@ fn validate_guarded(
     }
 }
 
+/// Refuses write-only values if the client would store them in a plan.
+fn check_write_only(
+    block: &Block,
+    config: &Cty,
+    client: Option<tfplugin5::ClientCapabilities>,
+) -> Result<(), Diagnostic> {
+    let is_allowed = client.is_some_and(|client| client.write_only_attributes_allowed);
+    if is_allowed || *config == without_write_only(block, config) {
+        return Ok(());
+    }
+    Err(Diagnostic::error("Write-only attributes are not supported")
+        .detail("Upgrade to version 1.11 or later of Terraform or OpenTofu."))
+}
+
 pub(super) fn encode_diagnostics<P: Provider>(
     diagnostics: impl Into<Diagnostics>,
 ) -> Vec<tfplugin5::Diagnostic> {
@@ -63,21 +81,9 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         &self,
         _: Request<tfplugin5::get_metadata::Request>,
     ) -> RpcResult<tfplugin5::get_metadata::Response> {
-        let resources = self.resources.keys().cloned();
-        let data_sources = self.data_sources.keys().cloned();
-        let ephemeral_resources = self.ephemeral_resources.keys().cloned();
         Ok(Response::new(tfplugin5::get_metadata::Response {
-            server_capabilities: Some(server_capabilities()),
-            resources: resources
-                .map(|type_name| tfplugin5::get_metadata::ResourceMetadata { type_name })
-                .collect(),
-            data_sources: data_sources
-                .map(|type_name| tfplugin5::get_metadata::DataSourceMetadata { type_name })
-                .collect(),
-            ephemeral_resources: ephemeral_resources
-                .map(|type_name| tfplugin5::get_metadata::EphemeralMetadata { type_name })
-                .collect(),
-            ..Default::default()
+            diagnostics: encode_diagnostics::<P>(self.types.check()),
+            ..self.types.metadata()
         }))
     }
 
@@ -85,27 +91,9 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         &self,
         _: Request<tfplugin5::get_provider_schema::Request>,
     ) -> RpcResult<tfplugin5::get_provider_schema::Response> {
-        let resources = self.resources.iter();
-        let data_sources = self.data_sources.iter();
-        let ephemeral_resources = self.ephemeral_resources.iter();
         Ok(Response::new(tfplugin5::get_provider_schema::Response {
-            provider: Some(convert::encode_schema(&self.block, 0)),
-            resource_schemas: resources
-                .map(|(name, r)| {
-                    (
-                        name.clone(),
-                        convert::encode_schema(r.block(), r.schema_version()),
-                    )
-                })
-                .collect(),
-            data_source_schemas: data_sources
-                .map(|(name, source)| (name.clone(), convert::encode_schema(source.block(), 0)))
-                .collect(),
-            ephemeral_resource_schemas: ephemeral_resources
-                .map(|(name, resource)| (name.clone(), convert::encode_schema(resource.block(), 0)))
-                .collect(),
-            server_capabilities: Some(server_capabilities()),
-            ..Default::default()
+            diagnostics: encode_diagnostics::<P>(self.types.check()),
+            ..self.types.schemas()
         }))
     }
 
@@ -113,9 +101,11 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         &self,
         _: Request<tfplugin5::get_resource_identity_schemas::Request>,
     ) -> RpcResult<tfplugin5::get_resource_identity_schemas::Response> {
-        // Terraform's feature "resource identity" is not supported.
         Ok(Response::new(
-            tfplugin5::get_resource_identity_schemas::Response::default(),
+            tfplugin5::get_resource_identity_schemas::Response {
+                identity_schemas: self.identity_schemas(),
+                diagnostics: Vec::new(),
+            },
         ))
     }
 
@@ -124,7 +114,7 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         _: Request<tfplugin5::get_functions::Request>,
     ) -> RpcResult<tfplugin5::get_functions::Response> {
         Ok(Response::new(tfplugin5::get_functions::Response {
-            functions: HashMap::new(),
+            functions: self.types.function_schemas(),
             diagnostics: Vec::new(),
         }))
     }
@@ -135,9 +125,9 @@ impl<P: Provider> provider_server::Provider for Service<P> {
     ) -> RpcResult<tfplugin5::prepare_provider_config::Response> {
         let config = request.into_inner().config;
         let diagnostics = validate_guarded("Validating the provider's configuration", || {
-            let config = convert::decode_value(config.clone(), &self.block)?;
+            let config = convert::decode_value(config.clone(), &self.types.block)?;
             Ok(validate_config::<P::Config>(
-                &self.block,
+                &self.types.block,
                 config,
                 |config, diagnostics| {
                     self.provider.validate(config, diagnostics);
@@ -182,7 +172,9 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let result = match self.resource(&request.type_name).map(Arc::clone) {
             Ok(resource) => {
                 let validate = move || {
-                    Ok(resource.validate(convert::decode_value(request.config, resource.block())?))
+                    let config = convert::decode_value(request.config, resource.block())?;
+                    check_write_only(resource.block(), &config, request.client_capabilities)?;
+                    Ok(resource.validate(config))
                 };
                 runner::run_blocking(&description, VALIDATION_TIMEOUT, validate).await
             }
@@ -222,13 +214,13 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         &self,
         request: Request<tfplugin5::upgrade_resource_identity::Request>,
     ) -> RpcResult<tfplugin5::upgrade_resource_identity::Response> {
-        let diagnostics = Diagnostic::error("Resource identity is not supported").detail(format!(
-            "This version of the provider has no identity schema for `{}`.",
-            request.into_inner().type_name
-        ));
+        let (upgraded_identity, diagnostics) = match self.upgrade_identity(request.into_inner()) {
+            Ok(identity) => (Some(identity), Diagnostics::new()),
+            Err(diagnostics) => (None, diagnostics),
+        };
         Ok(Response::new(
             tfplugin5::upgrade_resource_identity::Response {
-                upgraded_identity: None,
+                upgraded_identity,
                 diagnostics: encode_diagnostics::<P>(diagnostics),
             },
         ))
@@ -250,6 +242,7 @@ impl<P: Provider> provider_server::Provider for Service<P> {
                 mut diagnostics,
             }) => tfplugin5::read_resource::Response {
                 new_state: self.encode_state(&type_name, &state, &mut diagnostics),
+                new_identity: self.identity(&type_name, &state),
                 private,
                 diagnostics: encode_diagnostics::<P>(diagnostics),
                 ..Default::default()
@@ -278,6 +271,7 @@ impl<P: Provider> provider_server::Provider for Service<P> {
                 mut diagnostics,
             }) => tfplugin5::plan_resource_change::Response {
                 planned_state: self.encode_state(&type_name, &planned, &mut diagnostics),
+                planned_identity: self.identity(&type_name, &planned),
                 planned_private: private,
                 requires_replace: requires_replace.iter().map(convert::encode_path).collect(),
                 diagnostics: encode_diagnostics::<P>(diagnostics),
@@ -308,6 +302,7 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         });
         Ok(Response::new(tfplugin5::apply_resource_change::Response {
             new_state: self.encode_state(&type_name, &state, &mut diagnostics),
+            new_identity: self.identity(&type_name, &state),
             private,
             diagnostics: encode_diagnostics::<P>(diagnostics),
             ..Default::default()
@@ -332,9 +327,9 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let imported = (!diagnostics.has_errors()).then(|| {
             tfplugin5::import_resource_state::ImportedResource {
                 state: self.encode_state(&type_name, &state, &mut diagnostics),
+                identity: self.identity(&type_name, &state),
                 type_name,
                 private,
-                identity: None,
             }
         });
         Ok(Response::new(tfplugin5::import_resource_state::Response {
@@ -443,20 +438,40 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         Ok(Response::new(self.close(request.into_inner()).await))
     }
 
+    async fn validate_list_resource_config(
+        &self,
+        request: Request<tfplugin5::validate_list_resource_config::Request>,
+    ) -> RpcResult<tfplugin5::validate_list_resource_config::Response> {
+        let request = request.into_inner();
+        let description = format!("Validating the list resource `{}`", request.type_name);
+        let diagnostics = validate_guarded(&description, || {
+            let (list, config) = self.list_config(&request.type_name, request.config)?;
+            Ok(list.validate(config))
+        });
+        Ok(Response::new(
+            tfplugin5::validate_list_resource_config::Response {
+                diagnostics: encode_diagnostics::<P>(diagnostics),
+            },
+        ))
+    }
+
+    type ListResourceStream = BoxStream<'static, Result<tfplugin5::list_resource::Event, Status>>;
+
+    async fn list_resource(
+        &self,
+        request: Request<tfplugin5::list_resource::Request>,
+    ) -> RpcResult<Self::ListResourceStream> {
+        let request = request.into_inner();
+        let description = format!("Listing `{}`", request.type_name);
+        let result = run_guarded(&description, self.list(request)).await;
+        let events = result.unwrap_or_else(|errors| vec![diagnostics_event::<P>(errors)]);
+        Ok(Response::new(stream::iter(events).map(Ok).boxed()))
+    }
+
     async fn call_function(
         &self,
         request: Request<tfplugin5::call_function::Request>,
     ) -> RpcResult<tfplugin5::call_function::Response> {
-        let text = format!(
-            "This version of the provider does not have the function `{}`.",
-            request.into_inner().name
-        );
-        Ok(Response::new(tfplugin5::call_function::Response {
-            result: None,
-            error: Some(tfplugin5::FunctionError {
-                text,
-                function_argument: None,
-            }),
-        }))
+        Ok(Response::new(self.call(request.get_ref())))
     }
 }

@@ -29,7 +29,7 @@ const DEFAULT_DRAIN_TIMEOUT: Duration = Duration::from_mins(15);
 pub(crate) struct ClusterModel {
     /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/prod-nyc1`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) id: Value<String>,
     /// Name of the cluster: lower-case letters, digits and hyphens, at most 32 characters.
     #[attr(required, requires_replace, validate = validators::cluster_name)]
@@ -55,11 +55,11 @@ pub(crate) struct ClusterModel {
     /// Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the
     /// official images. If you change them, the nodes are upgraded in place, which reboots them.
     /// Not supported on Docker.
-    #[attr(optional, computed, validate = validators::extensions)]
+    #[attr(optional, computed, stable, validate = validators::extensions)]
     pub(crate) extensions: Value<Set<String>>,
     /// ID of the Image Factory's schematic for all nodes. Set it instead of `extensions` for a
     /// schematic of your own. Null for the official images. Not supported on Docker.
-    #[attr(optional, computed, validate = validators::schematic_id)]
+    #[attr(optional, computed, stable, validate = validators::schematic_id)]
     pub(crate) schematic_id: Value<String>,
     /// Whether the region's ingress load balancer forwards traffic to this cluster. Several
     /// clusters can share it, so traffic can move from one to another without an outage.
@@ -77,25 +77,25 @@ pub(crate) struct ClusterModel {
     /// Terraform connects from. Defaults to `0.0.0.0/0`. In a public region on AWS, restricting
     /// access limits the cluster to 240 nodes, because each node then needs its own firewall rule.
     /// Not supported on Docker.
-    #[attr(optional, computed, validate = validators::cidr_list)]
+    #[attr(optional, computed, stable, validate = validators::cidr_list)]
     pub(crate) kubernetes_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// IPv4 CIDR blocks allowed to reach the Talos API (port 50000) on the load balancer and on
     /// each node. Include the address that Terraform connects from. Defaults to `0.0.0.0/0`. On
     /// DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not supported on Docker.
-    #[attr(optional, computed, validate = validators::cidr_list)]
+    #[attr(optional, computed, stable, validate = validators::cidr_list)]
     pub(crate) talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// Further inbound rules of all nodes, for example for node ports. Each has a `protocol` (`tcp`
     /// or `udp`), a `from_port`, a `to_port` and IPv4 `cidr_blocks`. TCP rules cannot include the
     /// ports 6443 and 50000. An apply removes rules that were added out of band. Not supported on
     /// Docker.
-    #[attr(optional, computed, validate = firewall::validate)]
+    #[attr(optional, computed, stable, validate = firewall::validate)]
     pub(crate) firewall_rules: Value<Vec<Value<FirewallRule>>>,
     /// Whether the API load balancer has a public address. Always `true` in a region with
     /// `topology = "public"`. Defaults to `false` in a private region. To set it to `true` there,
     /// also set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs`. Without a public
     /// address, Terraform needs a route to the region's network. You cannot change this attribute
     /// on an existing cluster. Only supported on AWS and Google Cloud.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) public_endpoint: Value<bool>,
     /// DNS name of the Kubernetes API in `endpoint` and in kubeconfigs, such as `k8s.example.com`.
     /// Create its record yourself, and point it to `talos_endpoint`. Nodes and the provider do not
@@ -104,12 +104,12 @@ pub(crate) struct ClusterModel {
     pub(crate) api_hostname: Value<String>,
     /// Additional host names and IP addresses for the certificates of the Kubernetes API and the
     /// Talos API.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) cert_sans: Value<Vec<Value<String>>>,
     /// Talos machine config patches for all nodes, applied in order: strategic merge patches in
     /// YAML. Clusters created with Talos v1.11 or earlier also accept JSON patches (RFC 6902).
     /// Unknown fields are an error.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
     /// Whether to store `kubeconfig` and `talosconfig` in the state.
     #[attr(optional, default = false)]
@@ -119,19 +119,19 @@ pub(crate) struct ClusterModel {
     /// DigitalOcean only with `digitalocean.controller_token`. On AWS and DigitalOcean, you can
     /// enable it on a running cluster with Talos v1.13 or later. You cannot disable it. Not
     /// supported on Docker.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) cloud_integration: Value<bool>,
     /// URL of the issuer of service-account tokens. On AWS, it defaults to a public S3 bucket that
     /// the provider creates. If your account blocks public buckets, or if pods on another cloud
     /// need AWS roles, set it to an `https` URL where you publish `oidc_documents`. You cannot
     /// change it once the cluster has `cloud_integration`.
-    #[attr(optional, computed, validate = validators::issuer_url)]
+    #[attr(optional, computed, stable, validate = validators::issuer_url)]
     pub(crate) oidc_issuer_url: Value<String>,
     /// Whether kubelets pull images from the cloud's registry with the role of their node. Only
     /// supported on AWS. Requires the extension `siderolabs/ecr-credential-provider`, which the
     /// official images have since Talos v1.12. Defaults to `true` for new clusters with
     /// `cloud_integration` and such an image.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) registry_credentials: Value<bool>,
     /// Whether to delete the cloud's volumes of PersistentVolumes when the cluster is destroyed or
     /// replaced. Apply this setting before you destroy the cluster. Defaults to `false`, which
@@ -176,93 +176,93 @@ pub(crate) struct ClusterModel {
     pub(crate) tags: Value<BTreeMap<String, Value<String>>>,
 
     /// All tags of the cluster's cloud resources, including the provider's `default_tags`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) tags_all: Value<BTreeMap<String, Value<String>>>,
     /// `ready`, or `unfinished` if creation was interrupted.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) status: Value<String>,
     /// Random ownership ID. The provider only changes the cluster if the object in `anchor_id` has
     /// this ID.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) ownership_id: Value<String>,
     /// Environment that the cluster belongs to.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) environment: Value<String>,
     /// ID of the cloud account.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) account_id: Value<String>,
     /// Cloud of the cluster, such as `aws`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) provider_type: Value<String>,
     /// Region of the cloud, such as `us-east-1`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) provider_region: Value<String>,
     /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine
     /// config defaults of this version.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) config_contract: Value<String>,
     /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is
     /// the nodes' security group.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) anchor_id: Value<String>,
     /// Out-of-band changes to the cluster's cloud resources, which the next apply reverts. Changes
     /// to nodes are in `nodes`. Also lists copies of a node's instance, such as those that AWS
     /// Backup restores. The provider leaves copies alone.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) drift: Value<Vec<Value<String>>>,
     /// URL of the Kubernetes API, `https://HOST:PORT`, with `api_hostname` if that is set. The port
     /// is 6443, or a published port of the host on Docker.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) endpoint: Value<String>,
     /// URL of the Kubernetes API with the address of its load balancer.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) load_balancer_endpoint: Value<String>,
     /// URL of the Kubernetes API that the nodes were created with. Service-account tokens keep it if
     /// the load balancer is replaced, so they stay valid.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) original_endpoint: Value<String>,
     /// URL of the Kubernetes API for the nodes, if it differs from `load_balancer_endpoint`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) internal_endpoint: Value<String>,
     /// Address of the Talos API, with the port if it is not 50000.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) talos_endpoint: Value<String>,
     /// CIDR block from which the kubelet and etcd take their address. Null on clouds where nodes
     /// have only one address on their interfaces.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) node_cidr: Value<String>,
     /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag
     /// `kubernetes.io/cluster/ID`. Null without `cloud_integration`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) cloud_cluster_id: Value<String>,
     /// Issuer of service-account tokens before `cloud_integration` was enabled on the running
     /// cluster. The API servers still accept its tokens.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) previous_issuer_url: Value<String>,
     /// ID of the identity provider through which the cloud trusts the cluster's pods: the ARN of an
     /// IAM OIDC provider on AWS, or the name of a workload identity pool provider on Google Cloud.
     /// Null on other clouds, and without `cloud_integration`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) oidc_provider_id: Value<String>,
     /// Documents that must be public at `oidc_issuer_url`, by path:
     /// `.well-known/openid-configuration` and `openid/v1/jwks`.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) oidc_documents: Value<BTreeMap<String, Value<String>>>,
     /// Nodes by name, such as `control-plane-0` or `general-0`. In a plan, it shows what changes on
     /// each node. The nodes of spot and autoscaling pools are not included.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) nodes: Value<BTreeMap<String, Value<Node>>>,
     /// Steps of the planned update, with the nodes that they reboot or delete. A plan without changes
     /// keeps those of the last update. See the guide "Review plans and automate applies".
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) rollout: Value<Rollout>,
     /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless
     /// `credentials_in_state` is `true`.
-    #[attr(computed, sensitive)]
+    #[attr(computed, stable, sensitive)]
     pub(crate) kubeconfig: Value<String>,
     /// Admin talosconfig, valid for one year. An apply in its last 30 days renews it. Null unless
     /// `credentials_in_state` is `true`.
-    #[attr(computed, sensitive)]
+    #[attr(computed, stable, sensitive)]
     pub(crate) talosconfig: Value<String>,
 
     /// Control-plane nodes. Required, although the schema lists the block as optional.

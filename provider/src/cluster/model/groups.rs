@@ -24,7 +24,7 @@ pub(crate) struct Spot {
     /// more types, AWS interrupts fewer nodes. They must have the architecture of `machine_type`,
     /// and be available in all zones of the pool. If you remove a type, its nodes are replaced.
     /// Only supported on AWS.
-    #[attr(optional, computed, validate = instance_types)]
+    #[attr(optional, computed, stable, validate = instance_types)]
     pub(crate) instance_types: Value<Vec<Value<String>>>,
     /// Maximum price of a Spot Instance in US dollars per hour, such as `0.10`. Defaults to the
     /// On-Demand price. It applies to new nodes. Only supported on AWS.

@@ -24,15 +24,15 @@ pub(crate) struct ControlPlane {
     pub(crate) disk_size: Value<i64>,
     /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google
     /// Cloud. Not supported on other clouds.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) disk_type: Value<String>,
     /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone,
     /// its nodes are replaced by new ones in the others, one at a time.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) zones: Value<Vec<Value<String>>>,
     /// Talos machine config patches for the control-plane nodes, applied after those of the
     /// cluster.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
 }
 
@@ -46,7 +46,7 @@ pub(crate) struct WorkerPool {
     /// Number of nodes, from 0 to 1000. If you decrease it, the nodes with the highest numbers are
     /// drained and deleted. Required without `autoscaling`. With `autoscaling`, it is the initial
     /// size and defaults to `min`. Later changes then have no effect.
-    #[attr(optional, computed, validate = validators::worker_count)]
+    #[attr(optional, computed, stable, validate = validators::worker_count)]
     pub(crate) count: Value<i64>,
     /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`.
     /// If you change it, new nodes replace the existing ones, `max_surge` at a time. On Docker,
@@ -59,11 +59,11 @@ pub(crate) struct WorkerPool {
     pub(crate) disk_size: Value<i64>,
     /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google
     /// Cloud. Not supported on other clouds.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) disk_type: Value<String>,
     /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone,
     /// its nodes are replaced by new ones in the others.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) zones: Value<Vec<Value<String>>>,
     /// Talos version of the pool, at most one minor version from that of the cluster. Defaults to
     /// the cluster's `talos_version`.
@@ -74,7 +74,7 @@ pub(crate) struct WorkerPool {
     #[attr(optional, validate = validators::extensions)]
     pub(crate) extensions: Value<Set<String>>,
     /// ID of the Image Factory's schematic with the pool's `extensions`. Null without them.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) schematic_id: Value<String>,
     /// Number of nodes that can exist in addition to `count` while nodes are replaced, from 1
     /// to 100. Defaults to 1.
@@ -90,17 +90,17 @@ pub(crate) struct WorkerPool {
     /// Kubernetes labels of the nodes, including reserved keys such as
     /// `node-role.kubernetes.io/worker`. Labels change without a reboot. In spot and autoscaling
     /// pools, reserved keys are not allowed, and a change replaces the nodes.
-    #[attr(optional, computed, validate = validators::labels)]
+    #[attr(optional, computed, stable, validate = validators::labels)]
     pub(crate) labels: Value<BTreeMap<String, Value<String>>>,
     /// Kubernetes annotations of the nodes.
-    #[attr(optional, computed, validate = validators::annotations)]
+    #[attr(optional, computed, stable, validate = validators::annotations)]
     pub(crate) annotations: Value<BTreeMap<String, Value<String>>>,
     /// Kubernetes taints of the nodes, as `KEY=VALUE:EFFECT` or `KEY:EFFECT`. The effect is
     /// `NoSchedule`, `PreferNoSchedule` or `NoExecute`. They change without a reboot.
-    #[attr(optional, computed, validate = validators::taints)]
+    #[attr(optional, computed, stable, validate = validators::taints)]
     pub(crate) taints: Value<Vec<Value<String>>>,
     /// Talos machine config patches for the pool's nodes, applied after those of the cluster.
-    #[attr(optional, computed)]
+    #[attr(optional, computed, stable)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
 
     /// Spot Instances for the pool, in a group of instances per zone. All nodes get the label

@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use clouds::{ResourceKind, shared_read};
 use tf_provider::{
-    ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
+    ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Value,
 };
 
 use crate::cluster::model::ClusterModel;
@@ -51,10 +51,6 @@ impl Resource for ClusterResource {
     type Model = ClusterModel;
     type Private = ClusterPrivate;
     type PlannedPrivate = PlannedPrivate;
-
-    fn timeouts(model: &ClusterModel) -> &Value<Timeouts> {
-        &model.timeouts
-    }
 
     fn validate(&self, config: &ClusterModel, diagnostics: &mut Diagnostics) {
         plan::config::validate(config, diagnostics);

@@ -7,8 +7,6 @@ use std::time::{Duration, Instant};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
-use proto::tfplugin5;
-use proto::tfplugin5::provider_client::ProviderClient;
 use protocol_tests::{Handshake, Identity, client_config, command_of, connect_with};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{
@@ -17,6 +15,8 @@ use rustls::crypto::{
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 use tempfile::TempDir;
+use tf_provider_protocol::tfplugin5;
+use tf_provider_protocol::tfplugin5::provider_client::ProviderClient;
 
 pub(crate) struct Start {
     /// From the start of the process to the answer.

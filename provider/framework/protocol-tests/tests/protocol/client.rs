@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::process::ExitStatus;
 
-use proto::tfplugin5;
-use proto::tfplugin5::provider_client::ProviderClient;
 use protocol_tests::{Handshake, Identity, TIMEOUT, command_of, connect};
 use rmpv::Value as Raw;
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
+use tf_provider_protocol::tfplugin5;
+use tf_provider_protocol::tfplugin5::provider_client::ProviderClient;
 use tokio::process::{Child, Command};
 use tonic::transport::Channel;
 

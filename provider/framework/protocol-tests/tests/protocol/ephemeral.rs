@@ -1,11 +1,11 @@
 //! Tests of ephemeral resources.
 
-use proto::tfplugin5::{
+use protocol_tests::TIMEOUT;
+use serde_json::{Value as Json, json};
+use tf_provider_protocol::tfplugin5::{
     close_ephemeral_resource, get_metadata, open_ephemeral_resource, renew_ephemeral_resource,
     stop, validate_ephemeral_resource_config,
 };
-use protocol_tests::TIMEOUT;
-use serde_json::{Value as Json, json};
 
 use crate::client::{Client, UNKNOWN, decode, encode, format_diagnostics};
 

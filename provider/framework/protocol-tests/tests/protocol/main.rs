@@ -8,6 +8,9 @@
 )]
 
 mod client;
+mod corners;
 mod ephemeral;
+mod packages;
 mod process;
 mod requests;
+mod workspace;

@@ -2,17 +2,17 @@
 
 use std::process::Stdio;
 
-use proto::health::HealthCheckRequest;
-use proto::health::health_check_response::ServingStatus;
-use proto::health::health_client::HealthClient;
-use proto::plugin::grpc_broker_client::GrpcBrokerClient;
-use proto::plugin::grpc_controller_client::GrpcControllerClient;
-use proto::plugin::grpc_stdio_client::GrpcStdioClient;
-use proto::plugin::{ConnInfo, Empty};
-use proto::tfplugin5;
 use protocol_tests::{Handshake, Identity, MAGIC_COOKIE, TIMEOUT, command_of, connect};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
+use tf_provider_protocol::health::HealthCheckRequest;
+use tf_provider_protocol::health::health_check_response::ServingStatus;
+use tf_provider_protocol::health::health_client::HealthClient;
+use tf_provider_protocol::plugin::grpc_broker_client::GrpcBrokerClient;
+use tf_provider_protocol::plugin::grpc_controller_client::GrpcControllerClient;
+use tf_provider_protocol::plugin::grpc_stdio_client::GrpcStdioClient;
+use tf_provider_protocol::plugin::{ConnInfo, Empty};
+use tf_provider_protocol::tfplugin5;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::net::UnixStream;
 use tokio::process::Command;

@@ -2,9 +2,9 @@
 
 use std::process::Stdio;
 
-use proto::tfplugin5;
 use protocol_tests::TIMEOUT;
 use serde_json::{Value as Json, json};
+use tf_provider_protocol::tfplugin5;
 use tokio::process::Command;
 
 use crate::client::{
@@ -537,7 +537,7 @@ async fn rejects_unknown_types_and_functions() {
         .into_inner();
     assert_eq!(
         response.error.unwrap().text,
-        "This version of the provider does not have the function `sing`."
+        "Unknown function. This version of the provider does not have the function `sing`"
     );
 }
 

@@ -40,7 +40,7 @@ pub(crate) struct Note {
     #[attr(optional, sensitive)]
     pub(crate) password: Value<String>,
     /// Path of the file.
-    #[attr(computed)]
+    #[attr(computed, stable)]
     pub(crate) id: Value<String>,
     /// Number of times that the note was written.
     #[attr(computed)]

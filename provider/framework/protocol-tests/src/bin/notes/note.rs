@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tf_provider::{
     ApplyContext, DefaultTimeouts, Diagnostic, Diagnostics, PlanContext, ReadContext, ReadResult,
-    Resource, Timeouts, Value, path,
+    Resource, Value, path,
 };
 
 use crate::Directory;
@@ -91,10 +91,6 @@ impl Resource for NoteResource {
     type Private = Private;
     type PlannedPrivate = PlannedPrivate;
 
-    fn timeouts(model: &Note) -> &Value<Timeouts> {
-        &model.timeouts
-    }
-
     fn validate(&self, config: &Note, diagnostics: &mut Diagnostics) {
         if let (Some(name), Some(text)) = (config.name.as_str(), config.text.as_str())
             && name == text
@@ -143,21 +139,6 @@ impl Resource for NoteResource {
             .is_some_and(|text| text.starts_with("refuse"))
         {
             return Err(Diagnostic::error("Refused").at(path!("text")).into());
-        }
-        if plan != prior {
-            plan.revision = Value::unknown();
-            plan.lines = Value::unknown();
-            for reader in plan
-                .reader
-                .known_mut()
-                .into_iter()
-                .flat_map(BTreeMap::values_mut)
-            {
-                reader.number = Value::unknown();
-            }
-            for footnote in plan.footnote.known_mut().into_iter().flatten() {
-                footnote.number = Value::unknown();
-            }
         }
         if plan.tags != prior.tags {
             cx.warn(Diagnostic::warning("Tags change").at(path!("tags")));

@@ -1,11 +1,11 @@
-//! Pairs the elements of two sets.
+//! Pairs the elements of two sets or lists.
 
 /// Returns a partner in `right` for as many elements of `left` as possible, in the order of `left`.
 /// No partner is used twice.
 ///
 /// Taking the first partner that fits is not enough, because a later element may have no other one.
 /// This function therefore computes a maximum bipartite matching, with Kuhn's algorithm.
-pub(super) fn pair<'r, T>(
+pub(crate) fn pair<'r, T>(
     left: &[T],
     right: &'r [T],
     fits: impl Fn(&T, &T) -> bool,
@@ -29,6 +29,27 @@ pub(super) fn pair<'r, T>(
         }
     }
     partners
+}
+
+/// Like [`pair`], but elements at the same index stay together if they fit.
+pub(crate) fn pair_in_order<'r, T>(
+    left: &[T],
+    right: &'r [T],
+    fits: impl Fn(&T, &T) -> bool,
+) -> Vec<Option<&'r T>> {
+    let stays: Vec<bool> = left.iter().zip(right).map(|(a, b)| fits(a, b)).collect();
+    let stays = |index: usize| stays.get(index) == Some(&true);
+    let left_indexes: Vec<usize> = (0..left.len()).collect();
+    let right_indexes: Vec<usize> = (0..right.len()).collect();
+    let pairs = pair(&left_indexes, &right_indexes, |&a, &b| {
+        if stays(a) || stays(b) {
+            a == b
+        } else {
+            fits(&left[a], &right[b])
+        }
+    });
+    let partner = |index: Option<&usize>| right.get(*index?);
+    pairs.into_iter().map(partner).collect()
 }
 
 struct Pairing {
