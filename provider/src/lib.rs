@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `provider` | the provider block and the list of resources: start reading here |
 //! | `region`, `cluster`, `backup` | the resources, each with its schema in `model` |
+//! | `lists`, `functions` | what `terraform query` finds, and the provider's functions |
 //! | `credentials`, `cli` | short-lived credentials for clusters, as ephemeral resources and as commands for people |
 //! | `provider_data`, `planned_resources` | what the resources share during a run: settings, connections and plans |
 //! | `cloud_settings`, `capabilities` | settings for each cloud, and features that a cloud does not support |
@@ -31,7 +32,9 @@ mod deletion_protection;
 mod destructive_plans;
 mod diagnostics;
 mod firewall;
+mod functions;
 mod ids;
+mod lists;
 mod names;
 mod ownership;
 mod planned_resources;

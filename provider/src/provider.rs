@@ -1,4 +1,4 @@
-//! The provider: its configuration block, resources, data sources and ephemeral resources.
+//! The provider: its configuration block, types and functions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +10,9 @@ use crate::backup::{BackupDataSource, BackupResource};
 use crate::cloud_settings::{Aws, CloudSettings, Connectors, DigitalOcean, Docker, Gcp};
 use crate::cluster::{ClusterDataSource, ClusterResource};
 use crate::credentials::{KubeconfigResource, TalosconfigResource};
+use crate::functions::{CiliumPatches, GroupName, ParseId};
 use crate::ids::MAX_SCOPE_NAME;
+use crate::lists::{BackupList, ClusterList, RegionList};
 use crate::names::check_dns_label;
 use crate::provider_data::ProviderData;
 use crate::region::{RegionDataSource, RegionResource};
@@ -184,6 +186,22 @@ impl tf_provider::Provider for Inferadb {
             tf_provider::data_source(RegionDataSource),
             tf_provider::data_source(ClusterDataSource),
             tf_provider::data_source(BackupDataSource),
+        ]
+    }
+
+    fn list_resources() -> Vec<Box<dyn tf_provider::ErasedListResource<ProviderData>>> {
+        vec![
+            tf_provider::list_resource(RegionList),
+            tf_provider::list_resource(ClusterList),
+            tf_provider::list_resource(BackupList),
+        ]
+    }
+
+    fn functions() -> Vec<tf_provider::ErasedFunction> {
+        vec![
+            tf_provider::function::<CiliumPatches>(),
+            tf_provider::function::<GroupName>(),
+            tf_provider::function::<ParseId>(),
         ]
     }
 

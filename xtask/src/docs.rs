@@ -12,15 +12,17 @@ use crate::cargo::Build;
 use crate::workspace::{built, files, provider_address};
 
 /// What [`check`] needs on `PATH`.
-pub(crate) const TOOLS: &[&str] = &["terraform", "tfplugindocs"];
+pub(crate) const TOOLS: &[&str] = &["terraform-query", "tfplugindocs"];
 
 /// What tfplugindocs generates in `docs`. It would delete the guides, so it writes into
 /// [`SCRATCH`].
-const GENERATED: [&str; 4] = [
+const GENERATED: [&str; 6] = [
     "index.md",
     "resources",
     "data-sources",
     "ephemeral-resources",
+    "functions",
+    "list-resources",
 ];
 const SCRATCH: &str = ".build/docs";
 
@@ -62,6 +64,7 @@ pub(crate) fn check(sh: &Shell) -> Result<()> {
             "examples/provider/provider.tf",
             "examples/*resources/*.tf",
             "examples/data-sources/*.tf",
+            "examples/functions/*.tf",
         ],
     )?;
     for example in examples {
@@ -131,10 +134,14 @@ fn read_pages(sh: &Shell, folder: &Path) -> Result<BTreeMap<PathBuf, String>> {
     Ok(pages)
 }
 
+/// Older versions of Terraform do not print the schemas of list resources.
 fn terraform(sh: &Shell, folder: &str, arguments: &[&str]) -> Result<String> {
     let settings = sh.current_dir().join(SCRATCH).join("cli.tfrc");
-    let command = cmd!(sh, "terraform -chdir={SCRATCH}/{folder} {arguments...}")
-        .env("TF_CLI_CONFIG_FILE", settings);
+    let command = cmd!(
+        sh,
+        "terraform-query -chdir={SCRATCH}/{folder} {arguments...}"
+    )
+    .env("TF_CLI_CONFIG_FILE", settings);
     run_quietly(command.env_remove("TF_WORKSPACE").env_remove("TF_CLI_ARGS"))
 }
 

@@ -84,7 +84,7 @@ pub(crate) struct BackupModel {
 
     /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such
     /// as `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
-    #[attr(computed, stable)]
+    #[attr(computed, identity)]
     pub(crate) id: Value<String>,
     /// Random ownership ID. The provider only changes the bucket if it has a tag with this ID.
     #[attr(computed, stable)]

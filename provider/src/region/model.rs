@@ -92,7 +92,7 @@ pub(crate) struct RegionModel {
 
     /// ID of the region: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as
     /// `production/aws/us-east-1/nyc1`.
-    #[attr(computed, stable)]
+    #[attr(computed, identity)]
     pub(crate) id: Value<String>,
     /// Random ownership ID. The provider only changes the region if the network has a tag with this
     /// ID. With a `network` block, the tag is on the security group of the ingress load balancer

@@ -1,10 +1,9 @@
 locals {
-  # ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME
-  region = split("/", var.region_id)
+  region = provider::inferadb::parse_id(var.region_id)
 }
 
 resource "inferadb_fdb_backup" "this" {
-  name         = coalesce(var.name, "${var.bucket_prefix}-${local.region[0]}-${local.region[3]}-fdb-backup")
+  name         = coalesce(var.name, "${var.bucket_prefix}-${local.region.environment}-${local.region.name}-fdb-backup")
   region_id    = var.region_id
   cloud_region = var.cloud_region
 

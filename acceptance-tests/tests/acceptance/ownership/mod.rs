@@ -5,6 +5,7 @@ mod forged_objects;
 mod generated_config;
 mod import;
 mod lost_state;
+mod query;
 mod renames;
 mod shared_account;
 mod two_states;

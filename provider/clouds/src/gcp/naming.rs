@@ -43,6 +43,13 @@ pub fn cluster_id(scope: &Scope, name: &str) -> String {
     shorten(&format!("{}-{name}", prefix(scope)), 32)
 }
 
+/// Returns the name of a pool's managed instance group in a zone. The cluster autoscaler finds the
+/// groups of a pool by the part before the zone. Google appends five characters for instances.
+pub fn group(cluster_id: &str, pool: &str, zone: &str) -> String {
+    let letter = zone.rsplit_once('-').map_or(zone, |(_, letter)| letter);
+    format!("{}--{letter}", shorten(&format!("{cluster_id}-{pool}"), 55))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -29,7 +29,7 @@ const DEFAULT_DRAIN_TIMEOUT: Duration = Duration::from_mins(15);
 pub(crate) struct ClusterModel {
     /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/prod-nyc1`.
-    #[attr(computed, stable)]
+    #[attr(computed, identity)]
     pub(crate) id: Value<String>,
     /// Name of the cluster: lower-case letters, digits and hyphens, at most 32 characters.
     #[attr(required, requires_replace, validate = validators::cluster_name)]

@@ -21,16 +21,6 @@ use crate::compute::{FRESH, Kind, change, last_segment, to_json, unsigned};
 use crate::failure::{IN_USE, if_exists, unless};
 use crate::machines::template::{GROUP, item, properties};
 
-/// The cluster autoscaler finds the groups of a pool by the part before the zone. Google appends
-/// five characters for instances.
-fn group_name(cluster: &Anchor, pool: &str, zone: &str) -> String {
-    format!(
-        "{}--{}",
-        naming::shorten(&format!("{}-{pool}", cluster.record.id), 55),
-        zone.rsplit('-').next().unwrap_or_default()
-    )
-}
-
 /// Describes the nodes of an empty group (`cloudprovider/gce/templates.go` in
 /// kubernetes/autoscaler). It knows no Talos, and uses the distribution only to estimate reserved
 /// memory.
@@ -132,7 +122,7 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
     let compute = &cloud.compute;
     let pool = &spec.machine.pool;
     let zone = &spec.machine.zone;
-    let name = &group_name(cluster, pool, zone);
+    let name = &naming::group(&cluster.record.id, pool, zone);
     let limits = GroupLimits {
         pool: pool.clone(),
         min: spec.size.min,
@@ -233,7 +223,7 @@ pub(crate) async fn delete_except(
     }
     let names: BTreeSet<String> = kept
         .iter()
-        .map(|(pool, zone)| group_name(cluster, pool, zone))
+        .map(|(pool, zone)| naming::group(&cluster.record.id, pool, zone))
         .collect();
     let (kept, others): (Vec<_>, Vec<_>) = managers(cloud, cluster, FRESH)
         .await?

@@ -25,12 +25,9 @@ module "cluster" {
   ingress   = true
 
   control_plane = {
-    count        = 3
-    machine_type = "medium"
-    config_patches = [
-      file("${path.module}/../../../../talos/patches/since-v1.14/common/no-flannel.yaml"),
-      file("${path.module}/../../../../talos/patches/common/cilium.yaml"),
-    ]
+    count          = 3
+    machine_type   = "medium"
+    config_patches = provider::inferadb::cilium_patches("v1.14.1")
   }
 
   worker_pools = {
