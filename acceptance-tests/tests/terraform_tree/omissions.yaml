@@ -61,3 +61,7 @@ The files in patches/ENVIRONMENT/talos set it:
 It is a variable of the root, because it is secret or belongs to one destroy:
   layers: [environment]
   attributes: [backup.keep_backups, cluster.digitalocean]
+
+Secrets do not belong into an environment's file, which is in Git:
+  layers: [environment]
+  attributes: [cluster.config_patches_wo, cluster.control_plane.config_patches_wo, cluster.worker_pool.config_patches_wo]

@@ -64,6 +64,12 @@ module "cluster" {
   gcp                           = var.gcp
   digitalocean_controller_token = var.digitalocean_controller_token
 
+  config_patches_wo                        = var.config_patches_wo
+  control_plane_config_patches_wo          = var.control_plane_config_patches_wo
+  worker_pool_config_patches_wo            = var.worker_pool_config_patches_wo
+  digitalocean_controller_token_wo         = var.digitalocean_controller_token_wo
+  digitalocean_controller_token_wo_version = var.digitalocean_controller_token_wo_version
+
   pod_cidr     = var.pod_cidr
   service_cidr = var.service_cidr
 

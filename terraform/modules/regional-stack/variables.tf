@@ -335,6 +335,31 @@ variable "control_plane_patches" {
   default     = []
 }
 
+variable "config_patches_wo" {
+  description = "Patches with secrets for all nodes, such as registry credentials. Terraform does not store them. To remove them from the nodes, set `[]`."
+  type        = list(string)
+  default     = null
+  ephemeral   = true
+  sensitive   = true
+}
+
+variable "control_plane_config_patches_wo" {
+  description = "Like `config_patches_wo`, for control-plane nodes."
+  type        = list(string)
+  default     = null
+  ephemeral   = true
+  sensitive   = true
+}
+
+variable "worker_pool_config_patches_wo" {
+  description = "Like `config_patches_wo`, by the name of the pool."
+  type        = map(list(string))
+  default     = {}
+  nullable    = false
+  ephemeral   = true
+  sensitive   = true
+}
+
 ################################################################################
 # Cloud integration
 ################################################################################
@@ -390,6 +415,20 @@ variable "digitalocean_controller_token" {
   type        = string
   default     = null
   sensitive   = true
+}
+
+variable "digitalocean_controller_token_wo" {
+  description = "Like `digitalocean_controller_token`, but Terraform does not store it. Requires `digitalocean_controller_token_wo_version`."
+  type        = string
+  default     = null
+  ephemeral   = true
+  sensitive   = true
+}
+
+variable "digitalocean_controller_token_wo_version" {
+  description = "Version of `digitalocean_controller_token_wo`. Change it to write a new token to the cluster."
+  type        = number
+  default     = null
 }
 
 ################################################################################

@@ -30,6 +30,7 @@ resource "inferadb_cluster" "this" {
   cert_sans                    = var.cert_sans
 
   config_patches       = var.config_patches
+  config_patches_wo    = var.config_patches_wo
   credentials_in_state = var.credentials_in_state
   deletion_protection  = var.deletion_protection
   tags                 = var.tags
@@ -64,10 +65,12 @@ resource "inferadb_cluster" "this" {
   }
 
   dynamic "digitalocean" {
-    for_each = nonsensitive(var.digitalocean_controller_token == null) ? [] : [true]
+    for_each = nonsensitive(var.digitalocean_controller_token == null) && var.digitalocean_controller_token_wo_version == null ? [] : [true]
 
     content {
-      controller_token = var.digitalocean_controller_token
+      controller_token            = var.digitalocean_controller_token
+      controller_token_wo         = var.digitalocean_controller_token_wo
+      controller_token_wo_version = var.digitalocean_controller_token_wo_version
     }
   }
 
@@ -78,6 +81,8 @@ resource "inferadb_cluster" "this" {
     disk_type      = var.control_plane.disk_type
     zones          = var.control_plane.zones
     config_patches = var.control_plane.config_patches
+
+    config_patches_wo = var.control_plane_config_patches_wo
   }
 
   dynamic "worker_pool" {
@@ -94,6 +99,8 @@ resource "inferadb_cluster" "this" {
       annotations    = var.worker_pools[worker_pool.value].annotations
       taints         = var.worker_pools[worker_pool.value].taints
       config_patches = var.worker_pools[worker_pool.value].config_patches
+
+      config_patches_wo = lookup(var.worker_pool_config_patches_wo, worker_pool.value, null)
 
       max_surge       = var.worker_pools[worker_pool.value].max_surge
       max_unavailable = var.worker_pools[worker_pool.value].max_unavailable

@@ -186,6 +186,36 @@ variable "config_patches" {
   }
 }
 
+variable "config_patches_wo" {
+  description = "Patches with secrets for all nodes, such as registry credentials. Terraform does not store them. To remove them from the nodes, set `[]`."
+  type        = list(string)
+  default     = null
+  ephemeral   = true
+  sensitive   = true
+}
+
+variable "control_plane_config_patches_wo" {
+  description = "Like `config_patches_wo`, for control-plane nodes."
+  type        = list(string)
+  default     = null
+  ephemeral   = true
+  sensitive   = true
+}
+
+variable "worker_pool_config_patches_wo" {
+  description = "Like `config_patches_wo`, by the name of the pool."
+  type        = map(list(string))
+  default     = {}
+  nullable    = false
+  ephemeral   = true
+  sensitive   = true
+
+  validation {
+    condition     = alltrue([for name in keys(var.worker_pool_config_patches_wo) : contains(keys(var.worker_pools), name)])
+    error_message = "Each key of `worker_pool_config_patches_wo` must be the name of a pool in `worker_pools`."
+  }
+}
+
 ################################################################################
 # Network
 ################################################################################
@@ -324,6 +354,25 @@ variable "digitalocean_controller_token" {
   type        = string
   default     = null
   sensitive   = true
+}
+
+variable "digitalocean_controller_token_wo" {
+  description = "Like `digitalocean_controller_token`, but Terraform does not store it. Requires `digitalocean_controller_token_wo_version`."
+  type        = string
+  default     = null
+  ephemeral   = true
+  sensitive   = true
+}
+
+variable "digitalocean_controller_token_wo_version" {
+  description = "Version of `digitalocean_controller_token_wo`. Change it to write a new token to the cluster."
+  type        = number
+  default     = null
+
+  validation {
+    condition     = var.digitalocean_controller_token_wo_version != null || var.digitalocean_controller_token_wo == null
+    error_message = "`digitalocean_controller_token_wo` requires `digitalocean_controller_token_wo_version`."
+  }
 }
 
 ################################################################################

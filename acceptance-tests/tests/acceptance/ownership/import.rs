@@ -288,6 +288,16 @@ async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
         import(&second, "inferadb_region.nyc1", &world.region_id()).await;
         import(&second, "inferadb_cluster.demo", &world.cluster_id()).await;
         second.plan().await.unwrap().is_empty_plan();
+        let imported = assertions::cluster(&second).await;
+        assert_eq!(
+            imported["nodes"],
+            assertions::cluster(&first).await["nodes"]
+        );
+        assert_eq!(imported["config_patches"].as_array().unwrap().len(), 1);
+        assert_eq!(
+            imported["has_unstored_patches"], true,
+            "the manifest is left out"
+        );
         second.destroy().await.unwrap().succeeds();
         // DigitalOcean keeps the names of the user's tags, because other objects may use them.
         for tag in ["/v2/tags/cost:7", "/v2/tags/team:platform"] {

@@ -9,3 +9,4 @@ mod permissions;
 mod renewed_credentials;
 mod secrets;
 mod short_lived_credentials;
+mod write_only;

@@ -111,12 +111,17 @@ pub(crate) struct ClusterModel {
     /// Unknown fields are an error.
     #[attr(optional, computed, stable)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
+    /// Patches with secrets, such as registry credentials, which Terraform does not store. They are
+    /// applied after `config_patches`. Each plan compares them with the nodes, so they need no
+    /// version. To remove them from the nodes, set `[]`.
+    #[attr(optional, sensitive, write_only)]
+    pub(crate) config_patches_wo: Value<Vec<Value<String>>>,
     /// Whether to store `kubeconfig` and `talosconfig` in the state.
     #[attr(optional, default = false)]
     pub(crate) credentials_in_state: Value<bool>,
     /// Whether the cluster can use its cloud: the cloud controller manager runs and, where the
     /// cloud has roles, nodes and pods can get them. Defaults to `true` for new clusters, on
-    /// DigitalOcean only with `digitalocean.controller_token`. On AWS and DigitalOcean, you can
+    /// DigitalOcean only with a token in `digitalocean`. On AWS and DigitalOcean, you can
     /// enable it on a running cluster with Talos v1.13 or later. You cannot disable it. Not
     /// supported on Docker.
     #[attr(optional, computed, stable)]
@@ -248,6 +253,10 @@ pub(crate) struct ClusterModel {
     /// `.well-known/openid-configuration` and `openid/v1/jwks`.
     #[attr(computed, stable)]
     pub(crate) oidc_documents: Value<BTreeMap<String, Value<String>>>,
+    /// Whether the nodes have patches that are not in the state: write-only ones, or those that an
+    /// import has left out because they can be secret.
+    #[attr(computed, stable)]
+    pub(crate) has_unstored_patches: Value<bool>,
     /// Nodes by name, such as `control-plane-0` or `general-0`. In a plan, it shows what changes on
     /// each node. The nodes of spot and autoscaling pools are not included.
     #[attr(computed, stable)]
@@ -283,7 +292,7 @@ pub(crate) struct ClusterModel {
     #[block]
     pub(crate) aws: Value<AwsCluster>,
     /// Settings for a cluster on DigitalOcean.
-    #[block]
+    #[block(validate = DigitalOceanCluster::validate)]
     pub(crate) digitalocean: Value<DigitalOceanCluster>,
     /// Settings for a cluster on Google Cloud.
     #[block]

@@ -32,12 +32,14 @@ pub(crate) fn configured() -> ClusterModel {
         delete_volumes: Value::Null,
         cert_sans: Value::Null,
         config_patches: Value::Null,
+        config_patches_wo: Value::Null,
         credentials_in_state: true.into(),
         drain_timeout: Value::Null,
         accept_volume_loss: Value::Null,
         unchecked_disruption_budgets: Value::Null,
         node_generations: Value::Null,
         ca_generation: 0.into(),
+        has_unstored_patches: false.into(),
         deletion_protection: false.into(),
         tags: Value::Null,
         tags_all: Value::Null,
@@ -98,6 +100,7 @@ pub(crate) fn pool(name: &str, count: i64) -> WorkerPool {
         annotations: Value::Null,
         taints: Value::Null,
         config_patches: Value::Null,
+        config_patches_wo: Value::Null,
         spot: Value::Null,
         autoscaling: Value::Null,
     }
@@ -111,6 +114,7 @@ pub(crate) fn control_plane() -> ControlPlane {
         disk_type: "gp3".into(),
         zones: Value::Null,
         config_patches: Value::Null,
+        config_patches_wo: Value::Null,
     }
 }
 

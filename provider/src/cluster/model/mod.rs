@@ -10,6 +10,7 @@ mod node;
 mod pools;
 mod rollout;
 mod snapshots;
+mod stored;
 mod validators;
 
 pub(crate) use self::cluster::{ClusterModel, parse_region_id};

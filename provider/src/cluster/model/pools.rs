@@ -34,6 +34,10 @@ pub(crate) struct ControlPlane {
     /// cluster.
     #[attr(optional, computed, stable)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
+    /// Patches with secrets, which Terraform does not store. They are applied after this block's
+    /// `config_patches`.
+    #[attr(optional, sensitive, write_only)]
+    pub(crate) config_patches_wo: Value<Vec<Value<String>>>,
 }
 
 /// A pool of worker nodes.
@@ -102,6 +106,10 @@ pub(crate) struct WorkerPool {
     /// Talos machine config patches for the pool's nodes, applied after those of the cluster.
     #[attr(optional, computed, stable)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
+    /// Patches with secrets, which Terraform does not store. They are applied after this block's
+    /// `config_patches`.
+    #[attr(optional, sensitive, write_only)]
+    pub(crate) config_patches_wo: Value<Vec<Value<String>>>,
 
     /// Spot Instances for the pool, in a group of instances per zone. All nodes get the label
     /// `node.kubernetes.io/lifecycle=spot` and the taint `spot-instance=true:NoSchedule`. Changes

@@ -1,14 +1,20 @@
 //! The machine configs that a node runs and should run.
 
+use std::time::Duration;
+
 use planner::Trust;
+use talos::client::Client;
 use talos::config::{Component, MachineConfig};
 use talos::secrets::SecretsBundle;
 use talos::version::KubernetesVersion;
-use tf_provider::Diagnostics;
+use tf_provider::{Diagnostic, Diagnostics};
 
 use super::facts::{Facts, MachineFacts};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::spec::cluster::Spec;
+
+/// Timeout for reading the config of a node.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the config that a spec has for a machine, or `None` if it has no such worker.
 pub(crate) fn specified_config(
@@ -54,10 +60,14 @@ pub(crate) fn at_running_versions(
 }
 
 impl Facts {
-    /// Leaves out what follows from the state with this spec, or no longer matters.
+    /// Leaves out what follows from the state with this spec, no longer matters, or must not be
+    /// stored.
     pub(crate) fn compact(mut self, spec: &Spec, keyring: &Keyring) -> Self {
         self.zones.retain(|name, _| spec.nodes.contains_key(name));
         for machine in &mut self.machines {
+            if let Some(talos) = machine.talos.as_mut().filter(|it| it.withheld.is_some()) {
+                talos.config = None;
+            }
             let configs = machine.config().zip(
                 specified_config(spec, keyring.stored(), machine)
                     .ok()
@@ -70,6 +80,57 @@ impl Facts {
             }
         }
         self
+    }
+
+    /// Returns whether a node has write-only patches.
+    pub(crate) fn has_withheld_configs(&self) -> bool {
+        let mut nodes = self.machines.iter().filter_map(|it| it.talos.as_ref());
+        nodes.any(|talos| talos.withheld.is_some())
+    }
+
+    /// Restores the configs that [`Facts::compact`] has withheld. Reads only those from the nodes
+    /// that are not the specified ones, so that a plan without changes makes no calls.
+    pub(crate) async fn with_withheld_configs(
+        mut self,
+        spec: &Spec,
+        keyring: &Keyring,
+    ) -> Result<Self, Diagnostics> {
+        let mut addresses = Vec::new();
+        for machine in &mut self.machines {
+            let Some(withheld) = machine.talos.as_ref().and_then(|it| it.withheld.clone()) else {
+                continue;
+            };
+            let specified = specified_config(spec, keyring.stored(), machine)?
+                .filter(|config| Some(config.fingerprint()) == withheld.fingerprint);
+            match (specified, &mut machine.talos) {
+                (Some(config), Some(talos)) => {
+                    talos.config = Some(config.to_yaml().to_owned().into());
+                }
+                _ => addresses.push(withheld.address),
+            }
+        }
+        if addresses.is_empty() {
+            return Ok(self);
+        }
+        let (clients, _) = keyring.connect(&spec.input.cluster.endpoint)?;
+        let read = |client: Client| async move { client.machine_config().await };
+        let mut responses = clients.each(&addresses, READ_TIMEOUT, read).await;
+        for machine in &mut self.machines {
+            let name = machine.node();
+            if let Some(talos) = &mut machine.talos
+                && let Some(withheld) = &talos.withheld
+                && let Some(response) = responses.remove(&withheld.address)
+            {
+                talos.config = Some(response.map_err(|error| {
+                    Diagnostic::error(format!("Cannot read the machine config of node `{name}`"))
+                        .detail(format!(
+                            "{error}.\n\nThe state does not have it, because it has write-only \
+                             patches. No node was changed. Plan again, with a refresh."
+                        ))
+                })?);
+            }
+        }
+        Ok(self)
     }
 
     /// Returns whether all named nodes have only the new CAs. A dead one cannot keep a rotation

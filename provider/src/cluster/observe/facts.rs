@@ -63,12 +63,23 @@ pub(crate) struct MachineFacts {
 pub(crate) struct TalosFacts {
     pub(crate) version: TalosVersion,
     pub(crate) schematic: Option<String>,
-    /// The private state leaves it out if it follows from the attributes.
+    /// The private state leaves it out if it follows from the attributes, or is withheld.
     pub(crate) config: Option<Zeroizing<String>>,
+    /// Only if the config has write-only patches.
+    pub(crate) withheld: Option<WithheldConfig>,
     /// Whether another config is staged for the next boot.
     pub(crate) has_staged_config: bool,
     /// Only if a tag refers to a boot.
     pub(crate) boot_id: Option<String>,
+}
+
+/// What a state has in place of a machine config with write-only patches.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct WithheldConfig {
+    /// Where to read the config.
+    pub(crate) address: String,
+    /// `None` if the provider cannot parse the config.
+    pub(crate) fingerprint: Option<String>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

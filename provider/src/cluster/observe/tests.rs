@@ -90,6 +90,7 @@ impl Update {
             is_unhealthy: false,
             is_target: true,
             talos: Some(TalosFacts {
+                withheld: None,
                 version: self.spec.talos_version().clone(),
                 schematic: None,
                 config: Some(running.to_owned().into()),

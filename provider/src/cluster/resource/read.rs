@@ -185,6 +185,9 @@ pub(super) async fn read(
     if let Some(keyring) = &keyring {
         super::cas::refresh(cx, keyring, &mut state);
     }
+    // An interrupted apply can have written them.
+    let has_withheld = facts.as_ref().is_some_and(Facts::has_withheld_configs);
+    state.has_unstored_patches = (state.has_unstored_patches() || has_withheld).into();
     let observed = facts.as_ref().zip(keyring.as_ref());
     refresh_nodes(
         &mut state,
@@ -193,12 +196,13 @@ pub(super) async fn read(
         observed,
     );
     let spec = Spec::parse(&state).filter(|_| anchor.finished);
+    // Without all patches, only the plan can compare the configs of groups.
+    let bundle = keyring
+        .as_ref()
+        .filter(|_| !state.has_unstored_patches())
+        .map(|keyring| &keyring.bundle);
     if let (Some(spec), Some(drift)) = (&spec, state.drift.known_mut()) {
-        let of_groups = drift_of_groups(
-            spec,
-            keyring.as_ref().map(|keyring| &keyring.bundle),
-            &groups,
-        );
+        let of_groups = drift_of_groups(spec, bundle, &groups);
         drift.extend(
             of_groups
                 .into_iter()

@@ -75,22 +75,8 @@ pub(super) async fn update(
     {
         store_secrets(cx.provider(), &planned, keyring).await?;
     }
-    // These settings do not concern the nodes. Users can change them even if etcd has lost its
-    // quorum.
-    let with_planned_settings = ClusterModel {
-        deletion_protection: plan.deletion_protection.clone(),
-        delete_volumes: plan.delete_volumes.clone(),
-        drain_timeout: plan.drain_timeout.clone(),
-        accept_volume_loss: plan.accept_volume_loss.clone(),
-        unchecked_disruption_budgets: plan.unchecked_disruption_budgets.clone(),
-        timeouts: plan.timeouts.clone(),
-        max_disruption: plan.max_disruption.clone(),
-        rollout: plan.rollout.clone(),
-        etcd_snapshots: plan.etcd_snapshots.clone(),
-        restore_from: plan.restore_from.clone(),
-        ..prior.clone()
-    };
-    if with_planned_settings == plan && approval.is_none() {
+    // Users can change these settings even if etcd has lost its quorum.
+    if plan.changes_only_settings_of(&prior) && approval.is_none() {
         return Ok((plan, private));
     }
 
@@ -163,9 +149,7 @@ pub(super) async fn update(
     };
     let (keyring, facts) =
         Box::pin(converge(&run, keyring.for_generation(spec.ca_generation)?)).await?;
-    if prior.has_integration()
-        && prior.setting(Setting::ControllerToken) != plan.setting(Setting::ControllerToken)
-    {
+    if prior.has_integration() && prior.digitalocean != plan.stored().digitalocean {
         Box::pin(replace_token(&run, &connect(&run, &keyring)?)).await?;
     }
 

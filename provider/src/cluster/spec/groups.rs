@@ -79,7 +79,7 @@ pub(crate) fn desired_groups(model: &ClusterModel) -> Option<BTreeMap<String, De
         if pool.has_groups()? {
             let group = desired_group(
                 pool,
-                pool_node(block_index, pool, &strings(&model.config_patches)?)?,
+                pool_node(block_index, pool, &super::patches::of_cluster(model)?)?,
             )?;
             groups.insert(group.node.pool.clone(), group);
         }

@@ -11,11 +11,12 @@ use talos::validate::{
     Violation, forbidden_on_workers, removed_by_kubernetes, reserved_arguments, validate,
 };
 use talos::version::{KubernetesVersion, TalosVersion};
-use tf_provider::{Diagnostic, Diagnostics, Value, path};
+use tf_provider::{Diagnostic, Diagnostics, Value};
 
 use super::cloud_controller::Controller;
 use super::endpoints::{endpoint, host};
 use super::nodes::{DesiredNode, is_reserved};
+use super::patches::{NodePatch, WRITE_ONLY_ANNOTATION, has_write_only};
 use crate::cluster::model::ClusterModel;
 use crate::values::strings;
 
@@ -52,8 +53,6 @@ pub(crate) struct ConfigInput {
     provider_region: String,
     node_cidr: String,
     controller: Option<Controller>,
-    /// Number of patches for the whole cluster. The patches of each node start with them.
-    cluster_patches: usize,
 }
 
 /// Generates machine configs.
@@ -126,7 +125,6 @@ impl ConfigInput {
                 .unwrap_or(PLACEHOLDER_CIDR)
                 .to_owned(),
             provider_region: model.provider_region.as_str()?.to_owned(),
-            cluster_patches: model.config_patches.known().map_or(0, Vec::len),
         })
     }
 
@@ -257,9 +255,9 @@ impl<'a> ConfigGenerator<'a> {
                     .map_err(|error| generation_error(node, &error.to_string()))?,
             );
         }
-        for (index, text) in node.patches.iter().enumerate() {
-            let patch = Patch::parse(text, self.talos_version_of(node));
-            patches.push(patch.map_err(|error| self.patch_error(node, index, &error.to_string()))?);
+        for patch in &node.patches {
+            let parsed = Patch::parse(&patch.text, self.talos_version_of(node));
+            patches.push(parsed.map_err(|error| patch_error(node, patch, &error.to_string()))?);
         }
         let name = node.name();
         let mut labels: BTreeMap<String, String> =
@@ -280,9 +278,14 @@ impl<'a> ConfigGenerator<'a> {
             MachineRole::ControlPlane => Role::ControlPlane,
             MachineRole::Worker => Role::Worker,
         };
+        let is_marked = node.patches.iter().any(|patch| patch.is_write_only);
+        let mut annotations = node.annotations.clone();
+        if is_marked {
+            annotations.insert(WRITE_ONLY_ANNOTATION.to_owned(), "true".to_owned());
+        }
         let input = NodeInput {
             labels,
-            annotations: node.annotations.clone(),
+            annotations,
             taints: node.taints.clone(),
             patches: &patches,
             ..NodeInput::new(role)
@@ -291,33 +294,22 @@ impl<'a> ConfigGenerator<'a> {
             talos_version: self.talos_version_of(node).clone(),
             ..self.input.cluster.clone()
         };
-        generate(self.secrets, &cluster, &input).map_err(|error| match error {
+        let config = generate(self.secrets, &cluster, &input).map_err(|error| match error {
             GenerateError::Patch { index, source } if index >= own.len() => {
-                self.patch_error(node, index - own.len(), &source.to_string())
+                patch_error(node, &node.patches[index - own.len()], &source.to_string())
             }
             error => generation_error(node, &error.to_string()),
-        })
-    }
-
-    /// Returns the error for a patch of a node. Finds the attribute that contains the patch.
-    fn patch_error(&self, node: &DesiredNode, index: usize, problem: &str) -> Diagnostics {
-        let path = match index.checked_sub(self.input.cluster_patches) {
-            None => path!("config_patches").element(index),
-            Some(index) => node
-                .config_path()
-                .attribute("config_patches")
-                .element(index),
-        };
-        Diagnostic::error(format!(
-            "Cannot apply a patch to the machine config of {}",
-            node.group()
-        ))
-        .detail(format!(
-            "`{path}`: {}.\n\nCorrect this patch. No node was changed.",
-            problem.trim_end_matches('.')
-        ))
-        .at(path)
-        .into()
+        })?;
+        if !is_marked {
+            return Ok(config);
+        }
+        if !has_write_only(config.to_yaml()) {
+            let problem = format!("A patch removes the annotation `{WRITE_ONLY_ANNOTATION}`");
+            return Err(generation_error(node, &problem));
+        }
+        // A refresh knows only the fingerprint of this config, which must be that of the parsed one.
+        MachineConfig::parse(config.to_yaml(), &cluster.talos_version)
+            .map_err(|error| generation_error(node, &error.to_string()))
     }
 
     /// Checks that Talos and Kubernetes accept the config and, if the cloud is known, that the user
@@ -372,6 +364,20 @@ pub(crate) fn default_labels<'a>(
 /// The next step in errors about machine configs.
 const CORRECT_CONFIG: &str =
     "Correct this block, the cluster's attributes or the patches. No node was changed.";
+
+fn patch_error(node: &DesiredNode, patch: &NodePatch, problem: &str) -> Diagnostics {
+    Diagnostic::error(format!(
+        "Cannot apply a patch to the machine config of {}",
+        node.group()
+    ))
+    .detail(format!(
+        "`{}`: {}.\n\nCorrect this patch. No node was changed.",
+        patch.path,
+        problem.trim_end_matches('.')
+    ))
+    .at(patch.path.clone())
+    .into()
+}
 
 fn generation_error(node: &DesiredNode, problem: &str) -> Diagnostics {
     Diagnostic::error(format!(

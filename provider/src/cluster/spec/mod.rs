@@ -8,5 +8,6 @@ pub(crate) mod groups;
 pub(crate) mod installation;
 pub(crate) mod machine_config;
 pub(crate) mod nodes;
+pub(crate) mod patches;
 pub(crate) mod planning;
 pub(crate) mod snapshots;

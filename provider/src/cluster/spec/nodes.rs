@@ -7,6 +7,7 @@ use talos::validate::worker_label;
 use talos::version::TalosVersion;
 use tf_provider::{Path, Value, path};
 
+use super::patches::{self, NodePatch};
 use crate::cluster::model::{ClusterModel, ControlPlane, WorkerPool};
 use crate::values::{string_map, strings};
 
@@ -32,7 +33,7 @@ pub(crate) struct DesiredNode {
     pub(crate) annotations: BTreeMap<String, String>,
     pub(crate) taints: Vec<String>,
     /// The cluster's patches, then those of the control plane or pool.
-    pub(crate) patches: Vec<String>,
+    pub(crate) patches: Vec<NodePatch>,
     /// Whether it stands for the nodes that a group launches, which have no names and can have
     /// several machine types.
     pub(crate) in_group: bool,
@@ -78,7 +79,7 @@ impl DesiredNode {
 /// Returns all nodes by name, except for those of groups, or `None` if a value that they need is
 /// unknown.
 pub(crate) fn desired_nodes(model: &ClusterModel) -> Option<BTreeMap<String, DesiredNode>> {
-    let cluster_patches = strings(&model.config_patches)?;
+    let cluster_patches = patches::of_cluster(model)?;
     let mut nodes = BTreeMap::new();
     if !model.control_plane.is_null() {
         add_control_plane(model.control_plane.known()?, &cluster_patches, &mut nodes)?;
@@ -93,7 +94,7 @@ pub(crate) fn desired_nodes(model: &ClusterModel) -> Option<BTreeMap<String, Des
 
 fn add_control_plane(
     block: &ControlPlane,
-    cluster_patches: &[String],
+    cluster_patches: &[NodePatch],
     nodes: &mut BTreeMap<String, DesiredNode>,
 ) -> Option<()> {
     let template = DesiredNode {
@@ -109,11 +110,12 @@ fn add_control_plane(
         labels: BTreeMap::new(),
         annotations: BTreeMap::new(),
         taints: Vec::new(),
-        patches: cluster_patches
-            .iter()
-            .cloned()
-            .chain(strings(&block.config_patches)?)
-            .collect(),
+        patches: patches::append(
+            cluster_patches,
+            &path!("control_plane"),
+            &block.config_patches,
+            &block.config_patches_wo,
+        )?,
         in_group: false,
     };
     add_nodes(*block.count.known()?, &template, nodes)
@@ -122,7 +124,7 @@ fn add_control_plane(
 fn add_workers(
     block_index: usize,
     pool: &WorkerPool,
-    cluster_patches: &[String],
+    cluster_patches: &[NodePatch],
     nodes: &mut BTreeMap<String, DesiredNode>,
 ) -> Option<()> {
     if pool.has_groups()? {
@@ -139,7 +141,7 @@ fn add_workers(
 pub(crate) fn pool_node(
     block_index: usize,
     pool: &WorkerPool,
-    cluster_patches: &[String],
+    cluster_patches: &[NodePatch],
 ) -> Option<DesiredNode> {
     Some(DesiredNode {
         role: MachineRole::Worker,
@@ -157,11 +159,12 @@ pub(crate) fn pool_node(
         labels: string_map(&pool.labels)?,
         annotations: string_map(&pool.annotations)?,
         taints: strings(&pool.taints)?,
-        patches: cluster_patches
-            .iter()
-            .cloned()
-            .chain(strings(&pool.config_patches)?)
-            .collect(),
+        patches: patches::append(
+            cluster_patches,
+            &path!("worker_pool", [block_index]),
+            &pool.config_patches,
+            &pool.config_patches_wo,
+        )?,
         in_group: false,
     })
 }
@@ -240,6 +243,7 @@ mod tests {
             annotations: Value::Null,
             taints: Value::Null,
             config_patches: Value::from(vec!["b".to_owned().into()]),
+            config_patches_wo: Value::Null,
             spot: Value::Null,
             autoscaling: Value::Null,
         }
@@ -248,9 +252,14 @@ mod tests {
     #[test]
     fn the_clusters_patches_come_before_those_of_the_pool() {
         let mut nodes = BTreeMap::new();
-        add_workers(0, &pool(2), &["a".to_owned()], &mut nodes).unwrap();
+        let list = Value::from(vec!["a".into()]);
+        let of_cluster = patches::append(&[], &Path::root(), &list, &list).unwrap();
+        add_workers(0, &pool(2), &of_cluster, &mut nodes).unwrap();
         assert_eq!(nodes.keys().collect::<Vec<_>>(), ["general-0", "general-1"]);
-        assert_eq!(nodes["general-1"].patches, ["a", "b"]);
+        assert_eq!(
+            format!("{:?}", nodes["general-1"].patches),
+            "[config_patches[0], config_patches_wo[0], worker_pool[0].config_patches[0]]"
+        );
         assert_eq!(nodes["general-1"].index, 1);
     }
 

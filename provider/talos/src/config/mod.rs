@@ -14,6 +14,7 @@ mod input;
 mod issuers;
 mod kubernetes_documents;
 mod main_document;
+mod secret_settings;
 mod talos_documents;
 
 pub use components::Component;

@@ -18,6 +18,7 @@ use crate::cluster::model::{
 };
 use crate::cluster::spec::endpoints::{endpoint, host, set_endpoints};
 use crate::cluster::spec::machine_config::{ConfigInput, default_labels};
+use crate::cluster::spec::patches::storable_inputs;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 use crate::values::list_value;
@@ -41,8 +42,8 @@ pub(super) async fn read(
     let config = control_plane
         .config
         .as_ref()
-        .ok_or_else(|| no_config(id, "control plane"))?
-        .detect_inputs();
+        .map(storable_inputs)
+        .ok_or_else(|| no_config(id, "control plane"))?;
     let kubernetes_version = config.kubernetes_version.as_ref().ok_or_else(|| {
         Diagnostic::error(format!(
             "Cannot read the Kubernetes version of cluster `{id}`"
@@ -95,6 +96,7 @@ pub(super) async fn read(
         firewall_rules: firewall_rules_value(&cluster.firewall_rules),
         cert_sans: Value::Known(cert_sans),
         config_patches: none(),
+        config_patches_wo: Value::Null,
         // The cloud does not store this. An import adds no credentials to a state unless the
         // configuration asks for them.
         credentials_in_state: false.into(),
@@ -109,6 +111,7 @@ pub(super) async fn read(
         unchecked_disruption_budgets: Value::Null,
         node_generations: Value::Null,
         ca_generation: 0.into(),
+        has_unstored_patches: false.into(),
         deletion_protection: Value::Null,
         tags: cx.provider_data.without_default_tags(&cluster.user_tags()),
         tags_all: tags::refresh(&Value::Null, &cluster.user_tags()),
@@ -292,6 +295,7 @@ async fn read_control_plane(
         disk_type: disk_type.into(),
         zones: zones(region_context, existing, sample).await,
         config_patches: none(),
+        config_patches_wo: Value::Null,
     }
 }
 
@@ -307,8 +311,8 @@ async fn read_worker_pool(
     let config = sample
         .config
         .as_ref()
-        .ok_or_else(|| no_config(id, &format!("pool `{}`", machine.pool)))?
-        .detect_inputs();
+        .map(storable_inputs)
+        .ok_or_else(|| no_config(id, &format!("pool `{}`", machine.pool)))?;
     let provider_region = id.region.cloud_region.provider_region.as_str();
     let default_labels = default_labels(
         &sample.name,
@@ -344,6 +348,7 @@ async fn read_worker_pool(
         annotations: annotations.into(),
         taints: list_value(&config.taints),
         config_patches: none(),
+        config_patches_wo: Value::Null,
         spot: Value::Null,
         autoscaling: Value::Null,
     })

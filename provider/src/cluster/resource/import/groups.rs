@@ -15,6 +15,7 @@ use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::{Autoscaling, ClusterModel, Spot, WorkerPool};
 use crate::cluster::spec::groups::{GROUP_LABEL, SPOT_LABEL, SPOT_TAINT};
 use crate::cluster::spec::installation::{SCHEMATIC_ANNOTATION, VERSION_ANNOTATION};
+use crate::cluster::spec::patches::storable_inputs;
 use crate::diagnostics;
 use crate::values::list_value;
 
@@ -94,7 +95,7 @@ fn pool(
         )
     };
     let cloud_region = &region_context.region_id.cloud_region;
-    let mut inputs = config.detect_inputs();
+    let mut inputs = storable_inputs(config);
     inputs.annotations.remove(VERSION_ANNOTATION);
     inputs.annotations.remove(SCHEMATIC_ANNOTATION);
     let mut implied = BTreeSet::from([
@@ -148,6 +149,7 @@ fn pool(
         annotations: map(inputs.annotations),
         taints: list_value(&inputs.taints),
         config_patches: none(),
+        config_patches_wo: Value::Null,
         // Without either block, the pool would have no groups.
         autoscaling: (first.is_autoscaled || spot.is_none())
             .then_some(autoscaling)

@@ -185,6 +185,7 @@ fn set_patches(
         .filter_map(|(_, name, _)| model.talos_version_of(name));
     let newest = versions.fold(existing.version.clone(), Ord::max);
     let patches = patches::find(cx, &samples, &newest, bundle)?;
+    model.has_unstored_patches = patches.are_incomplete.into();
     model.config_patches = patches.cluster;
     if let Some(control_plane) = model.control_plane.known_mut() {
         control_plane.config_patches = patches.pools.get("").cloned().unwrap_or_else(patches::none);

@@ -1,5 +1,5 @@
 //! Finds `config_patches`: the difference between the existing machine configs and those that the
-//! attributes generate.
+//! attributes generate, without what can be secret.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,7 @@ use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
+use crate::cluster::spec::patches::has_write_only;
 use crate::provider_data::ProviderData;
 
 /// A node that represents its pool.
@@ -31,6 +32,8 @@ pub(super) struct Patches {
     pub(super) cluster: List,
     /// Patches by pool. Those of the control plane have an empty name.
     pub(super) pools: BTreeMap<String, List>,
+    /// Whether the nodes have further settings, which can be secret.
+    pub(super) are_incomplete: bool,
 }
 
 /// Returns an empty list of patches.
@@ -49,9 +52,44 @@ pub(super) fn is_same_config(
         || !is_live && existing.is_equivalent(&config.without_inline_manifests(), version)
 }
 
+/// Returns the patches that a state and a generated configuration may have.
+pub(super) fn find(
+    cx: &ReadContext<ProviderData>,
+    samples: &[Sample<'_>],
+    version: &TalosVersion,
+    bundle: &SecretsBundle,
+) -> Result<Patches, Diagnostics> {
+    // Any difference can come from a write-only patch.
+    let public_part = |sample: &Sample<'_>| {
+        if has_write_only(sample.existing.to_yaml()) {
+            sample.generated.clone()
+        } else {
+            sample
+                .existing
+                .without_secret_changes(&sample.generated, version)
+        }
+    };
+    let configs: Vec<MachineConfig> = samples.iter().map(public_part).collect();
+    let pairs = || samples.iter().zip(&configs);
+    let public: Vec<Sample<'_>> = pairs()
+        .map(|(sample, existing)| Sample {
+            existing,
+            generated: sample.generated.clone(),
+            ..*sample
+        })
+        .collect();
+    Ok(Patches {
+        are_incomplete: pairs().any(|(sample, public)| {
+            has_write_only(sample.existing.to_yaml())
+                || !sample.existing.is_equivalent(public, version)
+        }),
+        ..distribute(cx, &public, version, bundle)?
+    })
+}
+
 /// Returns patches for the whole cluster if the same ones fit all samples. Otherwise, each pool
 /// gets its own.
-pub(super) fn find(
+fn distribute(
     cx: &ReadContext<ProviderData>,
     samples: &[Sample<'_>],
     version: &TalosVersion,
@@ -82,6 +120,7 @@ pub(super) fn find(
         return Ok(Patches {
             cluster: list(patches),
             pools: BTreeMap::new(),
+            are_incomplete: false,
         });
     }
     let pools = lists
@@ -91,6 +130,7 @@ pub(super) fn find(
     Ok(Patches {
         cluster: none(),
         pools,
+        are_incomplete: false,
     })
 }
 

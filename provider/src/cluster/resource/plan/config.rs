@@ -225,32 +225,44 @@ fn check_pools(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Dia
     }
 }
 
-/// Returns all `config_patches` attributes with their paths.
+/// Returns all attributes with patches, and their paths.
 pub(super) fn patch_lists(config: &ClusterModel) -> Vec<(Path, &Value<Vec<Value<String>>>)> {
-    let mut lists = vec![(path!("config_patches"), &config.config_patches)];
-    if let Some(control_plane) = config.control_plane.known() {
-        lists.push((
-            path!("control_plane", "config_patches"),
-            &control_plane.config_patches,
-        ));
-    }
-    for (index, pool) in config.worker_pool.known().into_iter().flatten().enumerate() {
-        lists.push((
-            path!("worker_pool")
-                .element(index)
-                .attribute("config_patches"),
-            &pool.config_patches,
-        ));
-    }
-    lists
+    let cluster = (
+        Path::root(),
+        &config.config_patches,
+        &config.config_patches_wo,
+    );
+    let control_plane = config.control_plane.known().map(|it| {
+        (
+            path!("control_plane"),
+            &it.config_patches,
+            &it.config_patches_wo,
+        )
+    });
+    let pools = config.worker_pool.known().into_iter().flatten().enumerate();
+    let pools = pools.map(|(index, it)| {
+        (
+            path!("worker_pool", [index]),
+            &it.config_patches,
+            &it.config_patches_wo,
+        )
+    });
+    let blocks = std::iter::once(cluster).chain(control_plane).chain(pools);
+    blocks
+        .flat_map(|(block, stored, write_only)| {
+            [
+                (block.clone().attribute("config_patches"), stored),
+                (block.attribute("config_patches_wo"), write_only),
+            ]
+        })
+        .collect()
 }
 
 fn check_patches(config: &ClusterModel, talos: &TalosVersion, diagnostics: &mut Diagnostics) {
     for (path, list) in patch_lists(config) {
         let own = config.pools().find(|(index, ..)| {
-            path == path!("worker_pool")
-                .element(*index)
-                .attribute("config_patches")
+            path.steps()
+                .starts_with(path!("worker_pool", [*index]).steps())
         });
         let Some(talos) = &own.map_or(Some(talos.clone()), |(_, name, _)| {
             config.talos_version_of(name)

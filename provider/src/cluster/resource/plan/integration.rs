@@ -8,7 +8,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use super::config::{dependent_attributes, patch_lists};
-use crate::cloud_blocks::Setting;
+use crate::cloud_blocks::{DigitalOceanCluster, Setting};
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cloud_controller::of_cloud;
 use crate::cluster::spec::extensions::extension_names;
@@ -100,7 +100,12 @@ pub(super) fn plan_existing(
         }
     }
     // An import cannot read the token, but the cluster has one.
-    if !prior.has_integration() || !prior.setting(Setting::ControllerToken).is_null() {
+    if !prior.has_integration()
+        || prior
+            .digitalocean
+            .known()
+            .is_some_and(DigitalOceanCluster::had_token)
+    {
         check_token(region_id, config, plan, errors);
     }
     plan_dependent(region_id, config, plan, errors);

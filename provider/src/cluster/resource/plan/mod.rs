@@ -33,6 +33,7 @@ mod replacements;
 mod rollout;
 mod steps;
 mod talos_upgrade;
+mod unstored_patches;
 mod warnings;
 mod zones;
 
@@ -58,7 +59,7 @@ use self::nodes::new_node;
 use self::public_endpoint::{has_private_nodes, plan_public_endpoint};
 use self::quota::warn_about_quota;
 use self::replacements::check_generations;
-use self::steps::{check_new_steps, plan_steps};
+use self::steps::check_new_steps;
 use super::delete::replacement_key;
 use crate::cluster::access::region_context::check_environment;
 use crate::cluster::access::secrets;
@@ -88,6 +89,7 @@ pub(super) async fn create(
     plan.rollout = Rollout::empty(&Value::Null).into();
     plan.tags_all = cx.provider_data.tags_all(&plan.tags);
     plan.environment = cx.provider_data.environment().clone();
+    plan.has_unstored_patches = unstored_patches::planned(plan);
     plan_new_credentials(plan);
     let mut errors = Diagnostics::new();
     check_tags(plan, &mut errors);
@@ -274,7 +276,13 @@ pub(super) async fn update(
     let (Some(planned), Some(input)) = (planned, ConfigInput::new(plan)) else {
         // A value that the machine configs need is unknown, such as a version.
         errors.into_result()?;
-        return Box::pin(plan_steps(cx, private, prior, plan)).await;
+        return Box::pin(unstored_patches::plan_update(
+            cx,
+            private,
+            (prior, config),
+            plan,
+        ))
+        .await;
     };
     check_firewall(
         cx,
@@ -352,7 +360,13 @@ pub(super) async fn update(
     }
     errors.into_result()?;
     warn_about_groups(cx, prior, plan);
-    Box::pin(plan_steps(cx, private, prior, plan)).await
+    Box::pin(unstored_patches::plan_update(
+        cx,
+        private,
+        (prior, config),
+        plan,
+    ))
+    .await
 }
 
 /// Plans unknown endpoints if the API load balancer is missing, because a new one gets another

@@ -46,7 +46,7 @@ pub(super) async fn plan_steps(
         ..
     }) = private
     else {
-        if plan != prior {
+        if plan.stored() != *prior {
             cx.warn(without_steps(
                 prior,
                 "No refresh has read its nodes, so the apply stops before it reboots or deletes \
@@ -56,6 +56,7 @@ pub(super) async fn plan_steps(
         }
         return Ok(None);
     };
+    let facts = &Box::pin(facts.clone().with_withheld_configs(spec, keyring)).await?;
     let keyring = &keyring.clone().for_generation(spec.ca_generation)?;
     let prior_spec = Spec::parse(prior);
     let records = &records_of(prior);
@@ -73,8 +74,8 @@ pub(super) async fn plan_steps(
 
     // Reading the zones costs calls, so an unchanged cluster does without.
     let mut target = spec.for_planner(&current_zones(spec, facts))?;
-    let is_unchanged =
-        plan == prior && planner::plan(&target, observed).is_ok_and(|steps| steps.steps.is_empty());
+    let is_unchanged = plan.stored() == *prior
+        && planner::plan(&target, observed).is_ok_and(|steps| steps.steps.is_empty());
     let zones = if is_unchanged {
         None
     } else {
@@ -129,7 +130,7 @@ pub(super) async fn plan_steps(
             .map(|(name, node)| (name, node.into()))
             .collect(),
     );
-    if steps.steps.is_empty() && plan != prior {
+    if steps.steps.is_empty() && plan.stored() != *prior {
         plan.rollout = Rollout::empty(&prior.rollout).into();
     }
     if zones.is_none() && !is_unchanged {

@@ -99,8 +99,35 @@ pub(super) fn keep_equal(
     prior: &ClusterModel,
     plan: &mut ClusterModel,
 ) {
+    keep_equal_with(Configs::Compare(bundle), config, prior, plan);
+}
+
+/// Like [`keep_equal`], but assumes that the prior values give the same machine configs.
+pub(super) fn with_prior_configs(
+    config: &ClusterModel,
+    prior: &ClusterModel,
+    mut plan: ClusterModel,
+) -> ClusterModel {
+    keep_equal_with(Configs::AreEqual, config, prior, &mut plan);
+    plan
+}
+
+/// How to find out whether two models give the same machine configs.
+#[derive(Clone, Copy)]
+enum Configs<'a> {
+    /// Generate them. Without the secrets, they count as different.
+    Compare(Option<&'a SecretsBundle>),
+    AreEqual,
+}
+
+fn keep_equal_with(
+    configs: Configs<'_>,
+    config: &ClusterModel,
+    prior: &ClusterModel,
+    plan: &mut ClusterModel,
+) {
     let configured = plan.clone();
-    keep_equal_values(Compare::SameName, bundle, prior, plan);
+    keep_equal_values(Compare::SameName, configs, prior, plan);
     let (Some(config_pools), Some(prior_pools), Some(planned_pools)) = (
         config.worker_pool.known(),
         prior.worker_pool.known(),
@@ -131,7 +158,7 @@ pub(super) fn keep_equal(
     } else {
         // Terraform accepts a prior value only in the block with the same index.
         *plan = configured;
-        keep_equal_values(Compare::SameNameAndIndex, bundle, prior, plan);
+        keep_equal_values(Compare::SameNameAndIndex, configs, prior, plan);
     }
 }
 
@@ -144,7 +171,7 @@ enum Compare {
 
 fn keep_equal_values(
     compare: Compare,
-    bundle: Option<&SecretsBundle>,
+    configs: Configs<'_>,
     prior: &ClusterModel,
     plan: &mut ClusterModel,
 ) {
@@ -239,9 +266,7 @@ fn keep_equal_values(
             keep(&mut plan.zones, &before.zones);
         }
     }
-    if let Some(bundle) = bundle {
-        keep_equal_configs(compare, bundle, prior, plan);
-    }
+    keep_equal_configs(compare, configs, prior, plan);
 }
 
 /// Keeps `count` of a pool that the autoscaler resizes, and the instance types and the price if
@@ -316,7 +341,7 @@ fn can_plan_prior(config: &WorkerPool, prior: &WorkerPool) -> bool {
 /// nodes stay the same.
 fn keep_equal_configs(
     compare: Compare,
-    bundle: &SecretsBundle,
+    configs: Configs<'_>,
     prior: &ClusterModel,
     plan: &mut ClusterModel,
 ) {
@@ -333,7 +358,13 @@ fn keep_equal_configs(
         keep(&mut kept.taints, &prior.taints);
         keep(&mut kept.config_patches, &prior.config_patches);
     }
-    if kept != *plan && equal_configs(bundle, prior, &kept, plan).unwrap_or(false) {
+    let are_equal = || match configs {
+        Configs::Compare(bundle) => {
+            bundle.and_then(|it| equal_configs(it, prior, &kept, plan)) == Some(true)
+        }
+        Configs::AreEqual => true,
+    };
+    if kept != *plan && are_equal() {
         *plan = kept;
     }
 }

@@ -1,0 +1,56 @@
+//! Compares a plan, which has the write-only values, with a state, which does not.
+
+use tf_provider::Value;
+
+use super::cluster::ClusterModel;
+use crate::cloud_blocks::DigitalOceanCluster;
+
+impl ClusterModel {
+    /// Returns the model without its write-only values.
+    pub(crate) fn stored(&self) -> Self {
+        let mut model = self.clone();
+        model.config_patches_wo = Value::Null;
+        if let Some(control_plane) = model.control_plane.known_mut() {
+            control_plane.config_patches_wo = Value::Null;
+        }
+        for pool in model.worker_pool.known_mut().into_iter().flatten() {
+            pool.config_patches_wo = Value::Null;
+        }
+        model.digitalocean = model.digitalocean.map(DigitalOceanCluster::stored);
+        model
+    }
+
+    /// Returns the attributes `config_patches_wo` that are not null.
+    pub(crate) fn write_only_patches(&self) -> impl Iterator<Item = &Value<Vec<Value<String>>>> {
+        let control_plane = self.control_plane.known().map(|it| &it.config_patches_wo);
+        let pools = self.worker_pool.known().into_iter().flatten();
+        std::iter::once(&self.config_patches_wo)
+            .chain(control_plane)
+            .chain(pools.map(|pool| &pool.config_patches_wo))
+            .filter(|patches| !patches.is_null())
+    }
+
+    /// Returns whether `has_unstored_patches` is known to be `true`.
+    pub(crate) fn has_unstored_patches(&self) -> bool {
+        self.has_unstored_patches.known() == Some(&true)
+    }
+
+    /// Returns whether this plan changes at most the settings that do not concern the nodes.
+    pub(crate) fn changes_only_settings_of(&self, prior: &Self) -> bool {
+        let plan = self.stored();
+        let with_planned_settings = Self {
+            deletion_protection: plan.deletion_protection.clone(),
+            delete_volumes: plan.delete_volumes.clone(),
+            drain_timeout: plan.drain_timeout.clone(),
+            accept_volume_loss: plan.accept_volume_loss.clone(),
+            unchecked_disruption_budgets: plan.unchecked_disruption_budgets.clone(),
+            timeouts: plan.timeouts.clone(),
+            max_disruption: plan.max_disruption.clone(),
+            rollout: plan.rollout.clone(),
+            etcd_snapshots: plan.etcd_snapshots.clone(),
+            restore_from: plan.restore_from.clone(),
+            ..prior.clone()
+        };
+        with_planned_settings == plan
+    }
+}

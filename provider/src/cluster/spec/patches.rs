@@ -1,0 +1,83 @@
+//! The user's patches of a node, and the mark of a machine config with write-only ones.
+
+use std::fmt;
+
+use talos::config::{DetectedInputs, MachineConfig};
+use tf_provider::{Path, Value};
+use zeroize::Zeroizing;
+
+use crate::cluster::model::ClusterModel;
+use crate::values::strings;
+
+/// Annotation in each machine config with write-only patches. It arrives on a node together with
+/// the secrets, so that no refresh or import stores them, whatever the state says.
+pub(crate) const WRITE_ONLY_ANNOTATION: &str = "inferadb.com/write-only-patches";
+
+type List = Value<Vec<Value<String>>>;
+
+/// An element of `config_patches` or `config_patches_wo`.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct NodePatch {
+    pub(crate) path: Path,
+    pub(crate) text: Zeroizing<String>,
+    pub(crate) is_write_only: bool,
+}
+
+impl fmt::Debug for NodePatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.path)
+    }
+}
+
+/// Returns the patches for all nodes, or `None` if one is unknown.
+pub(crate) fn of_cluster(model: &ClusterModel) -> Option<Vec<NodePatch>> {
+    append(
+        &[],
+        &Path::root(),
+        &model.config_patches,
+        &model.config_patches_wo,
+    )
+}
+
+/// Returns `earlier` and then the patches of a block, or `None` if one is unknown.
+pub(super) fn append(
+    earlier: &[NodePatch],
+    block: &Path,
+    stored: &List,
+    write_only: &List,
+) -> Option<Vec<NodePatch>> {
+    let mut patches = earlier.to_vec();
+    for (name, list, is_write_only) in [
+        ("config_patches", stored, false),
+        ("config_patches_wo", write_only, true),
+    ] {
+        for (index, text) in strings(list)?.into_iter().enumerate() {
+            patches.push(NodePatch {
+                path: block.clone().attribute(name).element(index),
+                text: Zeroizing::new(text),
+                is_write_only,
+            });
+        }
+    }
+    Some(patches)
+}
+
+/// Returns whether a machine config has write-only patches. Takes text, so that it also works for a
+/// config that the provider cannot parse.
+pub(crate) fn has_write_only(config: &str) -> bool {
+    config.contains(WRITE_ONLY_ANNOTATION)
+}
+
+/// Returns the inputs of a config, except for those that a write-only patch can have set.
+pub(crate) fn storable_inputs(config: &MachineConfig) -> DetectedInputs {
+    let inputs = config.detect_inputs();
+    if !has_write_only(config.to_yaml()) {
+        return inputs;
+    }
+    DetectedInputs {
+        kubernetes_version: inputs.kubernetes_version,
+        pod_cidrs: inputs.pod_cidrs,
+        service_cidrs: inputs.service_cidrs,
+        ..DetectedInputs::default()
+    }
+}
