@@ -10,3 +10,4 @@ mod permissions;
 mod renewed_credentials;
 mod secrets;
 mod short_lived_credentials;
+mod write_only;

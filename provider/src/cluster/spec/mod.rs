@@ -10,5 +10,6 @@ mod inline_manifest;
 pub(crate) mod installation;
 pub(crate) mod machine_config;
 pub(crate) mod nodes;
+pub(crate) mod patches;
 pub(crate) mod planning;
 pub(crate) mod snapshots;
