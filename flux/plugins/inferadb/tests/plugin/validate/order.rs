@@ -1,19 +1,20 @@
-//! The rule `order`.
+//! The rule `order`. `live::server_side::empty_cluster` gives the same fleets to a real
+//! kustomize-controller.
 
 use serde_json::Value;
 
 use crate::repo::{Repo, helm, release};
 
 /// A cluster with the folder `root`.
-struct Fleet {
+pub(crate) struct Fleet {
     /// The folders, each with its manifests.
-    folders: Vec<(&'static str, Vec<String>)>,
+    pub(crate) folders: Vec<(&'static str, Vec<String>)>,
     /// A part of the only finding, if a new cluster never becomes ready.
-    deadlock: Option<&'static str>,
+    pub(crate) deadlock: Option<&'static str>,
 }
 
 /// Returns a Kustomization of the folder with its name.
-fn kustomization(name: &str, more: &str) -> String {
+pub(crate) fn kustomization(name: &str, more: &str) -> String {
     format!(
         "apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
@@ -77,7 +78,7 @@ fn fleet(a: (&str, &[&str]), b: (&str, &[&str]), deadlock: Option<&'static str>)
 }
 
 /// Returns fleets that need no other controller than kustomize-controller.
-fn fleets() -> Vec<Fleet> {
+pub(crate) fn fleets() -> Vec<Fleet> {
     let vars = &core("ConfigMap", "flux-system/vars");
     let key = &core("Secret", "flux-system/key");
     let in_team = &core("ConfigMap", "team/a");
