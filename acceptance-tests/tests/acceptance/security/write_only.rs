@@ -215,13 +215,12 @@ async fn survive_a_kill_and_are_removed_only_on_request(kind: Kind) {
         .is_empty_plan()
         .warns(&["not checked", advice]);
     let scaled = with("null").with_cluster(|it| it.workers = 2);
-    workspace.write("main.tf", &scaled.hcl()).unwrap();
-    workspace
-        .plan()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["without all its patches", advice]);
+    let renamed = world.two_nodes(r#"cert_sans = ["k8s.example.com"]"#);
+    for changed in [scaled, renamed] {
+        workspace.write("main.tf", &changed.hcl()).unwrap();
+        let plan = workspace.plan().await.unwrap();
+        plan.fails().says(&["without all its patches", advice]);
+    }
 
     converge(&workspace, &with("[]")).await;
     assert_eq!(nodes_with(&world, PLANTED).await, 0);

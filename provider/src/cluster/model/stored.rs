@@ -30,6 +30,24 @@ impl ClusterModel {
             .filter(|patches| !patches.is_null())
     }
 
+    /// Returns whether this plan may have a patch in `config_patches` that the state lacks.
+    pub(crate) fn has_patches_beyond(&self, prior: &Self) -> bool {
+        let lists = prior.stored_patches().filter_map(Value::known);
+        let existing: Vec<_> = lists.flatten().collect();
+        self.stored_patches().any(|list| {
+            let mut patches = list.known().into_iter().flatten();
+            list.is_unknown() || patches.any(|patch| !existing.contains(&patch))
+        })
+    }
+
+    fn stored_patches(&self) -> impl Iterator<Item = &Value<Vec<Value<String>>>> {
+        let control_plane = self.control_plane.known().map(|it| &it.config_patches);
+        let pools = self.worker_pool.known().into_iter().flatten();
+        std::iter::once(&self.config_patches)
+            .chain(control_plane)
+            .chain(pools.map(|pool| &pool.config_patches))
+    }
+
     /// Returns whether `has_unstored_patches` is known to be `true`.
     pub(crate) fn has_unstored_patches(&self) -> bool {
         self.has_unstored_patches.known() == Some(&true)

@@ -34,7 +34,7 @@ pub(super) async fn plan_update(
     let may_lack_patches = prior.has_unstored_patches()
         && has_unstored.is_known()
         && plan.write_only_patches().next().is_none();
-    if may_lack_patches && with_prior_configs(config, prior, plan.clone()) == *plan {
+    if may_lack_patches && !plan.has_patches_beyond(prior) {
         return leave_nodes_alone(cx, prior, plan).map(|()| None);
     }
     plan.has_unstored_patches = has_unstored;
