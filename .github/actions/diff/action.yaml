@@ -17,7 +17,7 @@ inputs:
 runs:
   using: composite
   steps:
-    - run: flux-inferadb diff "$BASE" HEAD --repo "$FOLDER" --download --output markdown ${NAME:+"--comment=$NAME"} | tee -a "$GITHUB_STEP_SUMMARY"
+    - run: flux-inferadb diff "$BASE" HEAD --repo "$FOLDER" --download --output markdown ${NAME:+"--comment=$NAME"} >>"$GITHUB_STEP_SUMMARY"
       shell: bash
       env:
         BASE: ${{ inputs.base }}

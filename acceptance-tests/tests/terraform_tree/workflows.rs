@@ -131,7 +131,7 @@ fn pass_their_linters() {
 #[test]
 #[ignore = "needs terraform"]
 fn the_plugin_accepts_every_command() {
-    let commands = Regex::new(r"flux-inferadb ([a-z][^|;\n]*)").unwrap();
+    let commands = Regex::new(r"flux-inferadb ([a-z][^|;>\n]*)").unwrap();
     let placeholder = Regex::new("@[A-Z_]+@").unwrap();
     for provider in ["github", "gitlab"] {
         let text: String = generate_all(provider).1.into_values().collect();

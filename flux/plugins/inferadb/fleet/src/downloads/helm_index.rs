@@ -9,7 +9,7 @@ use inferadb_go_compat::yaml::{self, Kind, Node};
 
 use super::Downloads;
 use super::oci::{OciReference, repository_url};
-use super::store::verify;
+use super::store::{sha256, verify};
 use super::versions::{highest, is_exact};
 use crate::error::Result;
 use crate::http::failed;
@@ -49,9 +49,6 @@ impl Downloads {
             let tag = OciReference::Tag(tag.to_owned());
             return self.oci_chart(&repository_url(url, false), &tag);
         }
-        if let Some(archive) = self.store.get(&digest) {
-            return Ok(archive);
-        }
         let index_url = index_url(repository);
         let resolve = || {
             let base = Uri::parse(index_url.as_str()).ok()?;
@@ -62,10 +59,20 @@ impl Downloads {
             .filter(|_| !url.is_empty())
             .ok_or_else(|| failed(&index_url, "the chart has no valid URL"))?
             .into_string();
+        // An index can claim the digest of another chart. Flux would still install the file at the URL.
+        let receipt = format!("{url} has {digest}");
+        if self.store.get(&sha256(receipt.as_bytes())).is_some()
+            && let Some(archive) = self.store.get(&digest)
+        {
+            return Ok(archive);
+        }
         let archive = self.client.get(&url, "*/*")?.body;
         let is_downgrade = repository.starts_with("https://") && !url.starts_with("https://");
         match verify(&url, &archive, &digest) {
-            Ok(()) => self.store.put(&archive),
+            Ok(()) => {
+                self.store.put(&archive);
+                self.store.put(receipt.as_bytes());
+            }
             Err(_) if is_downgrade => {
                 let why = "the chart has neither the digest in the index nor an HTTPS URL";
                 return Err(failed(&url, why));

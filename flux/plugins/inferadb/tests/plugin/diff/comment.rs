@@ -121,7 +121,7 @@ fn keeps_one_comment_up_to_date() {
 
 #[test]
 #[ignore = "needs kustomize"]
-fn prints_the_report_whatever_the_token_can_do() {
+fn writes_the_summary_whatever_the_token_can_do() {
     let job = Job::new(true);
     job.fleet.repo.remove("clusters/one/claim.yaml");
     for (variable, code, message) in [
@@ -131,9 +131,14 @@ fn prints_the_report_whatever_the_token_can_do() {
         (("NAME", "other"), 0, ""),
     ] {
         assert_eq!(job.server.texts_of(BOT), Vec::<String>::new());
+        let summary = job.fleet.repo.cache().join("summary.md");
+        std::fs::write(&summary, "").unwrap();
         let ran = job.run(&[variable]);
         assert!(ran.code == code && ran.err.contains(message), "{ran:?}");
-        assert!(ran.out.contains("deleted with its data"), "{ran:?}");
+        let report = std::fs::read_to_string(summary).unwrap();
+        assert!(report.contains("deleted with its data"), "{report}");
+        // In the log, a line of a manifest could be a workflow command.
+        assert_eq!(ran.out, "");
     }
     assert_eq!((job.run(&[]).code, job.server.texts_of(BOT).len()), (0, 2));
     let ran = job.run(&[("GITHUB_TOKEN", "")]);

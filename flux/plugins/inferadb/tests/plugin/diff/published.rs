@@ -63,7 +63,13 @@ fn the_settings_name_a_folder_of_each_revision() {
     repo.commit();
     repo.git(&["mv", "app", "moved"]);
     name("moved");
-    assert_reports(&repo.run(&["diff", "HEAD"]), 0, &["No objects change"]);
+    // The new folder could be a copy that hides a change of the published one.
+    assert_reports(
+        &repo.run(&["diff", "HEAD"]),
+        2,
+        &["is now read from `moved`"],
+    );
+    repo.commit();
     repo.remove("moved/deploy/claim.yaml");
     assert_reports(&repo.run(&["diff", "HEAD"]), 0, &[DELETED]);
     for outside in ["/etc", "../other"] {

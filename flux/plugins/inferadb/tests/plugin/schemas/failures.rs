@@ -67,6 +67,33 @@ fn warns_about_a_stale_digest_in_an_index_as_flux_ignores_it() {
 
 #[test]
 #[ignore = "needs kustomize"]
+fn an_index_cannot_pass_off_a_cached_chart_as_another() {
+    let fleet = with_chart_in_index();
+    fleet.publish_in_index("widgets", "1.0.0", &[]);
+    assert_eq!(fleet.download(&[]).code, 0);
+
+    let digest = mirror::registry::sha256(&chart("widgets", "1.0.0", &[]));
+    let entry = serde_json::json!({"version": "2.0.0", "digest": digest, "urls": ["2.tgz"]});
+    let index = serde_json::json!({"entries": {"widgets": [entry]}});
+    let registry = &fleet.registry;
+    registry.put("charts.example.com/stable/index.yaml", index.to_string());
+    registry.put(
+        "charts.example.com/stable/2.tgz",
+        chart("widgets", "2.0.0", &[]),
+    );
+    let release = helm_release("url: 'https://charts.example.com/stable'", "2.0.0");
+    let release = release.replace("name: charts", "name: second");
+    fleet.repo.write(
+        "clusters/one/second.yaml",
+        &release.replacen("name: widgets", "name: second", 1),
+    );
+    let ran = fleet.download(&[]);
+    let warning = "warning: chart widgets 2.0.0 does not have the digest in its index";
+    assert!(ran.err.contains(warning), "{ran:?}");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
 fn one_dead_server_stops_only_its_own_charts() {
     let fleet = with_chart_in_index();
     fleet.publish_in_index("widgets", "1.0.0", &[]);

@@ -40,9 +40,10 @@ use crate::cli::{DiffArgs, DiffOutput, RenderReleases};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
 use crate::repository::git::{check_unambiguous, git};
+use crate::repository::settings_file::source_folders;
 use crate::repository::tree::Tree;
 use crate::schemas::SchemaFolder;
-use changes::Report;
+use changes::{NotCompared, Report};
 use comment::Comment;
 use compare::{Comparison, Rules};
 use deletions::DataKinds;
@@ -151,6 +152,7 @@ fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report
             "there is nothing to compare: all clusters are empty in both revisions".to_owned(),
         ));
     }
+    let not_compared = changed_source_folders(&old_tree, &new_tree)?;
     let revision = |tree: Tree, clusters| {
         let overrides = builder.source_overrides(&tree)?;
         Ok::<_, Error>(Revision::new(tree, clusters, overrides))
@@ -179,7 +181,7 @@ fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report
         clusters,
         has_all_clusters: has_all_clusters && only.is_everything(),
         has_all_appliers: only.is_everything(),
-        not_compared: Vec::new(),
+        not_compared,
         notes: Vec::new(),
     };
     inputs.finish(&mut report);
@@ -194,6 +196,24 @@ fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report
     print_skipped(&new.clusters);
     print_reasons(&report, &new.clusters);
     Ok(report)
+}
+
+/// Returns the sources that the setting `sources` gives another folder. A pull request could name a
+/// copy of the old files, and so hide any change.
+fn changed_source_folders(old: &Tree, new: &Tree) -> Result<Vec<NotCompared>> {
+    let old = source_folders(old)?;
+    let mut changed = source_folders(new)?;
+    changed.retain(|entry| !old.contains(entry));
+    let describe = |(source, folder)| NotCompared {
+        subject: source,
+        problem: format!("is now read from `{folder}`"),
+        reason: "The setting `sources` has changed. Check that your CI publishes that folder."
+            .to_owned(),
+        failure: None,
+        objects: 0,
+        inputs: vec![".flux-inferadb.yaml".to_owned()],
+    };
+    Ok(changed.into_iter().map(describe).collect())
 }
 
 /// Returns the clusters that the new revision no longer defines, but whose folder exists. Flux

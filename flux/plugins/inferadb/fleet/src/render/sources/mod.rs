@@ -265,12 +265,8 @@ impl Sources {
             ) {
                 // The rule `source` reports one that does not exist.
                 Err(Error::NoSource(_)) => None,
-                Err(Error::NotRendered(why)) => {
-                    if let Some(downloads) = &self.downloads {
-                        downloads.warn(&format!("{source} is incomplete: {why}"));
-                    }
-                    None
-                }
+                // After a failed download, its objects would look deleted or unchanged.
+                Err(Error::NotRendered(_)) if self.downloads.is_none() => None,
                 artifact => Some(artifact?),
             };
             include.key = artifact.as_ref().map(|artifact| artifact.key.clone());
