@@ -5,6 +5,7 @@ use tf_provider_protocol::tfplugin5;
 use crate::cty::{Cty, Type, json, msgpack};
 use crate::diagnostics::{Diagnostic, Diagnostics, Severity};
 use crate::path::{Path, PathStep};
+use crate::provider::Provider;
 use crate::schema::{Attribute, Block, NestedBlock, Nesting};
 
 /// Decodes the value of a block.
@@ -72,11 +73,11 @@ fn invalid_value(error: &dyn std::error::Error) -> Diagnostics {
 }
 
 /// Encodes diagnostics. Those about bugs in the provider end with a request to report them, at
-/// `issues_url` if there is one.
-pub(super) fn encode_diagnostics(
-    diagnostics: Diagnostics,
-    issues_url: Option<&str>,
+/// its `ISSUES_URL` if there is one.
+pub(super) fn encode_diagnostics<P: Provider>(
+    diagnostics: impl Into<Diagnostics>,
 ) -> Vec<tfplugin5::Diagnostic> {
+    let diagnostics: Diagnostics = diagnostics.into();
     diagnostics
         .into_iter()
         .map(|diagnostic| tfplugin5::Diagnostic {
@@ -87,7 +88,7 @@ pub(super) fn encode_diagnostics(
             .into(),
             attribute: (!diagnostic.path.is_root()).then(|| encode_path(&diagnostic.path)),
             detail: if diagnostic.is_bug {
-                bug_detail(&diagnostic.detail, issues_url)
+                bug_detail(&diagnostic.detail, P::ISSUES_URL)
             } else {
                 diagnostic.detail
             },

@@ -4,7 +4,8 @@ use tf_provider_protocol::tfplugin5::{
     close_ephemeral_resource, open_ephemeral_resource, renew_ephemeral_resource,
 };
 
-use super::rpc::{encode_diagnostics, run_guarded};
+use super::convert::encode_diagnostics;
+use super::rpc::run_guarded;
 use super::{Service, convert, unknown_type};
 use crate::diagnostics::Diagnostics;
 use crate::erased::ErasedEphemeralResource;

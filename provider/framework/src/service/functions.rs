@@ -2,7 +2,7 @@
 
 use tf_provider_protocol::tfplugin5::{self, call_function};
 
-use super::rpc::encode_diagnostics;
+use super::convert::encode_diagnostics;
 use super::{Service, convert, unknown_type};
 use crate::diagnostics::Diagnostics;
 use crate::erased::function::ErasedFunction;

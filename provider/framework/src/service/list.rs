@@ -4,7 +4,7 @@ use futures_util::{StreamExt, stream};
 use tf_provider_protocol::tfplugin5::DynamicValue;
 use tf_provider_protocol::tfplugin5::list_resource::{Event, Request};
 
-use super::rpc::encode_diagnostics;
+use super::convert::encode_diagnostics;
 use super::{Service, convert, unknown_type};
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};

@@ -9,6 +9,7 @@ use futures_util::stream::{self, BoxStream, StreamExt};
 use tf_provider_protocol::tfplugin5::{self, provider_server};
 use tonic::{Request, Response, Status};
 
+use super::convert::encode_diagnostics;
 use super::list::diagnostics_event;
 use super::{Service, convert};
 use crate::context::lock;
@@ -67,12 +68,6 @@ fn check_write_only(
     }
     Err(Diagnostic::error("Write-only attributes are not supported")
         .detail("Upgrade to version 1.11 or later of Terraform or OpenTofu."))
-}
-
-pub(super) fn encode_diagnostics<P: Provider>(
-    diagnostics: impl Into<Diagnostics>,
-) -> Vec<tfplugin5::Diagnostic> {
-    convert::encode_diagnostics(diagnostics.into(), P::ISSUES_URL)
 }
 
 #[tonic::async_trait]

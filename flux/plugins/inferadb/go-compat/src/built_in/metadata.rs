@@ -2,7 +2,6 @@
 
 use super::field::Field;
 use super::formats::Format;
-use super::rbac;
 
 const MAX_ANNOTATION_BYTES: usize = 256 * 1024;
 
@@ -15,7 +14,7 @@ pub(super) fn object(object: &Field<'_>) {
     let is_built_in = !group.contains('.') || group.ends_with(".k8s.io");
     let format = match (group, object.get("kind").text()) {
         ("", "Namespace" | "Service") | ("apps", "StatefulSet") => Format::DnsLabel,
-        (rbac::GROUP | "policy", _) => Format::PathSegment,
+        ("rbac.authorization.k8s.io" | "policy", _) => Format::PathSegment,
         // Some other built-in kinds allow more, such as IPv6 addresses.
         _ if is_built_in && !super::is_covered(object.value) => Format::PathSegment,
         _ => Format::DnsSubdomain,

@@ -4,7 +4,7 @@ use super::field::Field;
 use super::formats::Format;
 use super::metadata;
 
-pub(super) const GROUP: &str = "rbac.authorization.k8s.io";
+const GROUP: &str = "rbac.authorization.k8s.io";
 pub(super) const V1: &str = "rbac.authorization.k8s.io/v1";
 
 pub(super) fn role(role: &Field<'_>) {
