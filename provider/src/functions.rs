@@ -1,10 +1,10 @@
 //! The provider's functions: what modules would otherwise copy from it.
 
 use clouds::ProviderType;
-use clouds::gcp::naming;
 use talos::version::TalosVersion;
 use tf_provider::{Arguments, Diagnostic, Function, Object, Value, path};
 
+use crate::cloud_blocks::GcpCluster;
 use crate::ids::{MemberId, RegionId};
 
 /// Splits the ID of a region, cluster or backup store into its parts.
@@ -90,8 +90,9 @@ impl Function for GroupName {
                 return Err(invalid("zone", &advice));
             }
         };
-        Ok(naming::group(
-            &naming::cluster_id(&region.scope(), &name),
+        Ok(GcpCluster::group_name(
+            &region.scope(),
+            &name,
             &self.pool,
             letter,
         ))

@@ -15,6 +15,7 @@ fn unlisted_pages(files: &[String], read: impl Fn(&str) -> String) -> Vec<&str> 
         let (folder, name) = page.rsplit_once('/').unwrap();
         let folder_counts = name == "README.md"
             || folder.ends_with("resources")
+            || folder.ends_with("functions")
             || folder.ends_with("data-sources");
         index_of(page).is_some_and(|index| {
             let text = read(&index);

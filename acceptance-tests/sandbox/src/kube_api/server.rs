@@ -155,15 +155,12 @@ async fn handle(
             // The server stopped during an injected delay.
             return Err(Lost);
         }
-        let result = match fault {
+        let cluster = &connection.cluster;
+        let admitted = match fault {
             Some(fault) => Err(StatusError::from_fault(&fault)),
-            None => {
-                let access = access::check(user, &request, &connection.cluster.store());
-                access.and_then(|()| {
-                    verbs::execute(&connection.cluster, &connection.version, &request)
-                })
-            }
+            None => access::check(user, &request, &cluster.store()),
         };
+        let result = admitted.and_then(|()| verbs::execute(cluster, &connection.version, &request));
         let answer = match result {
             Ok(Reply::Text(code, text)) => {
                 if code.is_success() {

@@ -16,7 +16,8 @@ const TEAM: &str = "git.example.com/team/apps";
 fn claim(name: &str) -> String {
     format!(
         "apiVersion: v1\nkind: PersistentVolumeClaim\n\
-         metadata: {{name: {name}, namespace: default}}\n"
+         metadata: {{name: {name}, namespace: default}}\n\
+         spec: {{accessModes: [ReadWriteOnce], resources: {{requests: {{storage: 1Gi}}}}}}\n"
     )
 }
 

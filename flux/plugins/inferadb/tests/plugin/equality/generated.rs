@@ -242,7 +242,8 @@ fn post_build(random: &mut Random) -> Value {
             );
         }
         if random.one_in(20) {
-            from.push(json!({"kind": "ConfigMap", "name": "absent"}));
+            // The plugin fails only for a misspelled name. Others can exist outside Git.
+            from.push(json!({"kind": "ConfigMap", "name": "setting"}));
         }
         if random.one_in(25) {
             from.push(json!({"kind": "ConfigMap", "name": "badly"}));
