@@ -370,7 +370,7 @@ variable "digitalocean_controller_token_wo_version" {
   default     = null
 
   validation {
-    condition     = var.digitalocean_controller_token_wo_version != null || var.digitalocean_controller_token_wo == null
+    condition     = var.digitalocean_controller_token_wo_version != null || try(length(var.digitalocean_controller_token_wo), 0) == 0
     error_message = "`digitalocean_controller_token_wo` requires `digitalocean_controller_token_wo_version`."
   }
 }

@@ -22,6 +22,12 @@ variables {
     database = { count = 3, taints = ["dedicated=database:NoSchedule"] }
   }
   fdb_redundancy_mode = "double"
+
+  # In a test, Terraform 1.11 cannot apply an ephemeral variable that has no value.
+  config_patches_wo                = []
+  control_plane_config_patches_wo  = []
+  worker_pool_config_patches_wo    = {}
+  digitalocean_controller_token_wo = ""
 }
 
 run "create" {

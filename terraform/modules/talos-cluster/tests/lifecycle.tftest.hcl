@@ -8,6 +8,12 @@ variables {
   name          = "blue"
   control_plane = { count = 3, machine_type = "small" }
   worker_pools  = { general = { count = 1 } }
+
+  # In a test, Terraform 1.11 cannot apply an ephemeral variable that has no value.
+  config_patches_wo                = []
+  control_plane_config_patches_wo  = []
+  worker_pool_config_patches_wo    = {}
+  digitalocean_controller_token_wo = ""
 }
 
 run "region" {
