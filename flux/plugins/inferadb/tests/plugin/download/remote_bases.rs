@@ -36,7 +36,7 @@ fn remote_files_work_in_each_role_with_and_without_confinement() {
          resources: ['https://files.example.com/nested']\n",
     );
     team.commit();
-    let patch = claim("file") + "spec: {storageClassName: patched}\n";
+    let patch = claim("file").replace("spec: {", "spec: {storageClassName: patched, ");
     for (path, content) in [
         ("a.yaml", claim("file")),
         ("nested", claim("nested")),
