@@ -12,7 +12,7 @@ mod flux_kinds;
 mod links;
 mod manifests;
 mod not_checked;
-pub(crate) mod order;
+mod order;
 mod reports;
 mod rules;
 mod settings;

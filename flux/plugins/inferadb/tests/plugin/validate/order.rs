@@ -1,20 +1,19 @@
-//! The rule `order`. `live::server_side::empty_cluster` gives the same fleets to a real
-//! kustomize-controller.
+//! The rule `order`.
 
 use serde_json::Value;
 
 use crate::repo::{Repo, helm, release};
 
 /// A cluster with the folder `root`.
-pub(crate) struct Fleet {
+struct Fleet {
     /// The folders, each with its manifests.
-    pub(crate) folders: Vec<(&'static str, Vec<String>)>,
+    folders: Vec<(&'static str, Vec<String>)>,
     /// A part of the only finding, if a new cluster never becomes ready.
-    pub(crate) deadlock: Option<&'static str>,
+    deadlock: Option<&'static str>,
 }
 
 /// Returns a Kustomization of the folder with its name.
-pub(crate) fn kustomization(name: &str, more: &str) -> String {
+fn kustomization(name: &str, more: &str) -> String {
     format!(
         "apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
@@ -78,7 +77,7 @@ fn fleet(a: (&str, &[&str]), b: (&str, &[&str]), deadlock: Option<&'static str>)
 }
 
 /// Returns fleets that need no other controller than kustomize-controller.
-pub(crate) fn fleets() -> Vec<Fleet> {
+fn fleets() -> Vec<Fleet> {
     let vars = &core("ConfigMap", "flux-system/vars");
     let key = &core("Secret", "flux-system/key");
     let in_team = &core("ConfigMap", "team/a");
