@@ -368,7 +368,8 @@ async fn the_record_of_staging_follows_its_region() {
     let plan = "flux inferadb plan staging --exit-code";
     laptop.run(plan).await.succeeds();
 
-    let without_spaces = "unset SPACES_ACCESS_KEY_ID SPACES_SECRET_ACCESS_KEY; \
+    // Nothing listens on this port, as in an outage of the region.
+    let without_spaces = "export SPACES_ENDPOINT_URL=http://127.0.0.1:1; \
                           provider home digitalocean/nyc1 ingress staging nyc1";
     let output = laptop.run(without_spaces).await.succeeds();
     assert!(output.contains(&address), "{output}");

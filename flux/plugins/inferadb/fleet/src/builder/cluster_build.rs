@@ -330,6 +330,7 @@ impl ClusterBuild {
                     used_variables: BTreeSet::new(),
                     kept: BTreeSet::new(),
                     gaps: Vec::new(),
+                    uses_lookup: false,
                 }
             }),
             Stage::Rendered(rendered) => rendered.and_then(|mut rendered| {
@@ -362,6 +363,7 @@ impl ClusterBuild {
                     used_variables,
                     kept: BTreeSet::new(),
                     gaps,
+                    uses_lookup: false,
                 })
             }),
         };

@@ -192,6 +192,8 @@ pub(crate) struct Built {
     pub(crate) kept: BTreeSet<ObjectId>,
     /// Why the objects are incomplete, or differ from those in the cluster.
     pub(crate) gaps: Vec<Error>,
+    /// Whether its chart calls `lookup`, which finds nothing without a cluster.
+    pub(crate) uses_lookup: bool,
 }
 
 impl Applier {

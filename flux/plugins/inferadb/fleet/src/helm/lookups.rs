@@ -1,28 +1,39 @@
-//! Recognizes charts that fail only because `lookup` finds nothing without a cluster.
+//! Recognizes charts that call `lookup`, which finds nothing without a cluster.
 
 use std::sync::LazyLock;
 
 use regex::Regex;
 
+use super::served_apis::templates;
 use crate::error::Error;
 use crate::repository::tree::Tree;
+
+/// Returns whether a template of a chart or of its subcharts calls `lookup`.
+pub(super) fn is_used(chart: &Tree) -> bool {
+    templates(chart).any(|text| is_called_in(&text))
+}
+
+fn is_called_in(template: &str) -> bool {
+    static CALL: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r#"\blookup\s+["$.(]"#).ok());
+    CALL.as_ref().is_some_and(|call| call.is_match(template))
+}
 
 /// Returns the error for a message of helm. If a template that calls `lookup` uses a value that is
 /// nil, the release may work in the cluster.
 pub(super) fn explain(message: String, chart: &Tree) -> Error {
-    static PATTERNS: LazyLock<Option<[Regex; 3]>> = LazyLock::new(|| {
+    static PATTERNS: LazyLock<Option<[Regex; 2]>> = LazyLock::new(|| {
         Some([
             Regex::new(r"nil pointer evaluating|of untyped nil|of nil pointer").ok()?,
             Regex::new(r"[^\s/]+/(\S+?):\d+").ok()?,
-            Regex::new(r#"\blookup\s+["$.(]"#).ok()?,
         ])
     });
-    let template = PATTERNS.as_ref().and_then(|[nil, location, lookup]| {
+    let template = PATTERNS.as_ref().and_then(|[nil, location]| {
         nil.find(&message)?;
         // The last one is the innermost.
         let paths = location.captures_iter(&message).map(|one| one.extract().1);
         let [path] = paths.filter(|[path]| chart.has_file(path)).last()?;
-        lookup.is_match(&chart.text(path).ok()?).then_some(path)
+        is_called_in(&chart.text(path).ok()?).then_some(path)
     });
     match template {
         Some(path) => Error::NotRendered(format!(

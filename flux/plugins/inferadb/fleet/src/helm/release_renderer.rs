@@ -10,6 +10,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::chart_source;
 use super::charts::Charts;
+use super::lookups;
 use super::names::{self, MAX_RELEASE_NAME};
 use super::objects::{self, ReleaseObjects};
 use super::served_apis::{self, Questions};
@@ -237,7 +238,7 @@ impl ReleaseRenderer {
         let checks_schema = spec["install"]["disableSchemaValidation"] != true;
         if !is_secret {
             return render(&values, &values.integers, release, checks_schema)
-                .map(|objects| built(objects, |_| None));
+                .map(|objects| built(chart, objects, |_| None));
         }
         let decoy = job
             .decoy
@@ -261,13 +262,13 @@ impl ReleaseRenderer {
         };
         let rendered = render(&values, &public, release, checks_schema);
         if !self.settings.decoys && rendered.is_ok() {
-            return rendered.map(|objects| built(objects, |_| None));
+            return rendered.map(|objects| built(chart, objects, |_| None));
         }
         let decoys =
             decoy_values.and_then(|values| render(&values, &values.integers, &decoy, false));
         match rendered {
             Ok(rendered) => Ok(match decoys {
-                Ok(decoys) => built(rendered, |object| {
+                Ok(decoys) => built(chart, rendered, |object| {
                     let same = |other: &&Object| {
                         other.id() == object.id() && other.api_version() == object.api_version()
                     };
@@ -279,7 +280,7 @@ impl ReleaseRenderer {
                     (decoy != object.0).then_some(decoy)
                 }),
                 // Null marks the whole object as secret.
-                Err(_) => built(rendered, |_| Some(Value::Null)),
+                Err(_) => built(chart, rendered, |_| Some(Value::Null)),
             }),
             // The message may quote secret values. That of the release with decoys does not.
             Err(Error::Helm(_) | Error::PostRender(_)) => Err(decoys.err().unwrap_or_else(|| {
@@ -330,7 +331,7 @@ impl ReleaseRenderer {
         });
         output
             .clone()
-            .map_err(|message| super::lookups::explain(message, request.chart))
+            .map_err(|message| lookups::explain(message, request.chart))
     }
 }
 
@@ -360,7 +361,11 @@ fn jobs(clusters: &[Cluster]) -> Vec<Job> {
     jobs
 }
 
-fn built(rendered: ReleaseObjects, decoy: impl Fn(&Object) -> Option<Value>) -> Built {
+fn built(
+    chart: &Tree,
+    rendered: ReleaseObjects,
+    decoy: impl Fn(&Object) -> Option<Value>,
+) -> Built {
     let decoys = rendered.objects.iter().map(decoy).collect();
     Built {
         objects: rendered.objects,
@@ -368,6 +373,7 @@ fn built(rendered: ReleaseObjects, decoy: impl Fn(&Object) -> Option<Value>) -> 
         used_variables: BTreeSet::new(),
         kept: rendered.kept,
         gaps: Vec::new(),
+        uses_lookup: lookups::is_used(chart),
     }
 }
 

@@ -191,7 +191,8 @@ impl Questions {
     }
 }
 
-fn templates(chart: &Tree) -> impl Iterator<Item = String> {
+/// Returns the text of each template of a chart and of its subcharts.
+pub(super) fn templates(chart: &Tree) -> impl Iterator<Item = String> {
     let files = chart.files_below("").into_iter();
     files
         .filter(|path| path.split('/').any(|part| part == "templates"))

@@ -102,6 +102,46 @@ fn warns_about_another_major_version_of_helm() {
 
 #[test]
 #[ignore = "needs kustomize, helm"]
+fn a_field_that_a_lookup_may_fill_is_not_checked() {
+    let repo = repo("");
+    let lookup = r#"{{ with lookup "v1" "Service" "a" "b" }}{{ .spec.clusterIP }}/32{{ end }}"#;
+    for (cidr, is_finding) in [
+        (lookup.to_owned(), false),
+        (format!("'{lookup}'"), false),
+        (format!("wrong{lookup}"), true),
+        ("{{ .Values.missing }}".to_owned(), true),
+    ] {
+        let policy = format!(
+            "apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: dns
+spec:
+  podSelector: {{}}
+  egress:
+    - to:
+        - ipBlock:
+            cidr: {cidr}
+"
+        );
+        repo.write("charts/web/templates/dns.yaml", &policy);
+        let ran = run(
+            &repo,
+            &helm(),
+            &["validate", "--releases=always", "--not-checked"],
+        );
+        let output = format!("{}{}", ran.out, ran.err);
+        assert_eq!(output.contains("ipBlock.cidr`: "), is_finding, "{output}");
+        assert_eq!(
+            output.contains("the result of `lookup`"),
+            !is_finding,
+            "{output}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize, helm"]
 fn a_chart_that_needs_the_result_of_a_lookup_is_not_rendered() {
     let repo = repo("");
     for (expression, code, message) in [

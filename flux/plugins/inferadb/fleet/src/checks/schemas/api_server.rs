@@ -2,6 +2,7 @@
 
 use inferadb_go_compat::built_in::{self, Condition, Refusal};
 use inferadb_go_compat::field_path::{PathSegment, parse_path, value_at};
+use serde_json::Value;
 
 use super::messages::field_name;
 use super::tolerated;
@@ -37,6 +38,10 @@ pub(super) fn check<'c>(
     let is_copy = copy_source(object).is_some();
     // Encrypted numbers and booleans look like any other.
     let has_unknown_numbers = object.annotation(sops::ANNOTATION).is_some();
+    let uses_lookup = applier
+        .outcome
+        .as_ref()
+        .is_ok_and(|built| built.uses_lookup);
     let refusals = built_in::validate(&object.0, minor, &|value| {
         tolerated::is_unknown(value, is_strict)
     });
@@ -68,6 +73,11 @@ pub(super) fn check<'c>(
             );
             continue;
         }
+        if uses_lookup && is_blank(&object.0, &path) {
+            let reason = format!("its chart may fill {field} with the result of `lookup`");
+            checker.not_checked(RULE, cluster, object, reason);
+            continue;
+        }
         let violation = checker
             .violation(subject, &path, format!("{field}: {message}."))
             .unless(doubt.or(is_patch.then_some("The object that it patches may resolve that.")));
@@ -80,4 +90,13 @@ pub(super) fn check<'c>(
         });
     }
     violations
+}
+
+/// Returns whether a template has written a field's key, but nothing as its value.
+fn is_blank(object: &Value, path: &[PathSegment]) -> bool {
+    let Some((PathSegment::Key(key), parent)) = path.split_last() else {
+        return false;
+    };
+    let value = value_at(object, parent).get(key);
+    value.is_some_and(|value| value.is_null() || value == "")
 }
