@@ -66,7 +66,7 @@ fn assume(tree: &Tree, account: &[Json], role: &str) {
 }
 
 /// Includes the calls whose errors a provider ignores.
-fn denied(tree: &Tree) -> BTreeSet<String> {
+fn denied(tree: &Tree) -> Vec<String> {
     let calls = tree.sandbox.ledger().calls();
     let lists = calls
         .iter()
@@ -95,11 +95,18 @@ async fn each_role_can_do_its_job_and_no_more() {
     assume(&tree, &account, "apply");
     tree.plan(ACCOUNT, &[NO_LOCK]).await.is_empty_plan();
     tree.apply(DRILL, &[]).await.succeeds();
+    assert_eq!(denied(&tree), Vec::<String>::new());
     assume(&tree, &account, "plan");
     tree.plan(DRILL, &[NO_LOCK]).await.is_empty_plan();
+    // The provider asks for the cluster's secrets, and plans without them if it is refused.
+    let refused = denied(&tree);
+    assert_eq!(
+        refused.iter().map(String::as_str).collect::<BTreeSet<_>>(),
+        BTreeSet::from(["secretsmanager:GetSecretValue"])
+    );
     assume(&tree, &account, "apply");
     tree.destroy(DRILL, &[]).await.succeeds();
-    assert_eq!(denied(&tree), BTreeSet::new());
+    assert_eq!(denied(&tree), refused);
 
     let own_policy = "-target=module.account.module.ci_roles[0].aws_iam_role_policy.apply";
     tree.destroy(ACCOUNT, &[own_policy]).await.fails();
@@ -126,7 +133,7 @@ async fn each_role_can_do_its_job_and_no_more() {
         "iam:DeleteRolePolicy",
         "ec2:CreateVpc",
     ] {
-        assert!(denied.contains(action), "{action}: {denied:?}");
+        assert!(denied.iter().any(|it| it == action), "{action}: {denied:?}");
     }
     tree.plan(ACCOUNT, &[NO_LOCK]).await.is_empty_plan();
 }
