@@ -14,7 +14,10 @@ use crate::step::Step;
 pub struct Approval {
     /// The machines that the plan saw.
     known: BTreeSet<MachineId>,
+    /// The machines that the plan saw as unhealthy. The apply repairs no others.
     unhealthy: BTreeSet<MachineId>,
+    /// The existing machines that the plan deletes. IDs, so that the approval of one deletion does
+    /// not extend to the machine's replacement.
     deleted: BTreeSet<MachineId>,
     /// The nodes that lose a machine which the apply itself creates.
     deleted_later: BTreeSet<String>,
@@ -57,7 +60,8 @@ impl Approval {
                 Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => {
                     approval.pools.insert(pool.clone());
                 }
-                // Until it has the new settings, a group can launch nodes with the old ones.
+                // Until a group has the new settings, it can launch nodes with the old ones. The
+                // apply has to replace those, and would otherwise stop for lack of approval.
                 Step::ApplyGroups { pool, trust, .. }
                     if observed
                         .groups
@@ -72,8 +76,10 @@ impl Approval {
         approval
     }
 
-    /// Approves nothing after a refusal. The apply is refused too while these machines are
-    /// unhealthy.
+    /// Returns the approval of a refused plan, which allows no disruption.
+    ///
+    /// It keeps the unhealthy machines. Otherwise, the apply would take them for healthy and wait
+    /// for them, instead of refusing as the plan did.
     pub fn of_refusal(unhealthy: impl Iterator<Item = MachineId>) -> Self {
         Self {
             unhealthy: unhealthy.collect(),
@@ -86,7 +92,9 @@ impl Approval {
         &self.pools
     }
 
-    /// Leaves the repair of machines that have become unhealthy since the plan to the next one.
+    /// Leaves the repair of machines that have become unhealthy since the plan to the next plan.
+    ///
+    /// A repair deletes the machine. That is not approved, so it would stop the whole apply.
     pub fn defer_repairs(&self, observed: &mut Observation) {
         for machine in &mut observed.machines {
             machine.is_unhealthy &= self.unhealthy.contains(&machine.id);
@@ -106,6 +114,8 @@ impl Approval {
                 } => {
                     for target in targets {
                         let node = target.node.to_string();
+                        // The plan cannot know the ID of a machine that the apply creates. Without
+                        // this, the apply would stop at a deletion that the plan has shown.
                         let is_own =
                             !self.known.contains(&target.id) && self.deleted_later.contains(&node);
                         if action.deletes() && !self.deleted.contains(&target.id) && !is_own {

@@ -17,7 +17,7 @@ type Phrase = (String, String);
 #[derive(Default)]
 struct Line<'a> {
     phrase: Phrase,
-    /// With the zone of the new machine.
+    /// Each node, with the zone of its new machine if it gets one.
     nodes: BTreeMap<&'a NodeName, Option<&'a str>>,
     steps: Vec<&'a PlannedStep>,
 }
@@ -137,7 +137,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Returns `None` for what an earlier line implies.
+    /// Returns the words for an action, or `None` if an earlier line implies the action.
     fn of_action(&self, action: Action, target: &Target) -> Option<Phrase> {
         let talos = self.spec.talos_of(&target.node);
         let kubernetes = &self.spec.kubernetes;
@@ -339,7 +339,8 @@ impl Line<'_> {
             0 => verb.clone(),
             nodes => format!("{verb} {}{details}: {}", count(nodes), names.join(", ")),
         };
-        // Times of real nodes in containers, rounded up. A server also has to boot.
+        // The durations were measured on real nodes in containers, and rounded up because a server
+        // also has to boot.
         let outage = self
             .steps
             .iter()

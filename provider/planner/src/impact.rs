@@ -42,7 +42,10 @@ fn drains(before: &Observation, step: &Step, host: &Host) -> bool {
     }
 }
 
-/// Returns whether a step deletes a machine. A group that shrinks can lose any of its machines.
+/// Returns whether a step may delete a machine.
+///
+/// A group that shrinks can lose any of its machines, so all of them count. Otherwise, a plan could
+/// accept a step that deletes a local volume.
 fn may_delete(spec: &Spec, before: &Observation, step: &Step, host: &Host) -> bool {
     match (step, host) {
         (Step::Nodes { action, .. }, _) => action.deletes() && drains(before, step, host),
@@ -61,8 +64,8 @@ fn may_delete(spec: &Spec, before: &Observation, step: &Step, host: &Host) -> bo
     }
 }
 
-/// Removes the machines that a step deletes from the local volumes. Returns whether a volume loses
-/// its last one.
+/// Removes the machines that a step deletes from the hosts of the local volumes. Returns whether a
+/// volume loses its last host.
 pub(crate) fn delete_local_data(spec: &Spec, observed: &mut Observation, step: &Step) -> bool {
     let mut volumes = std::mem::take(&mut observed.workloads.volumes);
     let mut loses_data = false;
@@ -78,7 +81,8 @@ pub(crate) fn delete_local_data(spec: &Spec, observed: &mut Observation, step: &
     loses_data
 }
 
-/// Returns the volumes that have no node after all steps. A group that can grow counts as one.
+/// Returns the volumes that have no node after all steps. A group that can grow counts as a node,
+/// because the autoscaler launches one for a pending pod.
 pub(crate) fn stranded_volumes<'a>(spec: &Spec, result: &'a Observation) -> Vec<&'a Volume> {
     let mut places: BTreeSet<(PoolName, &String)> = result
         .machines
@@ -112,8 +116,10 @@ pub(crate) fn blocking_budgets(before: &Observation, step: &Step) -> BTreeSet<St
         .collect()
 }
 
-/// Returns whether a step evicts running pods, or begins a replacement in the control plane, which
-/// nothing should separate from its drain.
+/// Returns whether a step evicts running pods, and so can be blocked by a workload.
+///
+/// Creating the replacement of a control-plane node counts too. If the drain of the old machine
+/// were blocked afterwards, etcd would be left with an even number of members.
 pub(crate) fn needs_evictions(before: &Observation, step: &Step) -> bool {
     let is_ready = |id| before.machine(id).is_some_and(|machine| machine.is_ready);
     match step {
@@ -134,7 +140,8 @@ pub(crate) fn needs_evictions(before: &Observation, step: &Step) -> bool {
 /// Returns whether a step has to wait while a budget blocks it or a later one. Otherwise, an apply
 /// that is known to fail would first destroy something, or pass its point of no return.
 pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
-    // With both CAs in the control plane, no pod can verify all API servers.
+    // Once a machine has the new CAs, the rotation has to be completed. While the API servers use
+    // different CAs, no pod can verify all of them, so waiting would prolong that outage.
     let is_past_return = before.rotates_cas
         && before
             .machines
@@ -142,15 +149,19 @@ pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible:
             .any(|machine| machine.has_current_secrets);
     match step {
         Step::Create { .. } if is_past_return => false,
-        // Redundancy comes first, even if a new member brings a newer etcd.
+        // A missing node is created despite a budget, even if it brings a newer etcd. Otherwise, a
+        // workload could keep the cluster from regaining its redundancy.
         Step::Create { .. } => {
             needs_evictions(before, step) || (before.rotates_cas && is_irreversible)
         }
         Step::Nodes {
             action, targets, ..
         } => targets.iter().any(|target| {
-            // The budget may be waiting for a node that is down or drained.
+            // Only steps on nodes that serve wait. The budget may itself be waiting for a node that
+            // is down or drained, and then neither would ever continue.
             let is_in_use = before.machine(&target.id).is_some_and(Machine::serves);
+            // Holding this removal back would leave a rotation half done, or etcd with an even
+            // number of members, which tolerates no more failures than one member fewer.
             let completes_change = target.node.is_control_plane()
                 && (is_past_return || before.voters().is_multiple_of(2));
             let destroys = matches!(action, Action::Remove(_)) && !completes_change;

@@ -20,8 +20,8 @@ pub struct Observation {
     pub groups: Vec<Group>,
     /// The pools with machines that have left their group and still exist.
     pub detached: BTreeSet<String>,
-    /// The worker pools after the last complete apply. Only they tell a renamed pool from two
-    /// unrelated ones.
+    /// The worker pools after the last complete apply. Without them, a renamed pool would look like
+    /// one pool that is removed and an unrelated one that is added.
     pub applied_pools: BTreeSet<String>,
     /// The zones of nodes whose machines no longer exist.
     pub former_zones: BTreeMap<NodeName, String>,
@@ -92,13 +92,13 @@ pub struct MachineId(pub String);
 pub struct Machine {
     /// The cloud's ID.
     pub id: MachineId,
-    /// The node that it is, was or becomes.
+    /// The node that the machine belongs to. During a replacement, two machines have the same.
     pub node: NodeName,
     /// Zone.
     pub zone: String,
     /// The cloud's name of its type.
     pub machine_type: String,
-    /// Its generation when it was created.
+    /// The node's number in `node_generations` when the machine was created.
     pub generation: u32,
     /// Whether it was created with the secrets that the cluster should have.
     pub has_current_secrets: bool,
@@ -114,7 +114,7 @@ pub struct Machine {
     pub is_cordoned: bool,
     /// Whether an apply has seen it healthy with the machine config that it runs.
     pub is_verified: bool,
-    /// Its part in etcd. `None` for workers.
+    /// Its membership in etcd. `None` for workers.
     pub etcd: Option<Etcd>,
     /// Version of Talos.
     pub talos: Version,
@@ -125,7 +125,7 @@ pub struct Machine {
     pub has_pending_installation: bool,
     /// Versions of Kubernetes' components. Workers have only the kubelet.
     pub components: BTreeMap<Component, Version>,
-    /// What its machine config needs, apart from `components` and `trust`.
+    /// What it takes to give it the specified machine config, apart from `components` and `trust`.
     pub config: ConfigChange,
     /// Whether its version of Talos accepts the specified machine config.
     pub accepts_config: bool,
@@ -158,7 +158,7 @@ pub enum Power {
     Responding,
 }
 
-/// The part of a control-plane machine in etcd, from the least to the most useful.
+/// The membership of a control-plane machine in etcd, from the least to the most useful.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Etcd {
     /// It was a member, and has lost its data.
@@ -167,8 +167,8 @@ pub enum Etcd {
     Stranded,
     /// It is no member yet, or a learner.
     Joining,
-    /// It counts for the quorum, but is down or knows no leader. Without a quorum, all machines are
-    /// assumed to be this.
+    /// It counts for the quorum, but is down or knows no leader. Without a quorum, nothing lists
+    /// the members, so all control-plane machines are assumed to be in this state.
     UnhealthyVoter,
     /// It votes, and knows the leader.
     Voter,
@@ -230,9 +230,9 @@ pub enum Issuer {
 /// How a root disk differs from the specified one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Disk {
-    /// It does not.
+    /// The disk is as specified.
     Current,
-    /// A change needs no further reboot.
+    /// Its type differs, or a change is unfinished. The change needs no further reboot.
     Differs,
     /// It has to grow, which takes a reboot.
     TooSmall,
@@ -254,7 +254,7 @@ pub struct Group {
     /// The CAs of the nodes that it launches. `None` if these nodes differ from the spec in
     /// something else.
     pub launches: Option<Trust>,
-    /// The same for each of its nodes.
+    /// The CAs of each existing node. `None` if the node differs from the spec in something else.
     pub nodes: Vec<Option<Trust>>,
 }
 
@@ -296,7 +296,7 @@ impl Machine {
             && !self.is_ready
     }
 
-    /// Returns whether waiting for it is pointless.
+    /// Returns whether it is unhealthy and does not respond. Waiting for it would only time out.
     pub(crate) fn is_dead(&self) -> bool {
         self.is_unhealthy && self.power == Power::Silent
     }
@@ -311,7 +311,8 @@ impl Machine {
         self.etcd == Some(Etcd::Voter)
     }
 
-    /// Returns what [`crate::Action::Configure`] takes, which also makes it use its whole disk.
+    /// Returns the change that [`crate::Action::Configure`] makes. A disk that has grown needs a
+    /// reboot even if the config is current, because Talos extends the partition only at boot.
     pub(crate) fn pending_change(&self) -> ConfigChange {
         if self.has_unused_disk_space {
             ConfigChange::Reboot
@@ -352,8 +353,11 @@ impl Observation {
             .count()
     }
 
-    /// Returns whether a node is drained before a reboot. The pods of a single control-plane node
-    /// have no other place. A full etcd refuses evictions, and needs reboots for a larger quota.
+    /// Returns whether a node is drained before a reboot.
+    ///
+    /// The drain of a single control-plane node could wait forever, because its pods may have no
+    /// other node. A full etcd refuses evictions, so a drain would block the reboot that raises its
+    /// quota.
     pub fn drains_for_reboot(&self, node: &NodeName) -> bool {
         !node.is_control_plane() || (self.voters() != 1 && !self.is_etcd_full)
     }

@@ -38,8 +38,8 @@ pub(crate) fn zones<'a>(
             places.push(*zone);
         }
     }
-    // By index where possible. A resumed apply then chooses the same zone for a machine that the
-    // cloud does not list yet.
+    // Where possible, node N gets the Nth zone. A resumed apply then chooses the same zone again
+    // for a machine that the cloud does not list yet.
     for (zone, by_index) in zones
         .iter_mut()
         .zip(pool.zones.iter().cycle())

@@ -12,7 +12,7 @@ use crate::view::View;
 use crate::warning::Warning;
 use crate::{impact, predict, rules};
 
-/// No machine, group or cluster needs this many steps of its own.
+/// Limit of the steps for each machine, group and cluster. No valid plan comes near it.
 const MAX_STEPS_EACH: usize = 40;
 
 /// The steps that take a cluster to its spec if nothing else happens to it.
@@ -39,7 +39,10 @@ pub struct PlannedStep {
     pub awaited_budgets: BTreeSet<String>,
 }
 
-/// Plans all steps. If one of them is refused, none is taken.
+/// Plans all steps.
+///
+/// If one step is refused, the whole plan is. Otherwise, the apply would stop with the cluster half
+/// changed.
 pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
     let mut result = observed.clone();
     let mut steps = Vec::new();
@@ -51,9 +54,12 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
         + observed.machines.len()
         + observed.groups.len();
     while let Some(step) = rules::next(&View::new(spec, &result)).transpose()? {
+        // If a rule kept choosing a step whose predicted result does not satisfy it, the plan would
+        // hang and use up all memory.
         if steps.len() > MAX_STEPS_EACH * parts {
             return Err(Refusal::Endless);
         }
+        // etcd would refuse the evictions and the new Node objects, so the step would time out.
         if observed.is_etcd_full && impact::writes_objects(&step) {
             return Err(Refusal::EtcdFull);
         }
@@ -73,6 +79,8 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
             awaited_budgets: BTreeSet::new(),
         });
     }
+    // Backwards, so that each step also awaits the budgets that block later steps. Otherwise, the
+    // apply would destroy something and only then run into the budget.
     let mut blocking = BTreeSet::new();
     for (planned, (budgets, awaits)) in steps.iter_mut().zip(budget_checks).rev() {
         blocking.extend(budgets);
@@ -80,6 +88,8 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
             planned.awaited_budgets.clone_from(&blocking);
         }
     }
+    // Without a snapshot, nothing could restore a cluster whose etcd these steps break. It needs a
+    // quorum, so it follows the steps that regain one, and precedes all others.
     let needs_snapshot = spec.takes_snapshots
         && !observed.completed.contains(&Task::Snapshot)
         && steps.iter().any(|planned| planned.risk_to_etcd().is_some());
@@ -96,6 +106,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
     }
     let mut warnings = warnings(observed, &View::new(spec, &result));
     warnings.extend(blocking.into_iter().map(Warning::BlockingBudget));
+    // Only steps can strand a volume. Without steps, there is nothing to refuse.
     if !steps.is_empty() {
         warnings.extend(lost_volumes(spec, &result)?);
         warnings.extend(lacks_members(observed).then_some(Warning::NoQuorum));
@@ -108,6 +119,8 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
 }
 
 /// Refuses the loss of volumes, unless the user has accepted it.
+///
+/// Otherwise, a change of a machine type or a zone could delete a database without notice.
 fn lost_volumes(spec: &Spec, result: &Observation) -> Result<Vec<Warning>, Refusal> {
     let (accepted, refused): (Vec<_>, Vec<_>) = impact::stranded_volumes(spec, result)
         .into_iter()
@@ -122,6 +135,7 @@ fn lost_volumes(spec: &Spec, result: &Observation) -> Result<Vec<Warning>, Refus
         .collect())
 }
 
+/// Returns whether etcd has no quorum, and a member that runs does not respond.
 fn lacks_members(observed: &Observation) -> bool {
     let is_silent = |machine: &Machine| machine.is_voter() && machine.power == Power::Silent;
     observed.phase == Phase::Running
@@ -148,6 +162,8 @@ impl PlannedStep {
     }
 }
 
+/// Returns whether a step restarts the only API server. Without this mark, the plan would not
+/// announce the outage, and the approval would not limit it.
 fn interrupts_api(before: &Observation, step: &Step) -> bool {
     let Step::Nodes {
         action, targets, ..
@@ -170,6 +186,9 @@ fn interrupts_api(before: &Observation, step: &Step) -> bool {
             .any(|target| before.machine(&target.id).is_some_and(Machine::is_voter))
 }
 
+/// Returns whether the previous configuration can no longer be applied after a step.
+///
+/// The plan marks such steps. Otherwise, users would count on a revert that fails.
 fn is_irreversible(spec: &Spec, before: &Observation, step: &Step) -> bool {
     let control_plane = || {
         before
@@ -177,11 +196,13 @@ fn is_irreversible(spec: &Spec, before: &Observation, step: &Step) -> bool {
             .iter()
             .filter(|machine| machine.is_control_plane())
     };
+    // The first control-plane machine that stores the new CAs commits the cluster to the rotation.
     let commits_cas = |trust: Trust| {
         trust == Trust::NewAndOld && !control_plane().any(|machine| machine.has_current_secrets)
     };
     match step {
         Step::Create { nodes, .. } => nodes.iter().any(|new| {
+            // A newer Talos can bring a newer etcd, and members of etcd are not downgraded.
             let is_newer = new.node.is_control_plane()
                 && control_plane().any(|machine| machine.talos.minor < spec.talos.minor);
             is_newer || commits_cas(new.trust)
@@ -204,6 +225,7 @@ fn is_irreversible(spec: &Spec, before: &Observation, step: &Step) -> bool {
                     action => *action == Action::SetIssuer(Issuer::Current),
                 })
         }),
+        // On some clouds, a machine that was detached cannot return to its group.
         Step::RollGroups { .. } | Step::RemoveGroups { .. } => !spec.reattaches_machines,
         _ => false,
     }

@@ -10,7 +10,7 @@ use crate::observation::{
 use crate::spec::Spec;
 use crate::step::{Action, NewNode, Step, Target};
 
-/// Applies a step to an observation. `number` tells the machines of different steps apart.
+/// Applies a step to an observation. `number` makes the IDs of the predicted machines unique.
 pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number: usize) {
     observed.has_leftovers = true;
     match step {

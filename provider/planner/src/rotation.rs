@@ -1,9 +1,14 @@
 //! The stages of a rotation of the CAs.
 //!
-//! Two facts of Talos decide their order. A pod gets only the issuing CA, when it starts, so
-//! workers are replaced after the control plane. A worker's Talos API asks the control plane which
-//! clients to accept whenever its own CAs change (`controllers/secrets/api.go`), so the control
-//! plane always changes first.
+//! Two facts of Talos decide their order.
+//!
+//! A pod gets only the issuing CA, and only when it starts. So workers are replaced after the
+//! control plane. Otherwise, their pods would start with the old CA, and soon fail to verify the
+//! API servers.
+//!
+//! A worker's Talos API asks the control plane which clients to accept only when its own CAs change
+//! (`controllers/secrets/api.go`). So the control plane always changes first. Otherwise, workers
+//! would keep accepting the old credentials.
 
 use crate::observation::{Machine, Observation, Trust};
 use crate::spec::NodeName;
@@ -29,15 +34,20 @@ impl Rotation {
                 .iter()
                 .filter(|machine| machine.is_control_plane())
         };
+        // A machine counts as having the new keys only if its user data has them. Otherwise, the
+        // rotation could end while the user data still stores the old CAs.
         let has = |machine: &Machine, trust: Trust| {
             machine.trust >= trust && (machine.has_current_secrets || !trust.has_new_keys())
         };
+        // Includes what the groups launch, and their detached machines. A node that is left out
+        // would be cut off from the cluster by the next stage.
         let all_have = |trust: Trust| {
             let mut launched = observed
                 .groups
                 .iter()
                 .flat_map(|group| group.nodes.iter().chain([&group.launches]));
-            // A failed worker is replaced anyway, so it need not accept the new CAs first.
+            // A failed worker is replaced anyway. Waiting for it to accept the new CAs would block
+            // the rotation.
             let is_excused =
                 |machine: &Machine| !trust.has_new_keys() && machine.is_failed_worker();
             observed
@@ -47,6 +57,8 @@ impl Rotation {
                 && launched.all(|node| *node >= Some(trust))
                 && observed.detached.is_empty()
         };
+        // From the last stage to the first, so that a straggler cannot take the other machines back
+        // to CAs that they have dropped.
         if !observed.rotates_cas || control_plane().all(|machine| has(machine, Trust::New)) {
             Self::Complete
         } else if all_have(Trust::NewAndOld)

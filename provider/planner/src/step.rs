@@ -109,7 +109,7 @@ pub enum Action {
     ChangeDisk,
     /// Installs the specified version of Talos and extensions, and reboots it.
     UpgradeTalos,
-    /// Installs what it runs for its next boot.
+    /// Installs the version and extensions that it runs, so that its next boot starts the same.
     KeepInstallation,
     /// Reboots it as a new machine on the same disks, with the specified image and user data.
     Rebuild,

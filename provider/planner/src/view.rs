@@ -37,9 +37,13 @@ impl<'a> View<'a> {
             not_repaired: Vec::new(),
             rotation: Rotation::of(observed),
         };
+        // Of the machines of one node, the best one stays. Being usable counts more than fitting
+        // the spec. Otherwise, a healthy member of etcd could be removed for a machine that has
+        // left etcd.
         let merit = |machine: &Machine| {
             let is_usable = machine.etcd != Some(Etcd::Left) && !machine.is_dead();
-            // After a revert, both machines of a node can fit, but only one of them can go.
+            // After a revert, both machines of a node can fit. Removing the one with a local volume
+            // would lose data, and removing the one with a protected pod would block the apply.
             let is_pinned = observed.workloads.has_data_on(&machine.id)
                 || (machine.is_ready && observed.workloads.blocks_drain_of(&machine.id));
             (
@@ -87,7 +91,8 @@ impl<'a> View<'a> {
                 .listed_zones
                 .as_ref()
                 .is_none_or(|zones| zones.contains(&machine.zone));
-        // On its old disks, the kubelet of a worker would keep its old certificate.
+        // A worker cannot be rebuilt for new CAs: on its old disks, the kubelet would keep its old
+        // certificate.
         let has_secrets =
             !self.needs_secrets(machine) || (is_rebuilt && machine.is_control_plane());
         machine.generation >= pool.generation(machine.node.index)
@@ -95,17 +100,22 @@ impl<'a> View<'a> {
             && has_secrets
     }
 
-    /// Returns whether a machine is due for other user data.
+    /// Returns whether a machine lacks the new CAs in its user data, and the rotation has reached
+    /// it.
     pub(crate) fn needs_secrets(&self, machine: &Machine) -> bool {
         !machine.has_current_secrets && self.rotation.trust_of_new(&machine.node).has_new_keys()
     }
 
+    /// Returns whether a control-plane machine can never become a healthy voter with the specified
+    /// config. If it stayed, each apply would wait for it or be refused.
     fn is_beyond_repair(&self, machine: &Machine) -> bool {
         match machine.etcd {
             Some(Etcd::Left) => true,
-            // Talos cannot delete the etcd data of such a machine.
+            // A stranded learner has to delete its etcd data, which Talos cannot do on a cloud that
+            // rebuilds machines.
             Some(Etcd::Stranded) => self.spec.rebuilds_machines,
-            // One of two members cannot reboot, but it can leave.
+            // Its config needs a reboot, which would cost two members their quorum. But it can
+            // leave etcd, if the other member is known to be healthy.
             Some(Etcd::Voter)
                 if !machine.is_verified
                     && machine.config.may_reboot()
@@ -116,7 +126,9 @@ impl<'a> View<'a> {
                     .iter()
                     .any(|other| other.is_healthy_voter() && other.is_verified)
             }
-            // It can become one of two members at any moment, or a learner that the reboot strands.
+            // Its config needs a reboot. It can become one of two members at any moment, and the
+            // reboot would then cost the quorum. Or the reboot strands it as a learner, for good on
+            // a cloud that rebuilds machines.
             Some(Etcd::Joining)
                 if self.observed.phase == Phase::Running
                     && machine.config == ConfigChange::Reboot =>
@@ -128,9 +140,12 @@ impl<'a> View<'a> {
     }
 
     /// Replaces one unhealthy control-plane node, and up to `max_unavailable` workers of each pool.
-    /// If there are more, the cause is probably another one, and all of them stay.
+    ///
+    /// If more are unhealthy, all of them stay. The cause is then probably outside the machines,
+    /// such as the network, and replacing them would delete their disks and repair nothing.
     fn choose_repairs(&mut self) {
         let mut pools: BTreeMap<&PoolName, Vec<&Machine>> = BTreeMap::new();
+        // A stopped machine is started instead, which keeps its disks.
         for machine in self
             .staying()
             .filter(|machine| machine.is_unhealthy && machine.power != Power::Stopped)
@@ -141,6 +156,8 @@ impl<'a> View<'a> {
             .all()
             .filter(|machine| machine.is_voter() && !machine.is_unhealthy)
             .count();
+        // Deleting the only member would delete etcd's data. And without a quorum, a member cannot
+        // be removed from etcd, so its replacement could not join.
         let obstacle = |pool: &PoolName, unhealthy: &[&Machine]| match (pool, unhealthy) {
             (PoolName::ControlPlane, [only]) if only.is_voter() && self.observed.voters() == 1 => {
                 Some(NoRepair::OnlyMember)
@@ -158,6 +175,7 @@ impl<'a> View<'a> {
                 .filter(|pool| unhealthy.len() > pool.max_unavailable)
                 .map(|_| NoRepair::Pool),
         };
+        // An outage in one pool is probably also why single nodes of other pools are unhealthy.
         let is_outage = pools
             .iter()
             .any(|(pool, unhealthy)| unhealthy.len() > 1 && obstacle(pool, unhealthy).is_some());
@@ -174,6 +192,8 @@ impl<'a> View<'a> {
                 .iter_mut()
                 .filter(|(machine, _)| unhealthy.contains(machine))
             {
+                // The machine may still recover, but a replacement would delete the volume for
+                // good.
                 if self.observed.workloads.has_data_on(&machine.id) {
                     self.not_repaired.push((NoRepair::LocalVolume, machine));
                 } else {
@@ -225,7 +245,7 @@ impl<'a> View<'a> {
             .filter(|node| self.machine_of(node).is_none())
     }
 
-    /// Returns those of them that had one.
+    /// Returns the specified nodes that had a machine and have lost it.
     pub(crate) fn lost(&self) -> impl Iterator<Item = &'a NodeName> {
         self.observed
             .former_zones
@@ -267,8 +287,10 @@ impl<'a> View<'a> {
             || machine.pending_change().may_reboot()
     }
 
-    /// Returns the CAs that an existing machine should have now. It uses only keys that user data
-    /// stores, so a kill loses none.
+    /// Returns the CAs that an existing machine should have now.
+    ///
+    /// It uses the new keys only if its user data stores them. Otherwise, a kill could lose the
+    /// only copy of keys that nodes depend on.
     pub(crate) fn trust_of(&self, machine: &Machine) -> Trust {
         let lacks_keys = self.observed.rotates_cas && !machine.has_current_secrets;
         if lacks_keys {

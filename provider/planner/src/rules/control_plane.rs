@@ -8,6 +8,10 @@ use crate::spec::NodeName;
 use crate::step::{Action, Removal, Step};
 use crate::view::View;
 
+/// Refuses a cluster in which at most half of etcd's members still have a machine.
+///
+/// etcd needs a quorum to add or remove a member. New machines would never join, and the apply
+/// would time out instead of advising a restore.
 pub(super) fn refuse_lost_quorum(view: &View<'_>) -> Rule {
     let members = view.observed.voters();
     let existing = members - view.observed.lost_voters;
@@ -18,7 +22,10 @@ pub(super) fn refuse_lost_quorum(view: &View<'_>) -> Rule {
     }
 }
 
-/// Removes the members that go and are of no use to etcd. While they are listed, no other can join.
+/// Removes the members that have no machine, and the control-plane machines that go and are not
+/// healthy voters. Then removes an unhealthy machine that still votes.
+///
+/// etcd accepts no new member while one is down, so their replacements could not join.
 pub(super) fn remove_broken(view: &View<'_>) -> Rule {
     if view.observed.lost_voters + view.observed.lost_learners > 0 {
         return Break(Ok(Step::RemoveLostMembers));
@@ -43,11 +50,15 @@ pub(super) fn create_missing(view: &View<'_>) -> Rule {
     )
 }
 
+/// Adds members before it removes any. In the other order, etcd would have less redundancy
+/// meanwhile, and a single member would lose the cluster's data.
 pub(super) fn resize_and_replace(view: &View<'_>) -> Rule {
     create_missing(view)?;
+    // One replacement at a time, so that a new machine that fails leaves the others untouched.
     let outdated = view
         .going_as(Removal::Outdated)
         .find(|machine| machine.is_control_plane());
+    // Such a cloud cannot have two machines for one node, so the old one has to go first.
     if view.spec.rebuilds_machines {
         remove(view, Removal::Outdated)?;
     } else {
@@ -66,7 +77,8 @@ fn create(view: &View<'_>, nodes: Vec<NodeName>) -> Rule {
     if nodes.is_empty() {
         return Continue(());
     }
-    // Once all members have a newer etcd, an older one cannot join.
+    // Once all members have a newer etcd, an older one cannot join. The new machine would never
+    // vote, and the apply would time out.
     let oldest = view
         .all()
         .filter(|machine| machine.is_voter())
@@ -77,11 +89,12 @@ fn create(view: &View<'_>, nodes: Vec<NodeName>) -> Rule {
             machine.talos.clone(),
         )));
     }
+    // etcd accepts no new member while another one is down.
     view.wait_for_voters()?;
     view.create(nodes)
 }
 
-/// Removes a healthy member, the last one first. It never goes while one that stays is down.
+/// Removes a healthy member, the one with the highest index first.
 fn remove(view: &View<'_>, reason: Removal) -> Rule {
     let Some(machine) = view
         .going_as(reason)
@@ -90,6 +103,8 @@ fn remove(view: &View<'_>, reason: Removal) -> Rule {
     else {
         return Continue(());
     };
+    // Removing a healthy member while another one is down would leave etcd one failure closer to
+    // losing its quorum.
     view.wait_for_voters()?;
     view.roll(Action::Remove(reason), [machine])
 }

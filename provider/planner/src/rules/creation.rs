@@ -8,7 +8,8 @@ use crate::step::{Action, Step};
 use crate::view::View;
 
 pub(super) fn create_machines(view: &View<'_>, may_have_etcd: bool) -> Rule {
-    // etcd may need that member for its quorum, so everything starts anew.
+    // If a control-plane machine has to go after the bootstrap, all machines go. A discarded member
+    // does not leave etcd, so the others could be left without a quorum for good.
     if may_have_etcd && view.going().any(|(machine, _)| machine.is_control_plane()) {
         view.together(Action::Discard, view.all())?;
     }
@@ -17,7 +18,8 @@ pub(super) fn create_machines(view: &View<'_>, may_have_etcd: bool) -> Rule {
         Action::Start,
         view.all().filter(|machine| machine.power == Power::Stopped),
     )?;
-    // The user data of the first control-plane node stores the secrets that all others get.
+    // The first control-plane node is created alone, because its user data stores the secrets. If
+    // only workers existed after a kill, the next apply could not recover their CAs.
     let has_secrets = view.all().any(Machine::is_control_plane);
     view.create(
         view.missing()
@@ -28,8 +30,12 @@ pub(super) fn create_machines(view: &View<'_>, may_have_etcd: bool) -> Rule {
 pub(super) fn start_cluster(view: &View<'_>, restores: bool) -> Rule {
     let (control_plane, workers): (Vec<_>, Vec<_>) =
         view.all().partition(|machine| machine.is_control_plane());
+    // Before the bootstrap, because Talos creates the objects of inline manifests only once, and
+    // would not update those of an outdated config.
     configure(view, &control_plane)?;
     view.once(Task::Bootstrap)?;
+    // A lost member or a stranded learner keeps other nodes from joining etcd, so their
+    // verification would time out.
     if view.observed.has_quorum() && view.observed.lost_voters + view.observed.lost_learners > 0 {
         return Break(Ok(Step::RemoveLostMembers));
     }
@@ -38,8 +44,11 @@ pub(super) fn start_cluster(view: &View<'_>, restores: bool) -> Rule {
         view.all()
             .filter(|machine| machine.etcd == Some(Etcd::Stranded)),
     )?;
-    // Workers get the certificates of their Talos API from the control plane.
+    // Workers get the certificates of their Talos API from the control plane. Before it runs, they
+    // would not respond.
     configure(view, &workers)?;
+    // Before the verification, because the old cluster's Node objects can hold the pod CIDR blocks
+    // that the new nodes need to become ready.
     if restores {
         view.once(Task::AdaptRestoredObjects)?;
     }
@@ -49,7 +58,8 @@ pub(super) fn start_cluster(view: &View<'_>, restores: bool) -> Rule {
     )
 }
 
-/// Machines can have booted without inline manifests, or with the patches of an interrupted apply.
+/// Gives these machines the specified config. They can have booted without inline manifests, or
+/// with the patches of an interrupted apply.
 fn configure<'a>(view: &View<'a>, machines: &[&'a Machine]) -> Rule {
     view.contact(machines)?;
     [

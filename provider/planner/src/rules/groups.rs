@@ -21,9 +21,10 @@ pub(super) fn apply(view: &View<'_>) -> Rule {
     apply_if(view, |_, _| true)
 }
 
-/// Applies the pools that get more nodes. Groups launch the specified kubelet, so they cannot grow
-/// before the API servers have its version.
+/// Applies the pools that get more nodes.
 pub(super) fn grow(view: &View<'_>) -> Rule {
+    // Groups launch the specified kubelet. It must not be newer than an API server, which
+    // Kubernetes does not support.
     if view
         .oldest_api_server()
         .is_some_and(|(_, oldest)| *oldest < view.spec.kubernetes)
@@ -41,6 +42,8 @@ pub(super) fn grow(view: &View<'_>) -> Rule {
 fn apply_if(view: &View<'_>, condition: impl Fn(&str, &GroupPool) -> bool) -> Rule {
     let trust = view.rotation.trust_of_workers();
     for (name, pool) in &view.spec.group_pools {
+        // Without a zone, the pool would get no group, and the apply would succeed without its
+        // nodes.
         if pool.zones.is_empty() {
             return Break(Err(Refusal::NoZone(PoolName::Workers(name.clone()))));
         }
@@ -61,8 +64,11 @@ fn apply_if(view: &View<'_>, condition: impl Fn(&str, &GroupPool) -> bool) -> Ru
     Continue(())
 }
 
-/// Returns the size of each group: together as many nodes as the pool has or takes over, within the
-/// limits.
+/// Returns the size of each group. Together, they have as many nodes as the pool has now or takes
+/// over, within the limits.
+///
+/// If the groups started at their minimum, the pods of the nodes that they replace would have no
+/// room.
 fn sizes(view: &View<'_>, name: &str, pool: &GroupPool) -> BTreeMap<String, u32> {
     let own = view
         .observed
@@ -107,7 +113,8 @@ fn inherited(view: &View<'_>, name: &str) -> u32 {
                 .spec
                 .pools
                 .contains_key(&PoolName::Workers(pool.to_owned()));
-        // A pool that was never applied is left from a rename that is reverted.
+        // A pool that exists but was never applied is left from an interrupted rename that is being
+        // reverted. Its nodes may already run this pool's pods.
         !stays && (!applied.contains(name) || !applied.contains(pool))
     };
     let named = view
@@ -161,6 +168,7 @@ pub(super) fn remove(view: &View<'_>) -> Rule {
     let Some(pool) = pools.first().copied() else {
         return Continue(());
     };
+    // The whole pool goes. Without the wait, its pods could be evicted with nowhere to run.
     if !view.spec.group_pools.contains_key(pool) {
         view.wait_for_capacity(&PoolName::Workers(pool.clone()))?;
     }

@@ -56,6 +56,8 @@ impl<'a> View<'a> {
     }
 
     /// Makes the Talos API of these machines respond.
+    ///
+    /// Refuses dead machines, because the wait for them would only time out.
     pub(super) fn contact(&self, machines: &[&'a Machine]) -> Rule {
         refuse_unhealthy(machines.iter().copied().filter(|machine| machine.is_dead()))?;
         self.together(
@@ -75,6 +77,9 @@ impl<'a> View<'a> {
     }
 
     /// Waits until machines that are down are healthy. Refuses if only unhealthy ones are left.
+    ///
+    /// The others come first, because they may be all that the caller needs. An unhealthy machine
+    /// that is stopped is not given up, because starting it may repair it.
     pub(super) fn wait_for(&self, machines: impl IntoIterator<Item = &'a Machine>) -> Rule {
         let (unhealthy, others): (Vec<_>, Vec<_>) = machines
             .into_iter()
@@ -85,6 +90,8 @@ impl<'a> View<'a> {
     }
 
     /// Waits for those of these machines that are down. Refuses if only cordoned ones are left.
+    ///
+    /// No step lifts someone else's cordon, so waiting for such a node would never end.
     pub(super) fn wait_until_schedulable(
         &self,
         machines: impl Iterator<Item = &'a Machine>,
@@ -102,14 +109,18 @@ impl<'a> View<'a> {
         )))
     }
 
-    /// Runs an action for the machines of the first pool among these, as fast as is safe. Those
-    /// that are down go first: the action costs them nothing, and may repair them.
+    /// Runs an action for those of these machines that are in the first pool, as fast as is safe.
+    ///
+    /// Machines that are down go first: the action takes no capacity from them, and may repair
+    /// them. If healthy machines went first, both would be down at once.
     pub(super) fn roll(
         &self,
         action: Action,
         machines: impl IntoIterator<Item = &'a Machine>,
     ) -> Rule {
         let mut machines: Vec<&Machine> = machines.into_iter().collect();
+        // Only a deletion works without the Talos API. Waiting for it would keep a dead machine
+        // from ever being deleted.
         if !action.deletes() {
             self.contact(&machines)?;
         }
@@ -124,26 +135,35 @@ impl<'a> View<'a> {
         let Some(&first) = machines.first() else {
             return Continue(());
         };
+        // One pool at a time, because the limits below are those of a single pool.
         machines.retain(|machine| machine.node.pool == first.node.pool);
+        // One node at a time, so that a bad change stops at the first node that it breaks.
         if !action.reboots() && !action.deletes() {
             return self.step(action, machines, 1);
         }
+        // Never two at once, and each after a new observation: of three members, two that are down
+        // cost etcd its quorum.
         if first.is_control_plane() {
             self.keep_quorum(action, first)?;
             return self.step(action, [first], 1);
         }
+        // Workers that do not serve need no spare capacity. If they had to wait for it, a pool
+        // could never repair the nodes that it lacks.
         self.step(
             action,
             machines.iter().copied().filter(|machine| !machine.serves()),
             1,
         )?;
         let pool = &first.node.pool;
-        // `max_unavailable` excuses a node that comes back, and not a lasting loss.
+        // `max_unavailable` allows for nodes that come back. A surplus node does not, so the full
+        // `count` has to be available before it goes.
         let required = match action {
             Action::Remove(Removal::Surplus) => self.count(pool),
             _ => self.least_capacity(pool),
         };
-        // Cordons do not matter if the pool keeps as much room for pods.
+        // A cordoned node takes no evicted pods, so it counts only if the action leaves the pool as
+        // much room as before. Without that exception, a cordon would block even its own node's
+        // replacement.
         let takes_room = action != Action::Remove(Removal::Replaced)
             && machines.iter().any(|machine| machine.is_schedulable());
         let is_available = if takes_room {
@@ -154,6 +174,7 @@ impl<'a> View<'a> {
         let spare = self
             .available_in(pool, is_available)
             .saturating_sub(required);
+        // One more node down would exceed `max_unavailable`, and evicted pods might find no room.
         if spare == 0 {
             self.wait_until_schedulable(
                 self.staying_in(pool)
@@ -165,6 +186,8 @@ impl<'a> View<'a> {
             .pools
             .get(&first.node.pool)
             .map_or(1, |pool| pool.max_unavailable);
+        // Only an upgrade runs in parallel. A deletion ends after the spare nodes, so that the next
+        // observation shows whether more can go.
         match action {
             Action::UpgradeTalos => self.step(action, machines, spare.min(max_unavailable).max(1)),
             _ if action.deletes() => self.step(action, machines.into_iter().take(spare.max(1)), 1),
@@ -196,8 +219,10 @@ impl<'a> View<'a> {
             .filter(move |machine| machine.node.pool == *name)
     }
 
-    /// Waits until no pool has too few workers, before a whole pool goes. Any of them may be meant
-    /// to take its pods, and one that succeeds it needs all its workers.
+    /// Waits until no pool has too few workers, before a whole pool goes.
+    ///
+    /// Any pool may be meant to take the evicted pods, which would otherwise stay pending. A pool
+    /// that may be the successor of the one that goes needs all its workers.
     pub(super) fn wait_for_capacity(&self, going: &PoolName) -> Rule {
         let is_applied = |name: &PoolName| self.observed.applied_pools.contains(&name.to_string());
         let short = self.worker_pools().map(|(name, _)| name).filter(|name| {
@@ -213,15 +238,23 @@ impl<'a> View<'a> {
         self.wait_until_schedulable(workers.filter(|machine| !machine.is_schedulable()))
     }
 
+    /// Lets a control-plane machine go down only if etcd keeps its quorum without it.
+    ///
+    /// Without a quorum, the Kubernetes API stops. After a deletion, only a restore would bring it
+    /// back.
     fn keep_quorum(&self, action: Action, machine: &Machine) -> Rule {
         let voters = self.observed.voters() - usize::from(action.deletes() && machine.is_voter());
+        // A single member could otherwise never reboot. The plan announces that outage.
         let is_announced_outage = action.reboots() && voters == 1;
+        // A machine that is not a healthy voter adds nothing to the quorum, and may need this
+        // action to recover.
         if !machine.is_healthy_voter()
             || is_announced_outage
             || self.observed.healthy_voters() - 1 > voters / 2
         {
             return Continue(());
         }
+        // If a member is down, its return makes room. If none is, no wait helps.
         self.wait_for_voters()?;
         let node = machine.node.clone();
         Break(Err(if voters == 0 {
@@ -231,6 +264,7 @@ impl<'a> View<'a> {
         }))
     }
 
+    /// Waits until every machine that counts for etcd's quorum is a healthy voter.
     pub(super) fn wait_for_voters(&self) -> Rule {
         self.wait_for(
             self.all()
@@ -238,7 +272,7 @@ impl<'a> View<'a> {
         )
     }
 
-    /// Creates a machine for each of these nodes. No kubelet may be newer than an API server.
+    /// Creates a machine for each of these nodes.
     pub(super) fn create(&self, names: impl IntoIterator<Item = NodeName>) -> Rule {
         let names: Vec<NodeName> = names.into_iter().collect();
         let mut nodes = Vec::new();
@@ -265,6 +299,8 @@ impl<'a> View<'a> {
         if nodes.is_empty() {
             return Continue(());
         }
+        // During an upgrade, new nodes start with the version of the oldest API server. Otherwise,
+        // their kubelet would be newer than it, which Kubernetes does not support.
         let specified = &self.spec.kubernetes;
         let kubernetes = self
             .oldest_api_server()

@@ -42,13 +42,19 @@ fn create(view: &View<'_>, restores: bool, may_have_etcd: bool) -> Rule {
 }
 
 fn update(view: &View<'_>) -> Rule {
+    // First, because each later step would change a cluster that cannot reach its spec.
     control_plane::refuse_lost_quorum(view)?;
     versions::refuse_skew(view)?;
+    // Before any wait, because a stopped machine never responds, and may be needed for the quorum.
     recovery::start(view)?;
-    // Reverts come before the reboots and removals that would make them impossible.
+    // A node with a reverted installation on its disk would start it in any reboot, and Talos is
+    // never downgraded. So the revert precedes all reboots.
     versions::revert_installations(view)?;
+    // Before the wait for the quorum, which would time out if a bad config is what keeps etcd down.
     recovery::repair_control_plane(view)?;
     let change = change(view);
+    // Without a quorum, drains and changes of members would hang. A cluster that needs no step does
+    // not wait, so that an outage alone plans no update.
     if change.is_break() {
         recovery::wait_for_quorum(view)?;
     }
@@ -57,16 +63,20 @@ fn update(view: &View<'_>) -> Rule {
 
 /// The steps that need etcd's quorum.
 fn change(view: &View<'_>) -> Rule {
+    // Before any removal: once the last old API server is gone, the upgrade cannot be reverted.
     versions::revert_kubernetes(view)?;
 
-    // Finish what is half done, so that only one thing is at risk at a time.
+    // Finish what is half done. Otherwise, the next step would take a second node down while the
+    // first one is still out of service.
     control_plane::remove_broken(view)?;
     recovery::verify_control_plane(view)?;
     workers::remove_broken(view)?;
     recovery::verify_workers(view)?;
+    // Before old workers go. Otherwise, the load balancer could run out of targets.
     workers::add_targets(view)?;
 
-    // A workload can block an eviction for days, and may be waiting for another node.
+    // Nodes are added before any eviction. A workload can block an eviction for days, and may
+    // itself be waiting for a missing node, which would then never be created.
     let next = roll_out(view);
     if let Break(Ok(step)) = &next
         && (needs_evictions(view.observed, step) || !view.observed.workloads.budgets.is_empty())
@@ -76,9 +86,11 @@ fn change(view: &View<'_>) -> Rule {
     next
 }
 
-/// Adds redundancy and capacity ahead of its turn.
+/// Adds redundancy and capacity earlier than `roll_out` would.
 fn add_nodes(view: &View<'_>) -> Rule {
     let addition = next_addition(view);
+    // These rules come first here too, as in `roll_out`. A new machine could not join a cluster
+    // that lacks its token issuer, its CAs or a Kubernetes version that its Talos supports.
     if addition.is_break() {
         settings::enable_integration(view)?;
         settings::trust_new_machines(view)?;
@@ -96,22 +108,25 @@ fn next_addition(view: &View<'_>) -> Rule {
 }
 
 fn roll_out(view: &View<'_>) -> Rule {
+    // Complete the replacements that have begun. Otherwise, more would begin, beyond `max_surge`.
     workers::remove_unhealthy(view)?;
     control_plane::remove_replaced(view)?;
     workers::remove_replaced(view)?;
 
-    // What new machines expect of the existing ones.
+    // New machines boot with the specified token issuer, CAs and Talos. They could not join before
+    // the existing machines are ready for those.
     settings::enable_integration(view)?;
     settings::set_trust(view)?;
     versions::prepare_for_talos(view)?;
     versions::resume_upgrade(view)?;
 
-    // Full redundancy before anything reboots.
+    // Full redundancy before anything reboots. Otherwise, a reboot would add to the nodes that are
+    // already missing.
     control_plane::resize_and_replace(view)?;
     workers::restore_capacity(view)?;
 
-    // Changes in place, only of machines that stay. A disk grows first, because any reboot makes
-    // Talos use it.
+    // Changes in place, only of machines that stay. A disk grows first, because Talos uses the new
+    // space after any reboot. In the other order, the node would reboot twice.
     settings::change_disks(view)?;
     versions::upgrade_talos(view)?;
     versions::upgrade_kubernetes(view)?;
@@ -119,7 +134,8 @@ fn roll_out(view: &View<'_>) -> Rule {
     workers::recreate_lost(view)?;
     settings::configure(view)?;
 
-    // New workers start with the specified versions, and serve before the old ones go.
+    // New workers come after the upgrades, so that they need none themselves. They come before the
+    // removals, so that evicted pods have somewhere to run.
     groups::apply(view)?;
     workers::create_missing(view)?;
     workers::remove_surplus(view)?;

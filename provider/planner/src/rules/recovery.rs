@@ -8,6 +8,7 @@ use crate::observation::{ConfigChange, Etcd, Issuer, Machine, Power, Task};
 use crate::step::Action;
 use crate::view::View;
 
+/// Starts the stopped machines that stay.
 pub(super) fn start(view: &View<'_>) -> Rule {
     view.together(
         Action::Start,
@@ -19,6 +20,8 @@ pub(super) fn start(view: &View<'_>) -> Rule {
 /// Gives broken control-plane nodes the specified config, which may be what etcd or the API needs
 /// to come back.
 pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {
+    // Only nodes that were never seen healthy with their config. For the others, the config is not
+    // the cause, and a change would add a risk during an outage.
     let is_broken = |machine: &&Machine| {
         let is_down = !machine.is_healthy_voter() || !view.observed.api_responds;
         machine.is_control_plane()
@@ -28,6 +31,8 @@ pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {
             && can_configure(view, machine)
     };
     configure_machines(view, view.staying().filter(is_broken))?;
+    // Machines that go are repaired only if the quorum needs them. Without it, they could not even
+    // be removed.
     if view.observed.has_quorum() {
         return Continue(());
     }
@@ -39,7 +44,10 @@ pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {
     )
 }
 
-/// Waits for enough members. Those that go count only if the others are too few.
+/// Waits until etcd has a quorum.
+///
+/// Machines that go count only if those that stay are too few. Otherwise, the apply would wait for
+/// a broken machine that the user is trying to replace.
 pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
     if view.observed.has_quorum() {
         return Continue(());
@@ -56,10 +64,11 @@ pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
         .filter(|machine| !machine.responds())
         .collect();
     let half = view.observed.voters() / 2;
-    // A machine that responds may not be a member, least of all one that goes or was never
-    // verified.
+    // If the usable machines can form a majority, wait only for them.
     if responding.len() + expected.len() > half {
         view.contact(&expected)?;
+        // Without a quorum, nothing lists the members. A machine that goes or was never verified
+        // may not be one, so the majority may also need the stopped machines that go.
         if view
             .staying()
             .filter(is_usable)
@@ -87,6 +96,7 @@ pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
                 .filter(|machine| !machine.is_healthy_voter()),
         )?;
     }
+    // Otherwise, the quorum needs the members that do not respond. Dead ones are refused.
     view.wait_for(
         view.all()
             .filter(|machine| machine.is_voter() && !machine.responds()),
@@ -95,10 +105,12 @@ pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
 
 pub(super) fn verify_control_plane(view: &View<'_>) -> Rule {
     let staying = || view.staying().filter(|machine| machine.is_control_plane());
-    // etcd accepts no member while another one is down.
+    // etcd accepts no member while another one is down, so the wait for a joining node would time
+    // out.
     if staying().any(|machine| !machine.is_voter()) {
         view.wait_for_voters()?;
     }
+    // A stranded learner never votes, and keeps all other nodes from joining.
     view.roll(
         Action::RejoinEtcd,
         staying().filter(|machine| machine.etcd == Some(Etcd::Stranded)),
@@ -113,20 +125,26 @@ pub(super) fn verify_workers(view: &View<'_>) -> Rule {
     )
 }
 
-/// Machines that already have the specified config come first. If it breaks them, no other machine
-/// gets it.
+/// Verifies the machines that are new, or were left in the middle of a change.
+///
+/// Machines that already have the specified config come first. If it breaks them, the apply stops
+/// before it breaks any other machine.
 fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> Rule {
+    // A drained node that still has to reboot stays cordoned. Otherwise, pods would return to it
+    // only to be evicted again.
     let is_unfinished = |machine: &&Machine| {
         !machine.is_verified
             || machine.etcd == Some(Etcd::Joining)
             || (machine.is_drained && !view.needs_reboot(machine))
     };
+    // Dead machines are left to the repairs. Waiting for them would block every other change.
     let unfinished: Vec<&Machine> = machines
         .filter(is_unfinished)
         .filter(|machine| !machine.is_dead())
         .collect();
     view.contact(&unfinished)?;
-    // The config may be why a pool has lost a worker. Its replacement tries it first.
+    // The config may be why a pool has lost a worker, so the replacement tries it first. Otherwise,
+    // each apply could break one more worker that serves.
     let short: Vec<_> = view
         .lost()
         .filter(|node| !node.is_control_plane())
@@ -137,7 +155,8 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
     };
     let (outdated, current): (Vec<_>, Vec<_>) = unfinished.into_iter().partition(is_due);
     view.together(Action::Verify, current)?;
-    // Until a worker of its pool is healthy with that config, one goes ahead alone.
+    // Until a worker of the pool is healthy with the config, only one worker gets it. Otherwise, a
+    // bad config could reach all of them before any is verified.
     let is_proof = |machine: &&Machine| {
         machine.is_verified && machine.serves() && machine.config == ConfigChange::None
     };
@@ -156,9 +175,11 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
     configure_machines(view, outdated.into_iter())
 }
 
-/// Returns whether a machine needs the specified config, and can get it before its turn.
+/// Returns whether a machine needs the specified config, and can get it as a repair, earlier than
+/// `roll_out` would apply it.
 fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
-    // A worker that serves is not broken, and a reboot has to wait for full redundancy.
+    // A machine that others rely on must not reboot before the cluster has its full redundancy.
+    // That would cost etcd its quorum, or a pool a worker that serves.
     let is_relied_on = if machine.is_control_plane() {
         let healthy = view.observed.healthy_voters();
         let voters = view.observed.voters();
@@ -166,9 +187,12 @@ fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
     } else {
         machine.serves()
     };
-    // The cloud controller manager must not start while nodes lack what it finds them by.
+    // The config starts the cloud controller manager. It would delete the nodes that are not ready
+    // and have no provider ID yet.
     let starts_controller_early =
         machine.needs_initialization && !view.has_completed(Task::InitializeNodes);
+    // A node's Talos can refuse a config for the next version. And the config has the new token
+    // issuer, whose tokens the other API servers may still refuse.
     machine.config != ConfigChange::None
         && machine.accepts_config
         && machine.issuer == Issuer::Current

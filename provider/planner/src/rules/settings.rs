@@ -31,7 +31,7 @@ fn has_new_control_plane(view: &View<'_>) -> bool {
     )
 }
 
-/// The part of a rotation without which no machine can join.
+/// Runs the part of a rotation without which no new machine can join.
 pub(super) fn trust_new_machines(view: &View<'_>) -> Rule {
     if has_new_control_plane(view) {
         view.once(Task::RestartSystemPods)
@@ -41,7 +41,8 @@ pub(super) fn trust_new_machines(view: &View<'_>) -> Rule {
 }
 
 pub(super) fn set_trust(view: &View<'_>) -> Rule {
-    // Before the control plane drops the old CAs, after which nothing shows that these are due.
+    // These tasks run before the control plane drops the old CAs. After that, a resumed apply could
+    // not tell that they are due, and pods would stay cut off from the API.
     if has_new_control_plane(view) {
         view.once(Task::RestartSystemPods)?;
         view.once(Task::RestartPods)?;
@@ -50,9 +51,12 @@ pub(super) fn set_trust(view: &View<'_>) -> Rule {
         }
     }
     let differs = |machine: &&Machine| {
+        // A failed worker with the old secrets is replaced. Waiting for it would block the
+        // rotation.
         let is_given_up = machine.is_failed_worker() && !machine.has_current_secrets;
         machine.trust != view.trust_of(machine) && !is_given_up
     };
+    // The control plane first, or workers would keep accepting the old credentials. See `rotation`.
     view.roll(
         Action::SetTrust,
         view.all()
@@ -60,7 +64,8 @@ pub(super) fn set_trust(view: &View<'_>) -> Rule {
             .filter(differs),
     )?;
     view.roll(Action::SetTrust, view.staying().filter(differs))?;
-    // Until it goes, a worker has to stay in the cluster.
+    // A worker that goes must accept the new CAs too. Otherwise, it would lose its connection to
+    // the new control plane before it is drained.
     view.roll(
         Action::SetTrust,
         view.all()
@@ -76,7 +81,9 @@ pub(super) fn change_disks(view: &View<'_>) -> Rule {
     )
 }
 
-/// Nothing says that a change concerns a dead node whose config is unknown.
+/// Returns the machines that stay, except for dead ones whose config is unknown.
+///
+/// Such a machine may need no change at all, but would block the changes of all others.
 fn configurable<'a>(view: &View<'a>) -> impl Iterator<Item = &'a Machine> {
     view.staying()
         .filter(|machine| !machine.is_dead() || machine.config != ConfigChange::Unknown)
@@ -99,6 +106,9 @@ pub(super) fn configure(view: &View<'_>) -> Rule {
 
 /// Configures the first of these machines that needs it, and the others of its pool that need the
 /// same.
+///
+/// Machines that are down come first, so that a config that repairs them is applied before a
+/// healthy machine reboots.
 pub(super) fn configure_machines<'a>(
     view: &View<'a>,
     machines: impl Iterator<Item = &'a Machine>,

@@ -19,17 +19,21 @@ fn runs(machine: &Machine, component: Component, condition: impl Fn(&Version) ->
     machine.components.get(&component).is_some_and(condition)
 }
 
+/// Refuses versions that the nodes cannot reach in one supported step.
 pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
     let kubernetes = &view.spec.kubernetes;
     let Some((first, oldest)) = view.oldest_api_server() else {
         return Continue(());
     };
+    // Kubernetes supports neither a downgrade nor skipping a minor version. The API server might
+    // not read the objects that are stored.
     if oldest > kubernetes || oldest.minor + 1 < kubernetes.minor {
         return Break(Err(Refusal::KubernetesSkew(
             first.node.clone(),
             oldest.clone(),
         )));
     }
+    // A component that already lags would be too old for the upgraded API servers.
     for machine in view.all().filter(|_| oldest < kubernetes) {
         for (component, version) in &machine.components {
             let skew = if *component >= Component::Proxy {
@@ -45,6 +49,8 @@ pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
             }
         }
     }
+    // Talos tests its migrations for one minor version at a time. Voters that go count too, because
+    // their replacements join the same etcd.
     let mut upgraded = view
         .staying()
         .chain(view.all().filter(|machine| machine.is_voter()));
@@ -62,6 +68,8 @@ pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
                 .staying()
                 .any(|machine| view.needs_installation(machine))
     };
+    // The rotation replaces every node, so the upgrade in place would disrupt each one twice. Once
+    // new machines have the new CAs, a refusal would only leave the rotation half done.
     if view.rotation == Rotation::Accepting && upgrades() {
         Break(Err(Refusal::RotationWithUpgrade))
     } else {
@@ -69,6 +77,9 @@ pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
     }
 }
 
+/// Undoes installations that an interrupted apply has left, and that the spec no longer has.
+///
+/// Otherwise, the node's next reboot would start a version that the user has reverted.
 pub(super) fn revert_installations(view: &View<'_>) -> Rule {
     let is_reverted =
         |machine: &&Machine| machine.has_pending_installation && !view.needs_installation(machine);
@@ -83,6 +94,7 @@ pub(super) fn revert_installations(view: &View<'_>) -> Rule {
 /// Reverts an upgrade that has not reached all API servers. Once the last old one is gone, that is
 /// no longer possible.
 pub(super) fn revert_kubernetes(view: &View<'_>) -> Rule {
+    // In the reverse order of an upgrade, so that no component is ever newer than an API server.
     Component::ALL.into_iter().rev().try_for_each(|component| {
         let is_newer = |machine: &&Machine| {
             machine.responds() && runs(machine, component, |it| *it > view.spec.kubernetes)
@@ -94,6 +106,10 @@ pub(super) fn revert_kubernetes(view: &View<'_>) -> Rule {
     })
 }
 
+/// Returns the machines whose version of Kubernetes matters.
+///
+/// A control-plane node that goes still runs an API server. If it kept its version, upgraded
+/// kubelets would be newer than that server.
 fn staying_or_voting<'a>(view: &View<'a>) -> impl Iterator<Item = &'a Machine> {
     let machines = view
         .machines
@@ -102,8 +118,10 @@ fn staying_or_voting<'a>(view: &View<'a>) -> impl Iterator<Item = &'a Machine> {
     machines.map(|(machine, _)| *machine)
 }
 
-/// Upgrades Kubernetes first if the new Talos does not support what runs. No machine could join or
-/// be upgraded before that, so this includes control-plane nodes that are replaced later.
+/// Upgrades Kubernetes first if the new Talos does not support the version that runs.
+///
+/// Otherwise, no machine could join or be upgraded. So this includes control-plane nodes that are
+/// replaced later.
 pub(super) fn prepare_for_talos(view: &View<'_>) -> Rule {
     let mut versions = staying_or_voting(view).flat_map(|machine| machine.components.values());
     let needs_upgrade = versions.any(|version| version.minor < view.spec.oldest_kubernetes);
@@ -114,8 +132,11 @@ pub(super) fn prepare_for_talos(view: &View<'_>) -> Rule {
     }
 }
 
-/// Completes an upgrade that has reached all API servers, if no control-plane node stays that would
-/// show it as incomplete. New nodes do not update the manifests.
+/// Completes an upgrade that has reached all API servers, before the last control-plane node with
+/// an old kubelet is replaced.
+///
+/// That kubelet is the only sign that the upgrade is incomplete. New nodes do not update the
+/// manifests, so kube-proxy would keep its old version for good.
 pub(super) fn resume_upgrade(view: &View<'_>) -> Rule {
     let specified = &view.spec.kubernetes;
     let lags = |machine: &Machine| {
@@ -157,6 +178,8 @@ fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
     if outdated.is_empty() {
         return Continue(());
     }
+    // A node that does not respond or an image that is missing stops the upgrade here, before it
+    // has passed its point of no return.
     view.contact(&outdated)?;
     view.once(Task::PrepareKubernetes)?;
     let upgrade = |component| {
@@ -168,6 +191,7 @@ fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
                 .filter(|machine| runs(machine, component, differs)),
         )
     };
+    // The API servers first, because no other component may be newer than they are.
     [
         Component::ApiServer,
         Component::ControllerManager,
@@ -176,8 +200,8 @@ fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
     ]
     .into_iter()
     .try_for_each(upgrade)?;
-    // Before the kubelets, because an old kubelet shows a resumed apply that the upgrade is not
-    // complete.
+    // Before the kubelets, because only an old kubelet shows a resumed apply that the upgrade is
+    // incomplete. In the other order, a kill could leave kube-proxy at the old version.
     view.once(Task::UpdateManifests)?;
     upgrade(Component::Kubelet)
 }

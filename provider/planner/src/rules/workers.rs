@@ -14,6 +14,8 @@ fn going<'a>(view: &View<'a>, reason: Removal) -> impl Iterator<Item = &'a Machi
 }
 
 /// Removes the unhealthy machines whose pods Kubernetes has already given up.
+///
+/// They take no capacity away and cannot block a drain, so they need not wait for new nodes.
 pub(super) fn remove_broken(view: &View<'_>) -> Rule {
     view.roll(
         Action::Remove(Removal::Unhealthy),
@@ -28,8 +30,10 @@ pub(super) fn remove_unhealthy(view: &View<'_>) -> Rule {
     )
 }
 
-/// Removes machines whose node has a better one, once that serves.
+/// Removes the machines whose node has a better machine.
 pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
+    // Until the better machine takes pods, the removal would shrink the pool, and a replacement
+    // that never works would cost a working node.
     let serving = going(view, Removal::Replaced).filter(|machine| machine.is_schedulable());
     view.wait_until_schedulable(
         serving
@@ -77,13 +81,16 @@ pub(super) fn create_missing(view: &View<'_>) -> Rule {
     })
 }
 
-/// Replaces the outdated workers that would otherwise be repaired.
+/// Replaces the workers that are both outdated and unhealthy. Repairs leave them out, because they
+/// go anyway.
 pub(super) fn replace_unhealthy(view: &View<'_>) -> Rule {
-    // Without this, more than `max_surge` of them could have two machines.
+    // Failed machines that have a replacement go first. Otherwise, more than `max_surge` nodes
+    // could have two machines.
     view.roll(
         Action::Remove(Removal::Replaced),
         going(view, Removal::Replaced).filter(|machine| !machine.is_ready),
     )?;
+    // A node has at most two machines. The cloud would refuse a third one.
     let has_twin =
         |machine: &Machine| going(view, Removal::Replaced).any(|other| other.node == machine.node);
     view.worker_pools().try_for_each(|(name, pool)| {
@@ -100,6 +107,8 @@ pub(super) fn remove_surplus(view: &View<'_>) -> Rule {
             .get(&machine.node.pool)
             .is_none_or(|pool| pool.count == 0)
     };
+    // `roll` only protects the capacity of a machine's own pool, and a pool that goes needs none.
+    // Without this wait, its pods could be evicted before any other pool has room.
     if let Some(machine) =
         going(view, Removal::Surplus).find(|machine| machine.serves() && loses_pool(machine))
     {
@@ -124,6 +133,8 @@ fn replace_some(
 ) -> Rule {
     let outdated = going(view, Removal::Outdated)
         .filter(|machine| machine.node.pool == *name && filter(machine));
+    // Such a cloud cannot have two machines for one node. The old one goes first, one at a time,
+    // because each removal takes capacity away.
     if view.spec.rebuilds_machines {
         return view.roll(Action::Remove(Removal::Outdated), outdated.take(1));
     }
@@ -145,6 +156,8 @@ pub(super) fn add_targets(view: &View<'_>) -> Rule {
 
 pub(super) fn set_targets(view: &View<'_>) -> Rule {
     let should_be_target = |(machine, fate): &(&Machine, Fate)| {
+        // An unverified worker may not handle requests yet, and load balancers refuse stopped
+        // machines. Existing targets stay even if they go, because they still carry traffic.
         let is_new = *fate == Fate::Stays && machine.is_verified && machine.power != Power::Stopped;
         view.spec.ingress && !machine.is_control_plane() && (machine.is_target || is_new)
     };
