@@ -1,5 +1,8 @@
 //! Checks that the workers which the planner has counted on still serve, before another one goes
 //! down.
+//!
+//! A step for many workers takes long. If one failed meanwhile and the step went on, more than
+//! `max_unavailable` workers would be down.
 
 use std::collections::BTreeMap;
 
@@ -55,11 +58,13 @@ impl Capacity {
         }
     }
 
-    /// It is safe to cancel.
+    /// Returns whether all counted workers are still ready, and no one has cordoned one. The future
+    /// is safe to cancel.
     pub(super) async fn is_as_observed(&mut self, cx: &Context<'_>) -> Result<bool, Diagnostics> {
         if !self.is_checked {
             return Ok(true);
         }
+        // A watch that cannot catch up has old data, which would hide a node that has failed.
         if let Some(watch) = &mut self.watch
             && !watch.catch_up().await
         {
@@ -73,7 +78,8 @@ impl Capacity {
                 .insert(started.map_err(|error| cx.wait_error(error))?)
         };
         let objects = watch.nodes();
-        // Without the API, the planner has only guessed which workers are ready.
+        // If the API did not respond in the observation, the planner has only guessed which workers
+        // are ready. It has to plan again before one goes down.
         Ok(cx.observed.facts.api_responds
             && self.counted.iter().all(|(name, was_schedulable)| {
                 objects.get(name).is_some_and(|object| {

@@ -1,6 +1,7 @@
 //! The API token of the cloud controller manager, on clouds whose machines have no identity.
 //!
-//! It is not in the inline manifest, because the Talos role `os:reader` can read those.
+//! The token is not in the inline manifest, because everyone with the Talos role `os:reader` could
+//! read it there.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

@@ -54,6 +54,8 @@ pub(crate) async fn converge(
     let mut deferred = Diagnostics::new();
     loop {
         let machines = list_machines(run).await?;
+        // Once a machine stores the new CAs, the state must record them, and the clients must use
+        // them. With the old ones, the apply would lock itself out when the nodes drop those.
         if keyring.commit(&machines) {
             run.recorder.set_keyring(&keyring);
             operation = connect(run, &keyring)?;
@@ -66,7 +68,8 @@ pub(crate) async fn converge(
             previous.as_ref(),
         ))
         .await?;
-        // A single request can fail, for example right after the restart of an API server.
+        // A single request can fail, for example right after the restart of an API server. Without
+        // a second look, the planner would take that for an outage, and plan repairs or refuse.
         if doubts < MAX_DOUBTS
             && previous
                 .as_ref()
@@ -86,6 +89,8 @@ pub(crate) async fn converge(
             operation: operation.clone(),
         };
         let step = plan.steps.first().map(|planned| &planned.step);
+        // Report an earlier failure before more machines are created, and before the end.
+        // Otherwise, the creation would be repeated, or the apply would hide its error.
         if step.is_none_or(|step| matches!(step, Step::Create { .. })) {
             std::mem::take(&mut deferred).into_result()?;
         }
@@ -106,6 +111,8 @@ pub(crate) async fn converge(
             total: outline.total(),
             names,
         };
+        // A machine that the firewall or the API load balancer does not know cannot join, so the
+        // next step would time out. Creating, starting and discarding machines need neither.
         if !matches!(
             step,
             Step::Create { .. }
@@ -116,6 +123,7 @@ pub(crate) async fn converge(
         ) {
             load_balancers.admit(&cx).await?;
         }
+        // After a pause, the step may no longer be the right one, so the loop observes again.
         if !preconditions.are_met(&cx, planned, position).await? {
             continue;
         }
@@ -126,6 +134,8 @@ pub(crate) async fn converge(
         let created = run.journal().created.len();
         if let Err(errors) = Box::pin(run_step(&cx, &plan, step, position)).await {
             deferred.extend(names.in_errors(with_lost_quorum(run, &plan, errors)));
+            // If only some replacements were created, the apply continues until those have taken
+            // over. Otherwise, their nodes would be left with two machines.
             let replaces = matches!(step, Step::Create { nodes, .. } if nodes.iter().any(|node| node.replaces.is_some()));
             if !replaces || run.journal().created.len() == created {
                 return Err(deferred);
@@ -134,7 +144,8 @@ pub(crate) async fn converge(
     }
 }
 
-/// Without a quorum, the usual advice to wait for a repair does not help.
+/// Adds the way to regain etcd's quorum to each error, if the plan has found none. The usual advice
+/// to wait for a repair does not help then.
 fn with_lost_quorum(run: &Run<'_>, plan: &Plan, errors: Diagnostics) -> Diagnostics {
     if !plan.warnings.contains(&Warning::NoQuorum) {
         return errors;
@@ -162,6 +173,8 @@ pub(crate) fn connect(run: &Run<'_>, keyring: &Keyring) -> Result<Operation<'sta
 }
 
 /// Lists the machines with the changes of this apply, which the cloud may not show yet.
+///
+/// Otherwise, the planner would create a new machine a second time, or wait for a deleted one.
 async fn list_machines(run: &Run<'_>) -> Result<Vec<Machine>, Diagnostics> {
     let listed = run.cloud().machines(&run.cluster.anchor_id).await;
     let mut machines =
@@ -206,7 +219,8 @@ async fn observe(
         Mode::Update { facts, .. } => (Phase::Running, facts),
     };
     let impaired = async {
-        // The apply repairs only what the plan has seen.
+        // The apply repairs only machines that the plan saw as unhealthy. If it saw none, the
+        // status checks would be read for nothing.
         if !planned.is_some_and(|facts| facts.machines.iter().any(|machine| machine.is_unhealthy)) {
             return Ok(BTreeMap::new());
         }
@@ -245,6 +259,8 @@ async fn observe(
             .unwrap_or_default(),
     };
     let (mut facts, _) = survey.read().await;
+    // Once a node was ready, the cluster has a CNI. If an outage made the apply forget that, it
+    // could stop waiting for nodes to become ready.
     facts.has_ready_nodes |= previous.is_some_and(|facts| facts.has_ready_nodes);
 
     let journal = &*run.journal();
@@ -258,7 +274,8 @@ async fn observe(
         phase,
     }
     .observation()?;
-    // Neither disrupts anything, and no observation shows all that they cover.
+    // Each apply cleans up and applies the settings of all groups once. Neither disrupts anything,
+    // and no observation shows all leftovers or all settings, so drift would otherwise stay.
     observation.has_leftovers = true;
     for group in &mut observation.groups {
         group.has_other_settings = !journal.applied_pools.contains(&group.pool);
@@ -274,6 +291,10 @@ async fn observe(
     })
 }
 
+/// Plans again, and stops the apply if the new plan disrupts more than the user has approved.
+///
+/// The cluster can change between the plan and the apply. Without this check, the apply could
+/// reboot or delete a node that the user has never seen in a plan.
 fn approved_plan(
     run: &Run<'_>,
     spec: &planner::Spec,
@@ -289,7 +310,8 @@ fn approved_plan(
         .iter()
         .map(|disruption| format!("- {disruption}"))
         .collect();
-    // What follows is only a guess until the nodes respond.
+    // The steps for nodes that do not respond are only a guess. Stopping now would fail an apply
+    // for a reboot that may turn out to be unnecessary. The next round checks again.
     let waits = matches!(
         plan.steps.first().map(|planned| &planned.step),
         Some(Step::Nodes {
@@ -312,6 +334,9 @@ fn approved_plan(
 }
 
 /// Pauses before a step is repeated, and ends an apply that makes no progress.
+///
+/// Otherwise, a step whose result something keeps undoing would be repeated until the timeout,
+/// possibly with a reboot each time.
 async fn pace(attempts: &mut u32, remaining: impl FnOnce() -> String) -> Result<(), Diagnostic> {
     if *attempts >= MAX_ATTEMPTS {
         return Err(Diagnostic::error("The changes to the cluster do not last").detail(format!(

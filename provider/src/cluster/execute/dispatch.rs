@@ -64,7 +64,7 @@ pub(crate) async fn run_step(
                 .collect();
             let find = |target: &Target| Some((*all.get(&target.id)?, target.trust));
             let nodes: Vec<_> = targets.iter().filter_map(find).collect();
-            // These share their requests.
+            // These actions handle all nodes in one call, so that the nodes share their requests.
             if matches!(action, Action::Contact | Action::Verify | Action::Discard) {
                 run_action(cx, *action, &nodes, 0).await?;
             } else {
@@ -83,6 +83,8 @@ pub(crate) async fn run_step(
         Step::RemoveGroups { pool, zones } => Box::pin(remove_groups(cx, pool, zones)).await?,
         Step::Task(task) => {
             run_task(cx, plan, *task).await?;
+            // Only after it has succeeded, because the planner does not choose a completed task
+            // again.
             cx.run.journal().completed.insert(*task);
         }
     }
@@ -127,7 +129,7 @@ fn run_task<'a>(
     }
 }
 
-/// Runs an action for the node at `index`, or for all if they share their requests.
+/// Runs an action for the node at `index`. `Contact`, `Verify` and `Discard` run for all nodes.
 fn run_action<'a>(
     cx: &'a Context<'_>,
     action: Action,
@@ -159,8 +161,11 @@ fn run_action<'a>(
     }
 }
 
-/// Runs an action for `at_once` nodes at a time. After a failure or a surprise, completes those
-/// that have begun.
+/// Runs an action for `at_once` nodes at a time.
+///
+/// After a failure, or if another worker has gone down, no further node begins: a bad change would
+/// spread, or the pool would exceed `max_unavailable`. Nodes that have begun are completed, so that
+/// none is left drained.
 async fn roll(
     cx: &Context<'_>,
     action: Action,
@@ -193,8 +198,8 @@ async fn roll(
             let (node, _) = next?;
             loop {
                 match capacity.is_as_observed(cx).await {
-                    // A node can be not ready for a moment after its reboot. The planner has to
-                    // wait for the others anyway.
+                    // A node can be not ready for a moment after its reboot. Ending the step for
+                    // that would gain nothing while other nodes are still changing.
                     Ok(false) if is_changing => sleep(RECHECK_INTERVAL).await,
                     result => return Some(result.map(|may_begin| may_begin.then_some(*node))),
                 }
@@ -202,6 +207,7 @@ async fn roll(
         };
         tokio::select! {
             Some((index, result)) = running.next() => {
+                // The next node relies on this one being back, so it is checked from now on.
                 if let Some((node, _)) = nodes.get(index).filter(|_| !action.deletes()) {
                     capacity.count_on(*node);
                 }

@@ -19,16 +19,18 @@ use crate::{diagnostics, ownership};
 
 /// How long to wait for the apply of another cluster to begin.
 const START_TIME: Duration = Duration::from_secs(10);
-/// How long to wait for its targets after that.
+/// How long to wait for the other cluster's targets once its apply has begun.
 const TIMEOUT: Duration = Duration::from_mins(10);
-/// How long to wait for its other targets after the first one. Only those with a pod of the gateway
-/// may become healthy.
+/// How long to wait for the other cluster's remaining targets after the first healthy one. Those
+/// without a pod of the gateway may never become healthy.
 const SETTLE_TIME: Duration = Duration::from_mins(2);
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Waits until a cluster without `ingress` may deregister its workers. Returns `false` if that is
-/// left to the next apply, whose plan shows it. `is_announced` says that an apply has done so
-/// before.
+/// Waits until a cluster without `ingress` may deregister its workers.
+///
+/// If they left before another cluster has a healthy target, the region would stop serving. Returns
+/// `false` if they have to stay until the next apply, whose plan shows the deregistration.
+/// `is_announced` says that an earlier apply has already postponed it.
 pub(crate) async fn may_leave_ingress(
     cx: &dyn Apply,
     region_context: &RegionContext,
@@ -42,6 +44,7 @@ pub(crate) async fn may_leave_ingress(
         diagnostics::apply_error("Cannot check who serves the region's ingress", &error)
     };
     let started = Instant::now();
+    // At most half of the remaining time, so that the rest of the apply does not time out.
     let timeout = TIMEOUT.min(cx.deadline().duration_since(started) / 2);
     let mut serving_since = None;
     let has_successor = loop {
@@ -66,6 +69,7 @@ pub(crate) async fn may_leave_ingress(
         serving_since = others()
             .any(|is_healthy| is_healthy)
             .then(|| serving_since.unwrap_or_else(Instant::now));
+        // Not at the first healthy target, which would get all the traffic alone.
         let others_serve = serving_since.is_some_and(|since| {
             others().all(|is_healthy| is_healthy) || since.elapsed() >= SETTLE_TIME
         });
@@ -77,6 +81,7 @@ pub(crate) async fn may_leave_ingress(
         let serves = targets
             .values()
             .any(|health| *health == TargetHealth::Healthy);
+        // A long wait pays only if a successor is coming, and there is traffic to protect.
         if started.elapsed()
             >= if has_successor && serves {
                 timeout
@@ -91,6 +96,8 @@ pub(crate) async fn may_leave_ingress(
     let clusters = ownership::clusters(cloud, &region_context.anchor)
         .await
         .map_err(failed)?;
+    // No successor is in sight. The only cluster of a region leaves at once, and any other after
+    // one warning. Otherwise, `ingress = false` could never take effect.
     if !has_successor && (is_announced || clusters.iter().all(|cluster| cluster.name == *name)) {
         return Ok(true);
     }

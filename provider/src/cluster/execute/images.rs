@@ -18,8 +18,8 @@ use crate::cluster::spec::nodes::DesiredNode;
 use crate::diagnostics;
 
 impl RegionContext {
-    /// Creates the planned schematic, which is missing if the provider has used another Image
-    /// Factory for the plan of the extensions.
+    /// Creates the planned schematic. The Image Factory lacks it if the extensions were planned
+    /// with another Image Factory.
     pub(crate) async fn create_schematic(
         &self,
         installation: &Installation,
@@ -42,6 +42,7 @@ impl RegionContext {
                     "{error}.\n\nThe next apply resumes where this one stopped."
                 ))
             })?;
+        // With another ID, nodes would install something other than what the plan has shown.
         if installation.schematic.custom() == Some(&id) {
             return Ok(());
         }

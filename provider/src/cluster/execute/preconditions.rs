@@ -12,13 +12,15 @@ use super::run::{Context, RESPONSE_TIMEOUT};
 
 const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// Since when the next step has been waiting.
+/// Since when the next step has been waiting. `None` while no step waits.
 #[derive(Default)]
 pub(super) struct Preconditions(Option<Instant>);
 
 impl Preconditions {
-    /// Returns whether the step may begin. If not, it has paused for the next observation. A budget
-    /// gets as much time as in a drain, because pods that were just evicted use it up.
+    /// Returns whether the step may begin. If not, it pauses, and the caller observes again.
+    ///
+    /// A budget gets as much time as in a drain. Pods that were just evicted use it up for a
+    /// moment, so failing at once would stop every rollout.
     pub(super) async fn are_met(
         &mut self,
         cx: &Context<'_>,
@@ -28,7 +30,9 @@ impl Preconditions {
         let spec = cx.run.spec;
         let cluster = &spec.id.name;
         let facts = &cx.observed.facts;
-        // Without the API, an upgrade of the control plane may be what brings it back.
+        // Unknown workloads look like none to the planner, so it could delete a local volume or
+        // pass a point of no return before a blocked drain. Without the API, an irreversible step
+        // goes ahead, because an upgrade of the control plane may be what brings the API back.
         let needs_workloads =
             planned.step.deletes_workers() || (planned.is_irreversible && facts.api_responds);
         let (limit, activity, error) = if !planned.awaited_budgets.is_empty() {
@@ -61,7 +65,8 @@ impl Preconditions {
         };
         let elapsed = self.0.get_or_insert_with(Instant::now).elapsed();
         let pause = SHORTEST_PAUSE.max(elapsed / 10);
-        // In time, so that this error is shown and not that of the whole apply.
+        // Fail shortly before the deadline. Otherwise, the apply's general timeout would hide the
+        // cause.
         if elapsed >= limit || Instant::now() + pause * 3 >= cx.run.deadline {
             return Err(error);
         }

@@ -31,8 +31,8 @@ impl Names {
         Self(aliases.filter(|(alias, name)| alias != name).collect())
     }
 
-    /// Replaces the aliases in backticks. With `explains`, each also follows once, for use with
-    /// `talosctl` and `kubectl`.
+    /// Replaces each alias in backticks with the node's name. With `explains`, the first mention
+    /// also has the alias in parentheses, for use with `talosctl` and `kubectl`.
     fn insert_into(&self, text: &str, explains: bool) -> String {
         let mut explained = BTreeSet::new();
         let mut result = String::new();

@@ -50,7 +50,7 @@ pub(crate) struct Run<'a> {
 pub(crate) enum Mode<'a> {
     Create {
         restore: Option<&'a Restore>,
-        /// Whether an interrupted apply has begun it.
+        /// Whether an interrupted apply has begun the creation.
         is_resumed: bool,
     },
     Update {
@@ -130,7 +130,8 @@ impl Run<'_> {
         })
     }
 
-    /// Waits for nodes. Fails early if the cloud reports that one of their machines has crashed.
+    /// Waits for nodes. Fails early if the cloud reports that one of their machines has crashed,
+    /// instead of waiting for the timeout.
     pub(crate) async fn unless_crashed<T>(
         &self,
         ids: &[String],
@@ -222,7 +223,7 @@ pub(crate) struct Context<'a> {
     pub(crate) run: &'a Run<'a>,
     pub(crate) observed: &'a Observed,
     pub(crate) keyring: &'a Keyring,
-    /// Its progress lines have the number of the step.
+    /// The clients and the deadline. The progress lines have the number of the step.
     pub(crate) operation: Operation<'a>,
 }
 
@@ -235,8 +236,10 @@ impl<'a> Context<'a> {
         (self.operation.progress)(line);
     }
 
-    /// Returns the operation with an earlier deadline. A new cluster has all of its timeout,
-    /// because nothing waits for it.
+    /// Returns the operation with a deadline at most `time` from now.
+    ///
+    /// Otherwise, one node that does not respond could keep a running cluster half changed until
+    /// the apply times out. A new cluster gets the whole timeout, because it serves no one yet.
     pub(crate) fn within(&self, time: Duration) -> Operation<'a> {
         let deadline = self.run.deadline;
         self.operation.with_deadline(if self.run.is_creating() {
@@ -248,6 +251,7 @@ impl<'a> Context<'a> {
 
     /// Converts the error of a wait [`Context::within`] some time.
     pub(crate) fn wait_error(&self, error: lifecycle::Error) -> Diagnostics {
+        // Only if the apply's own deadline has ended the wait does a longer `timeouts` help.
         if self.run.deadline.duration_since(Instant::now()) < Duration::from_secs(10) {
             return lifecycle_error(error);
         }
@@ -293,8 +297,10 @@ impl<'a> Context<'a> {
         )
     }
 
-    /// Returns the state that nodes can reach. Without a CNI, which Helm can also install, none
-    /// becomes ready.
+    /// Returns the state that nodes can reach.
+    ///
+    /// Without a CNI, no node becomes ready, and a wait for that would time out. Helm can also
+    /// install the CNI, so the machine config alone does not decide it.
     pub(crate) fn readiness(&self) -> Result<NodeReadiness, Diagnostics> {
         if self.observed.facts.has_ready_nodes && !self.run.is_creating() {
             return Ok(NodeReadiness::Ready);
@@ -310,8 +316,10 @@ impl<'a> Context<'a> {
         ))
     }
 
-    /// Runs `change`, which gives a node this config and checks it. Meanwhile, the state has the
-    /// node as unverified.
+    /// Runs `change`, which gives a node this config and checks it.
+    ///
+    /// Meanwhile, the state has the node as unverified. Otherwise, after a kill or a failure, the
+    /// next apply would take the config for proven, and give it to the next node.
     pub(crate) async fn change_config(
         &self,
         node: ObservedNode<'_>,
@@ -319,6 +327,7 @@ impl<'a> Context<'a> {
         change: impl Future<Output = Result<(), Diagnostics>>,
     ) -> Result<(), Diagnostics> {
         let running = node.facts.config();
+        // The node could not unlock the volume with this config, and would not boot again.
         if let Some(volume) = running.and_then(|running| running.volume_lost_with(config)) {
             return Err(lost_volume(&format!("node `{}`", node.name()), volume).into());
         }

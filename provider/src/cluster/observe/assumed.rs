@@ -11,8 +11,10 @@ use crate::cluster::access::keyring::Keyring;
 use crate::cluster::spec::cluster::Spec;
 
 impl Facts {
-    /// Completes what the cloud has listed with earlier facts. Returns `None` if those lack a
-    /// machine.
+    /// Completes what the cloud has listed with earlier facts.
+    ///
+    /// Returns `None` if the earlier facts lack a machine, because nothing could be assumed about
+    /// it.
     pub(crate) fn completed_with(mut self, previous: &Self) -> Option<Self> {
         for machine in &mut self.machines {
             let before = previous.machine(&machine.id)?;
@@ -69,7 +71,8 @@ impl Facts {
             }
             group.revision = assumed;
         }
-        // Pods and volumes change without an apply.
+        // Pods and volumes change without an apply, so earlier facts about them could refuse a
+        // valid plan.
         self.workloads = None;
         Ok(self)
     }

@@ -87,10 +87,13 @@ impl Comparison<'_> {
         })
     }
 
-    /// Without a member list, the configuration says how many members there were. That is only a
-    /// guess, so machines that may still bring etcd back get their chance first.
+    /// Returns the number of lost voters if no member returns a member list.
+    ///
+    /// The configuration then says how many members there were. That is only a guess, and too high
+    /// a number would declare the quorum lost and advise a restore.
     fn assumed_lost_voters(&self, machines: &[planner::Machine]) -> usize {
         let voters = || machines.iter().filter(|machine| machine.is_voter());
+        // A machine that is stopped, silent or still booting may yet bring etcd back.
         if voters().any(|machine| {
             machine.power != Power::Responding || self.journal.unverified.contains(&machine.id.0)
         }) {
@@ -102,6 +105,8 @@ impl Comparison<'_> {
                 .filter(|node| node.is_control_plane())
                 .count()
         };
+        // The smaller count, because an interrupted apply may have got only part of the way between
+        // both.
         self.prior
             .map_or(0, count)
             .min(count(self.spec))
@@ -120,6 +125,8 @@ impl Comparison<'_> {
         let specified = specified_config(spec, &keyring.bundle, facts)?;
         let running = self.running_config(facts, specified.as_ref());
         let installation = spec.installation_of(facts.pool_name());
+        // A machine that does not respond keeps its recorded version. If it counted as current, the
+        // planner would skip its upgrade.
         let (version, schematic) = match (&facts.talos, record) {
             (Some(talos), _) => (&talos.version, talos.schematic.as_deref()),
             (
@@ -181,6 +188,8 @@ impl Comparison<'_> {
             components: self.components(&node, running.as_ref(), specified.as_ref())?,
             config,
             accepts_config,
+            // If the config is unknown, assume the least that the user data has. Otherwise, the
+            // rotation could advance and cut the node off.
             trust: match &running {
                 _ if !keyring.is_rotating() => Trust::New,
                 Some(config) => keyring.trust_of(config),
@@ -230,8 +239,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// Returns what the specified config takes, and whether the running version of Talos can apply
-    /// it in this way.
+    /// Returns what it takes to apply the specified config, and whether the running version of
+    /// Talos can apply it in this way.
     fn config_change(
         &self,
         facts: &MachineFacts,
@@ -249,6 +258,8 @@ impl Comparison<'_> {
         let Some(running) = running else {
             return (ConfigChange::Unknown, can_parse(specified));
         };
+        // Compare without the CAs and the versions of components, which have steps of their own.
+        // Otherwise, a config update would change them out of order.
         let running = &self.keyring.with_trust(running.clone(), Trust::New);
         let next = if self.phase == Phase::Running {
             at_running_versions(self.spec, running, specified)
@@ -257,6 +268,8 @@ impl Comparison<'_> {
         };
         let next = &self.keyring.with_trust(next, Trust::New);
         if running.is_equivalent(next, upgraded) {
+            // An interrupted apply can have staged another config. Unless the current one is
+            // applied again, the node's next reboot would activate that one.
             let has_staged_config = facts
                 .talos
                 .as_ref()
@@ -326,7 +339,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// Compares with a tag, because reading disks would cost each refresh a call for each cluster.
+    /// Compares a root disk with the spec. Uses the machine's tag, because reading the disks would
+    /// cost each refresh another call for each cluster.
     fn disk(&self, facts: &MachineFacts) -> Disk {
         let name = facts.node().to_string();
         let Some(desired) = self.spec.nodes.get(&name) else {
@@ -334,7 +348,8 @@ impl Comparison<'_> {
         };
         let tag = DiskTag::of(&facts.tags);
         let prior = self.prior.and_then(|prior| prior.nodes.get(&name));
-        // After an import, the state has what others have made of the disk.
+        // The state can have a larger size than the tag: an import reads a disk that someone else
+        // has grown.
         let size = tag
             .map(|tag| tag.size)
             .max(prior.map(|node| node.disk_size));
@@ -384,7 +399,7 @@ impl Comparison<'_> {
     }
 }
 
-/// Returns the reserved labels to set on a node, and without a value those that only `prior` has.
+/// Returns the reserved labels to change on a node. `None` removes a label that only `prior` has.
 pub(crate) fn label_changes(
     spec: &Spec,
     prior: Option<&Spec>,
@@ -398,7 +413,8 @@ pub(crate) fn label_changes(
         .flat_map(reserved);
     let mut labels: BTreeMap<String, Option<String>> =
         before.map(|(key, _)| (key.clone(), None)).collect();
-    // An interrupted rotation of the CAs can have left it.
+    // An interrupted rotation of the CAs can have left this label, which lets a join token get the
+    // node's certificate.
     labels.insert(MAY_REJOIN_LABEL.to_owned(), None);
     labels.extend(
         spec.nodes

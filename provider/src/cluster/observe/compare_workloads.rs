@@ -64,7 +64,10 @@ fn hosts<'a>(
     Ok(hosts)
 }
 
-/// Leaves out the volumes that have no node now, because no step is to blame for them.
+/// Returns the volumes and budgets for the planner.
+///
+/// Leaves out the volumes that have no node now. No step is to blame for them, and they would block
+/// every plan.
 pub(super) fn workloads(
     spec: &Spec,
     prior: Option<&Spec>,

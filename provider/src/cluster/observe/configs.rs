@@ -31,8 +31,10 @@ pub(crate) fn specified_config(
     .transpose()
 }
 
-/// Returns the version of a component if it needs an upgrade or a revert. An image that a patch
-/// sets is no such difference.
+/// Returns the running version of a component if it needs an upgrade or a revert.
+///
+/// A version that a patch pins does not count. Otherwise, the planner would repeat its upgrade
+/// forever.
 pub(crate) fn other_version(
     spec: &Spec,
     running: &MachineConfig,
@@ -73,8 +75,8 @@ impl TalosFacts {
 }
 
 impl Facts {
-    /// Leaves out what follows from the state with this spec, no longer matters, or must not be
-    /// stored.
+    /// Prepares the facts for the private state. Leaves out what follows from this spec, what no
+    /// longer matters, and configs with write-only secrets.
     pub(crate) fn compact(mut self, spec: &Spec, keyring: &Keyring) -> Self {
         self.zones.retain(|name, _| spec.nodes.contains_key(name));
         for machine in &mut self.machines {
@@ -106,8 +108,8 @@ impl Facts {
         entries.flatten()
     }
 
-    /// Restores the configs that the private state has withheld. Reads only those from the nodes
-    /// that are not the specified ones, so that a plan without changes makes no calls.
+    /// Restores the configs that the private state has withheld. A node is asked only if its config
+    /// is not the specified one, so that a plan without changes makes no calls.
     pub(crate) async fn with_withheld_configs(
         mut self,
         spec: &Spec,
@@ -150,8 +152,8 @@ impl Facts {
         Ok(self)
     }
 
-    /// Returns whether all named nodes have only the new CAs. A dead one cannot keep a rotation
-    /// open.
+    /// Returns whether all named nodes have only the new CAs. Nodes that do not respond count by
+    /// their tag alone, or a dead one would keep the rotation open forever.
     pub(crate) fn has_rotated(&self, keyring: &Keyring) -> bool {
         let trusts = || {
             self.machines

@@ -14,9 +14,9 @@ pub(crate) struct EtcdReport {
     /// State of Talos' service.
     service: Option<String>,
     id: Option<u64>,
-    /// Its name and addresses, if it does not know its ID.
+    /// The name and the addresses of its etcd, if it does not know its member ID.
     spec: Option<EtcdSpec>,
-    /// Only if it is a healthy voter. Others may have an outdated list.
+    /// The member list, only if the node is a healthy voter. Other nodes may have an outdated list.
     members: Option<Vec<EtcdMember>>,
     is_stranded: bool,
     pub(super) is_full: bool,
@@ -71,7 +71,7 @@ pub(crate) struct Candidate<'a> {
 
 /// The members of etcd.
 pub(crate) struct Membership {
-    /// The part and the member ID of each candidate.
+    /// The membership and the member ID of each candidate.
     pub(crate) parts: Vec<(Etcd, Option<u64>)>,
     pub(crate) lost: Option<Vec<LostMember>>,
 }
@@ -95,7 +95,9 @@ impl Candidate<'_> {
             (Some(member), _) if member.learner => Etcd::Joining,
             (Some(_), Some(report)) if report.members.is_some() => Etcd::Voter,
             (Some(_), _) => Etcd::UnhealthyVoter,
-            // Talos stops etcd when a node leaves, and joins again in the next boot.
+            // The machine is not listed. It has left if Talos has stopped its etcd, or if it has
+            // voted before. But after a reboot, it prepares to join again, and must not be
+            // replaced.
             (None, report) => match report.and_then(|report| report.service.as_deref()) {
                 Some("Finished") => Etcd::Left,
                 service if self.has_voted && service != Some("Preparing") => Etcd::Left,
@@ -107,11 +109,13 @@ impl Candidate<'_> {
 
 impl Membership {
     pub(crate) fn of(candidates: &[Candidate<'_>]) -> Self {
-        // While a member joins or leaves, the lists can differ. The longer one asks for the larger
-        // quorum.
+        // While a member joins or leaves, the lists can differ. The longest one demands the largest
+        // quorum. With a shorter one, the planner could take down a member that etcd needs.
         let lists = candidates
             .iter()
             .filter_map(|candidate| candidate.report?.members.as_ref());
+        // Without a list, no machine counts as healthy and no member as lost, so nothing is removed
+        // on a guess.
         let Some(members) = lists.max_by_key(|members| members.len()) else {
             return Self {
                 parts: vec![(Etcd::UnhealthyVoter, None); candidates.len()],
@@ -124,8 +128,9 @@ impl Membership {
             .collect();
         let parts = candidates.iter().map(|candidate| {
             let own = members.iter().find(|member| candidate.is(member));
-            // A silent machine can have lost or changed its address. A member that only looks lost
-            // must not be removed.
+            // A silent machine can have lost or changed its address, so it may own a member that
+            // looks lost. Removing that member would throw a machine out of etcd that can still
+            // come back.
             let may_be_member =
                 candidate.report.is_none() && (candidate.has_voted || candidate.address.is_none());
             let possible = own.or_else(|| lost.pop_if(|_| may_be_member));

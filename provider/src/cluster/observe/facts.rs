@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 use super::workloads::WorkloadFacts;
 
-/// Has no `Debug`, because machine configs contain secrets.
+/// The facts of a cluster. The type has no `Debug`, because machine configs contain secrets.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Facts {
     pub(crate) machines: Vec<MachineFacts>,
@@ -44,7 +44,7 @@ pub(crate) struct MachineFacts {
     pub(crate) index: u32,
     pub(crate) zone: String,
     pub(crate) machine_type: String,
-    /// Those that record changes to it.
+    /// Only the tags that record changes to the machine.
     pub(crate) tags: BTreeMap<String, String>,
     /// Whether it runs and has its addresses.
     pub(crate) is_started: bool,
@@ -65,13 +65,14 @@ pub(crate) struct TalosFacts {
     pub(crate) address: String,
     pub(crate) version: TalosVersion,
     pub(crate) schematic: Option<String>,
-    /// The private state leaves it out if it follows from the attributes, or is withheld.
+    /// The machine config. The private state leaves it out if it follows from the attributes, or is
+    /// withheld.
     pub(crate) config: Option<Zeroizing<String>>,
-    /// Only in the private state.
+    /// What the private state has in place of a config that it must not store.
     pub(crate) withheld: Option<WithheldConfig>,
     /// Whether another config is staged for the next boot.
     pub(crate) has_staged_config: bool,
-    /// Only if a tag refers to a boot.
+    /// The ID of the current boot. It is read only if a tag refers to a boot.
     pub(crate) boot_id: Option<String>,
 }
 
@@ -91,7 +92,7 @@ pub(crate) struct KubernetesFacts {
     pub(crate) is_cordoned: bool,
     /// Whether it has no provider ID, and does not wait for the cloud controller manager either.
     pub(crate) lacks_provider_id: bool,
-    /// Those that a kubelet cannot set.
+    /// Only the labels that a kubelet cannot set.
     pub(crate) labels: BTreeMap<String, String>,
 }
 

@@ -1,4 +1,4 @@
-//! What applies have done, as far as no API shows it. Without it, steps are only repeated.
+//! What applies have done, as far as no API shows it. If this is lost, steps are only repeated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,23 +23,23 @@ pub(crate) type Records = BTreeMap<String, Record>;
 #[derive(Default)]
 pub(crate) struct Journal {
     pub(crate) completed: BTreeSet<Task>,
-    /// With the time of their creation.
+    /// The new machines, with the time of their creation.
     pub(crate) created: BTreeMap<String, (Machine, Instant)>,
     /// Created or started, and not verified yet.
     pub(crate) unverified: BTreeSet<String>,
-    /// Not worth a request yet.
+    /// Machines that are still booting. A request to them would only time out.
     pub(crate) booting: BTreeSet<String>,
     pub(crate) deleted: BTreeSet<String>,
     /// The IDs that rebuilt machines have now.
     pub(crate) rebuilt: BTreeMap<String, String>,
     /// The pools with a ready node that has not become a healthy target in time.
     pub(crate) pools_with_idle_targets: BTreeSet<String>,
-    /// The last machine config that each has got.
+    /// The last machine config that each machine has received.
     pub(crate) configs: BTreeMap<String, MachineConfig>,
 
     /// Learners that were not promoted while the apply waited.
     pub(crate) stranded: BTreeSet<String>,
-    /// Left by an interrupted creation, with other secrets or another image.
+    /// Machines of an interrupted creation that have other secrets or another image.
     pub(crate) unusable: BTreeSet<String>,
     /// The pools whose groups have got their settings.
     pub(crate) applied_pools: BTreeSet<String>,

@@ -28,7 +28,8 @@ use crate::diagnostics;
 /// Timeout for requests. All nodes are asked at the same time.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a machine must be unhealthy before it is replaced. Some recover by themselves.
+/// How long a machine must be unhealthy before it is replaced. With less patience, machines that
+/// only reboot or recover by themselves would be deleted.
 const UNHEALTHY_AFTER: Duration = Duration::from_mins(10);
 
 /// What the cloud says, and whom to ask for the rest.
@@ -51,14 +52,16 @@ pub(crate) struct Survey<'a> {
     pub(crate) zones: BTreeMap<String, String>,
 }
 
-/// Returns whether Kubernetes reports a node as not ready. Without a CNI, no node is ready, and
-/// none counts as down.
+/// Returns whether Kubernetes reports a node as not ready.
+///
+/// If no node is ready, none counts as down. The cluster may just have no CNI yet, and all its
+/// nodes would be taken for broken.
 pub(crate) fn is_down(node: &Node, nodes: &BTreeMap<String, Node>) -> bool {
     !node.ready && nodes.values().any(|node| node.ready)
 }
 
 impl Survey<'_> {
-    /// Also returns a line for each node that does not respond.
+    /// Returns the facts, and a line for each node that does not respond.
     pub(crate) async fn read(self) -> (Facts, Vec<String>) {
         let asked = self
             .machines
@@ -178,6 +181,8 @@ impl Survey<'_> {
         node: Option<&Node>,
         nodes: &BTreeMap<String, Node>,
     ) -> MachineFacts {
+        // Only the cloud and Kubernetes can declare a machine unhealthy. If Talos' silence counted,
+        // a network problem on Terraform's side would replace healthy nodes.
         let down_since = node
             .filter(|node| is_down(node, nodes))
             .and_then(|node| node.ready_changed_at);

@@ -48,7 +48,8 @@ impl Templates {
         Ok(Self(templates))
     }
 
-    /// Returns the places that meet the constraints. `prior` has given the nodes their labels.
+    /// Returns the places that meet the constraints. `prior` has the templates from which the
+    /// existing nodes got their labels.
     pub(super) fn places(
         &self,
         prior: &Self,
@@ -89,8 +90,10 @@ impl Templates {
         places
     }
 
-    /// Returns the labels that kubelets, controllers and users have set on the nodes of a pool. A
-    /// pool without nodes is expected to get those that all workers have.
+    /// Returns the labels that kubelets, controllers and users have set on the nodes of a pool.
+    ///
+    /// A pool without nodes is expected to get those that all workers have. Otherwise, a volume
+    /// that selects by such a label would look stranded by every renamed pool.
     fn labels_of_others(&self, facts: &WorkloadFacts, pool: &str) -> Vec<Labels> {
         let of_pool = |pool: &str| {
             let own = self.0.get(pool);

@@ -31,6 +31,8 @@ pub(crate) async fn change_disk(
         disk_type: &desired.disk_type,
         grew_in,
     };
+    // The tag comes first, with an empty type. After a kill, it shows the next apply that the
+    // change is unfinished, and that the node still needs a reboot to use the new space.
     cx.run
         .tag(
             node.machine,

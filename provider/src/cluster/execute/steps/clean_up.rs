@@ -18,8 +18,8 @@ use crate::cluster::snapshots::store::delete_old_snapshots;
 use crate::cluster::spec::groups::GROUP_LABEL;
 use crate::cluster::spec::machine_config::NODE_LABEL;
 
-/// When Kubernetes marks the node of a lost machine as not ready. By default, that takes 50
-/// seconds.
+/// How long Kubernetes may take to mark the node of a lost machine as not ready. By default, it
+/// takes 50 seconds.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(90);
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -45,8 +45,8 @@ pub(crate) async fn clean_up(cx: &Context<'_>) -> Result<(), Diagnostics> {
     {
         tracing::warn!(%error, "cannot delete images that no node uses, the next apply tries it again");
     }
-    // Only now. Otherwise, the retries of a failed upgrade would replace the snapshots from before
-    // it.
+    // Old snapshots are deleted only after all other steps have succeeded. Otherwise, the retries
+    // of a failed upgrade would push out the snapshots from before the upgrade.
     if cx.observed.observation.completed.contains(&Task::Snapshot)
         && let Err(error) = delete_old_snapshots(run.provider, run.spec, &cx.keyring.bundle).await
     {
@@ -64,8 +64,8 @@ pub(crate) async fn clean_up(cx: &Context<'_>) -> Result<(), Diagnostics> {
     Ok(())
 }
 
-/// Deletes the Kubernetes nodes of lost machines. There is no cloud controller that does it, and
-/// the pods of a StatefulSet would wait for these nodes forever.
+/// Deletes the Kubernetes nodes of lost machines. There may be no cloud controller that does it,
+/// and the pods of a StatefulSet would wait for these nodes forever.
 async fn delete_kubernetes_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let operation = &cx.operation;
     let machines = &cx.observed.machines;
@@ -83,9 +83,11 @@ async fn delete_kubernetes_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
                 .internal_ips
                 .iter()
                 .any(|address| addresses.contains(address));
+            // Only nodes with the provider's label. Others may have been joined by the user.
             node.labels.contains_key(NODE_LABEL)
                 && (!has_machine || predecessors.contains(&node.name))
         };
+        // A ready node has a running kubelet. Deleting it would take the pods from a live machine.
         let (running, lost): (Vec<&Node>, Vec<&Node>) =
             nodes.values().filter(is_lost).partition(|node| node.ready);
         for node in lost {
@@ -98,7 +100,7 @@ async fn delete_kubernetes_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
                 .await
                 .map_err(lifecycle_error)?;
         }
-        // Nodes that stay ready are copies of machines.
+        // A node that stays ready belongs to a copy of a machine, and is left alone.
         if running.is_empty() || Instant::now() >= give_up_at {
             return Ok(());
         }
@@ -162,7 +164,8 @@ async fn delete_launched_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
         .map(ToString::to_string)
         .collect();
     let is_lost = |node: &&Node| {
-        // Until the cloud controller has initialized a node, it can lack its address.
+        // Until the cloud controller has initialized a node, it can lack its address. Such a node
+        // is new, and must not be deleted as lost.
         let has_other_address = !node.internal_ips.is_empty()
             && !node.internal_ips.iter().any(|it| addresses.contains(it));
         node.labels.contains_key(GROUP_LABEL) && has_other_address

@@ -16,8 +16,10 @@ use crate::cluster::observe::configs::at_running_versions;
 use crate::cluster::snapshots::store::store_secrets;
 use crate::diagnostics;
 
-/// Applies the specified config. The first worker of a step shows whether the kubelet starts with
-/// it.
+/// Applies the specified config.
+///
+/// The first worker of a step shows whether the kubelet starts with the config. Without that check,
+/// a bad patch would break the whole pool.
 pub(crate) async fn configure_node(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
@@ -29,6 +31,8 @@ pub(crate) async fn configure_node(
     let address = &node.address()?;
     let specified = cx.specified(node)?;
     let running = node.facts.config().filter(|_| !cx.run.is_creating());
+    // The components keep their versions. Otherwise, this node's kubelet could become newer than
+    // the other API servers.
     let config = running.as_ref().map_or_else(
         || specified.clone(),
         |running| at_running_versions(cx.run.spec, running, &specified),
@@ -37,8 +41,8 @@ pub(crate) async fn configure_node(
     let config = &cx.keyring.with_trust(config, trust);
     let is_booting = cx.run.journal().unverified.contains(&node.machine.id);
     let apply = async {
-        // These come first, because an interrupted apply is resumed only while a machine config is
-        // outdated.
+        // Taints and the controller come before the config. After a kill, only an outdated config
+        // makes the next apply repeat this step, so anything after it could be lost.
         if let Some(running) = &running {
             let has_old_controller = cx
                 .configs()
@@ -62,7 +66,9 @@ pub(crate) async fn configure_node(
                 .await
                 .map_err(|error| cx.wait_error(error))?;
         }
-        // The planner verifies the others later.
+        // Only a node that can be healthy now is checked, and the planner verifies the others
+        // later. For example, a member without a quorum would never pass, and would block the
+        // repair of the next one.
         let can_be_healthy = node.state.is_healthy_voter() || node.state.is_verified;
         let is_checked = if node.is_control_plane() {
             can_be_healthy
@@ -112,7 +118,8 @@ pub(crate) async fn apply_in_place(
     cx.change_config(node, config, Box::pin(apply)).await
 }
 
-/// Kubelets can set taints only when they register.
+/// Updates the taints of the Node object. A kubelet sets taints only when it registers, so the new
+/// config alone would not change them.
 async fn replace_taints(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
@@ -166,7 +173,8 @@ pub(crate) async fn set_trust(
     cx.report("Changing the CAs");
     let config = cx.keyring.with_trust(node.config()?, trust);
     let apply = Box::pin(apply_in_place(cx, node, &config));
-    // Talos deletes the kubelet's certificate when it no longer accepts its CA.
+    // Talos deletes the kubelet's certificate when the node no longer accepts its CA, so the
+    // kubelet has to request a new one.
     if trust == Trust::New {
         while_rejoining(cx, node, apply).await
     } else {
@@ -178,7 +186,8 @@ const CHECK_PODS: &str = "Check these pods and their PodDisruptionBudgets.";
 
 pub(crate) async fn restart_system_pods(cx: &Context<'_>) -> Result<(), Diagnostics> {
     cx.report("Restarting the system pods that know only the old CA");
-    // The folder of the snapshots depends on the CAs, and other programs can take one at any time.
+    // The folder of the snapshots depends on the CAs, and other programs can take a snapshot at any
+    // time. Without the new secrets in that folder, it could not be restored.
     store_secrets(cx.run.provider, cx.run.spec, cx.keyring).await?;
     let restarted = cx
         .within(BOOT_TIMEOUT)

@@ -11,8 +11,8 @@ use crate::cluster::spec::cloud_controller::Controller;
 /// Since this minor version, Talos keeps an inventory of the Kubernetes objects that it installs.
 pub(crate) const INVENTORY_SINCE: u16 = 13;
 
-/// Installs or updates the controller, if the cluster has one. Talos only creates the objects of
-/// inline manifests.
+/// Installs or updates the controller, if the cluster has one. Talos creates the objects of inline
+/// manifests, but never updates them.
 pub(crate) async fn apply_controller(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let configs = cx.configs();
     let Some(controller) = configs.controller() else {

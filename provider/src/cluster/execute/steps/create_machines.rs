@@ -115,7 +115,8 @@ impl Boot<'_> {
     }
 }
 
-/// If one machine fails, the others are still created, so that the state lists all that exist.
+/// Creates the machines. If one fails, the others are still completed. Cancelling them could leave
+/// machines that the state does not list.
 pub(crate) async fn create_machines(
     cx: &Context<'_>,
     nodes: &[NewNode],
@@ -134,7 +135,8 @@ pub(crate) async fn create_machines(
         .iter()
         .map(|new| cx.desired(&new.node))
         .collect::<Result<_, _>>()?;
-    // A new cluster needs all images, and pays for no node before it has them.
+    // A new cluster gets all its images before the first node. Otherwise, a failed upload would
+    // leave nodes that cost money.
     let all = spec.nodes.values().filter(|_| cx.run.is_creating());
     let needed = desired.iter().chain(all).collect();
     let images = cx.run.images(needed).await?;
@@ -177,7 +179,8 @@ async fn create_machine(
         diagnostics::apply_error(&format!("Cannot create node `{name}`"), &error)
     })?;
     tracing::info!(node = name, instance = machine.id, "created the node");
-    // A replacement becomes the node when it is healthy.
+    // A replacement is recorded only once it is healthy. Until then, the state must keep the old
+    // machine as the node.
     if spec.replaces.is_none() {
         let installation = run.spec.installation_of(&spec.pool);
         run.recorder.set_machine(
@@ -208,7 +211,8 @@ pub(crate) async fn start_machine(
     let run = cx.run;
     let name = node.name();
     cx.report("Starting");
-    // It keeps its disk, so no image is uploaded for it.
+    // The machine keeps its disk, so the image does not matter. Asking for the one with extensions
+    // could upload it for nothing.
     let official = Installation {
         schematic: Schematic::Official,
         ..run.spec.installation_of(&node.machine.pool).clone()
@@ -223,7 +227,8 @@ pub(crate) async fn start_machine(
         image_id,
         trust,
     };
-    // The cloud starts the existing machine of this name, other than the one in `replaces`.
+    // `create_machine` starts the existing machine with this name. If the node has two, `replaces`
+    // excludes the other one, so that the cloud does not pick the wrong machine.
     let other = cx
         .observed
         .machines

@@ -12,14 +12,18 @@ use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE
 /// How long to wait for a node after a failure, to uncordon it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Runs `change`, which stops a node: drains the node and takes it out of its load balancer. Undoes
-/// both when it is ready again, also after a failure.
+/// Runs `change`, which stops a node. Before, it drains the node and takes it out of its load
+/// balancer.
+///
+/// Otherwise, pods would be killed regardless of their budgets, and connections would fail. Both
+/// are undone when the node is ready again, also after a failure.
 pub(crate) async fn while_drained(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
     change: BoxFuture<'_, Result<(), Diagnostics>>,
 ) -> Result<(), Diagnostics> {
-    // It runs no pods yet, and the planner verifies it later.
+    // The node runs no pods yet, and a drain could wait for an API that is not up. The planner
+    // verifies the node later.
     if cx.run.is_creating() || (node.is_control_plane() && !node.state.is_voter()) {
         return change.await;
     }
@@ -36,7 +40,8 @@ pub(crate) async fn while_drained(
     };
     let membership = membership.as_ref();
     let changed = async {
-        // A broken control-plane node may be why the API is down.
+        // A broken control-plane node may be why the API is down. A drain needs the API, so it
+        // would block the reboot that repairs it.
         let may_repair_api =
             node.is_control_plane() && !observation.api_responds && !node.state.is_verified;
         if observation.drains_for_reboot(&node.state.node) && !may_repair_api {
@@ -46,17 +51,21 @@ pub(crate) async fn while_drained(
             membership.leave(cx).await?;
         }
         if node.state.is_healthy_voter() && !is_only_member {
-            // Again, because a drain can take long.
+            // The planner has checked the quorum, but a drain can take long. If another member has
+            // failed since, this reboot would stop etcd.
             let voters = cx.observed.addresses(planner::Machine::is_voter);
             cx.within(RESPONSE_TIMEOUT)
                 .wait_for_quorum_without(&voters, address)
                 .await
                 .map_err(|error| cx.wait_error(error))?;
+            // If the leader just stopped, etcd would refuse writes until it has elected another
+            // one.
             cx.operation.move_etcd_leadership(&voters, address).await;
         }
         change.await
     };
     if let Err(error) = Box::pin(changed).await {
+        // Otherwise, a failed step would leave a working node cordoned and without traffic.
         if let Err(error) =
             Box::pin(return_to_service(cx, node, membership, RECOVERY_TIMEOUT)).await
         {
@@ -64,7 +73,8 @@ pub(crate) async fn while_drained(
         }
         return Err(error);
     }
-    // etcd needs further members before any of them is healthy.
+    // Without a quorum, this member cannot become healthy until others are repaired too. Waiting
+    // for it would time out before the apply reaches them.
     if node.state.is_voter() && observation.healthy_voters() == 0 && !is_only_member {
         if let Some(membership) = membership {
             membership.rejoin(cx).await?;
@@ -92,7 +102,8 @@ async fn return_to_service(
         operation.node_names(&nodes).await
     };
     let names = Box::pin(wait).await.map_err(|error| cx.wait_error(error))?;
-    // First, because the cordon is what shows the next apply that this node is unfinished.
+    // The node rejoins its load balancer before it is uncordoned. After a kill, only the cordon
+    // shows the next apply that the node is unfinished.
     if let Some(membership) = membership {
         membership.rejoin(cx).await?;
     }

@@ -30,7 +30,8 @@ pub(crate) async fn set_issuer(
         )
         .await;
     }
-    // From here on, pods have tokens of the new issuer, so the change cannot be reverted.
+    // From here on, pods get tokens of the new issuer. That is recorded first, because an apply
+    // that reverted the change would make the API servers refuse those tokens.
     let api = require(
         cx.run.cloud().late_integration(),
         "enabling `cloud_integration` later",
@@ -60,8 +61,10 @@ pub(crate) async fn set_issuer(
     .await
 }
 
-/// Nodes get their provider IDs before the controller starts. It deletes nodes that are not ready
-/// if it cannot find them.
+/// Gives the nodes their provider IDs, and then starts the cloud controller manager.
+///
+/// In the other order, the controller would delete the nodes that are not ready, because it cannot
+/// find their machines.
 pub(crate) async fn initialize_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let configs = cx.configs();
     let Some(controller) = configs.controller() else {

@@ -67,7 +67,10 @@ impl LoadBalancers {
     }
 }
 
-/// Load balancers refuse stopped machines.
+/// Returns the machines for the API load balancer.
+///
+/// A machine that has left etcd cannot serve the API. A stopped one would make the load balancer
+/// refuse the whole registration.
 fn api_targets(cx: &Context<'_>) -> Vec<String> {
     let machines = cx
         .observed
@@ -134,8 +137,10 @@ pub(crate) async fn set_ingress_targets(
     .await
 }
 
-/// Closes the firewall of a cluster without `ingress`, after its groups have left the load balancer
-/// too.
+/// Closes the firewall of a cluster without `ingress`.
+///
+/// Call it after all workers have left the load balancer, including those of groups. Otherwise, the
+/// load balancer would send traffic to a closed port.
 pub(crate) async fn close_ingress(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let run = cx.run;
     if run.spec.ingress || !run.cluster.allows_ingress {
@@ -166,8 +171,9 @@ fn current_id(cx: &Context<'_>, node: ObservedNode<'_>) -> String {
     cx.run.journal().rebuilt.get(id).unwrap_or(id).clone()
 }
 
-/// A node in its load balancer, before it stops. Health checks would notice the stop only after
-/// connections have failed.
+/// The registration of a node with its load balancer, which the node leaves before it stops.
+///
+/// Health checks would notice the stop only after connections have failed.
 pub(crate) struct Membership<'a> {
     node: ObservedNode<'a>,
     target_groups: &'a [String],
@@ -232,6 +238,8 @@ impl<'a> Membership<'a> {
         successor: ObservedNode<'_>,
     ) -> Result<(), Diagnostics> {
         let pool = &self.node.machine.pool;
+        // A node that was not a healthy target has no traffic to take over. And once a wait has
+        // timed out in a pool, each further node would cost another five minutes.
         if self.health != Some(TargetHealth::Healthy)
             || cx.run.journal().pools_with_idle_targets.contains(pool)
         {
@@ -242,7 +250,8 @@ impl<'a> Membership<'a> {
         let mut poll = Poll::new(HEALTHY_TIMEOUT, Duration::from_secs(5));
         while read_targets(cx, self.target_groups).await?.get(&id) == Some(&TargetHealth::Unhealthy)
         {
-            // With `externalTrafficPolicy: Local`, only nodes with a pod of the gateway pass them.
+            // This is no error. With `externalTrafficPolicy: Local`, only nodes with a pod of the
+            // gateway pass the health checks.
             if !poll.pause().await {
                 tracing::warn!(
                     node = successor.name(),
@@ -260,6 +269,8 @@ impl<'a> Membership<'a> {
 }
 
 /// Waits while the machines that leave are the only healthy targets, and others are registered.
+///
+/// If they left now, the load balancer would have nowhere to send requests.
 pub(crate) async fn wait_for_others(
     cx: &Context<'_>,
     target_groups: &[String],
@@ -273,6 +284,8 @@ pub(crate) async fn wait_for_others(
                 *health == TargetHealth::Healthy && leaving.contains(id) == leaves
             })
         };
+        // There is nothing to wait for if another target serves, if the leaving ones do not serve
+        // either, or if no other target exists.
         if serve(false) || !serve(true) || targets.keys().all(|id| leaving.contains(id)) {
             return Ok(());
         }

@@ -26,7 +26,7 @@ pub(crate) async fn rebuild_machine(
     };
     let host = require(run.cloud().container_host(), "rebuilding machines")?;
     let image_id = run.image(&node.machine.machine_type, installation).await?;
-    // Before the node is drained.
+    // Before the drain, so that a missing image or a slow download keeps no node out of service.
     host.fetch_image(&image_id).await.map_err(failed)?;
     let (spec, _) = Boot {
         node: &cx.desired(&node.state.node)?,
@@ -57,6 +57,7 @@ pub(crate) async fn rebuild_machine(
             .await?
             .into_values()
             .collect();
+        // A custom image can contain any version. Without this check, all nodes would get it.
         if TalosVersion::parse(&running).as_ref() != Ok(version) {
             return Err(wrong_version(&name, &spec.image_id, &running, version));
         }

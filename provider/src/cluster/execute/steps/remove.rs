@@ -13,13 +13,17 @@ use crate::diagnostics;
 
 /// Drains a node, takes it out of its load balancer and of etcd, terminates its machine, and
 /// deletes its Node object.
+///
+/// In any other order, something would still depend on the machine when it stops. Above all, a
+/// member that is terminated without leaving still counts for etcd's quorum.
 pub(crate) async fn remove_node(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
 ) -> Result<(), Diagnostics> {
     cx.report("Removing");
     let member = Box::pin(etcd_member(cx, node)).await;
-    // A broken control-plane node may be why the API is down.
+    // A broken control-plane node may be why the API is down. A drain needs the API, so it would
+    // block the removal that repairs it.
     let skips_drain = node.is_control_plane()
         && !node.state.is_healthy_voter()
         && !cx.observed.facts.api_responds;
@@ -63,6 +67,7 @@ pub(crate) async fn remove_node(
         &format!("Cannot delete node `{}`", node.name()),
     )
     .await?;
+    // Only after the termination. Otherwise, the kubelet could register the node again.
     match object {
         Some(object) => cx
             .operation
@@ -73,8 +78,11 @@ pub(crate) async fn remove_node(
     }
 }
 
-/// Returns the ID of a node's member. A node that joins can begin to vote at any moment. If its
-/// termination would then cost the quorum, it gets the time to join, so that it can leave.
+/// Returns the ID of a node's etcd member.
+///
+/// A node that is joining can begin to vote at any moment. If it were terminated just then, etcd
+/// could lose its quorum for good. In that case, it first gets the time to join, so that it can
+/// leave properly.
 async fn etcd_member(cx: &Context<'_>, node: ObservedNode<'_>) -> Option<u64> {
     let observation = &cx.observed.observation;
     let is_joining = node.state.etcd == Some(Etcd::Joining)
@@ -106,7 +114,8 @@ pub(crate) async fn discard_machines(
     cx: &Context<'_>,
     nodes: Vec<ObservedNode<'_>>,
 ) -> Result<(), Diagnostics> {
-    // The next control-plane nodes need a bootstrap of their own.
+    // The next control-plane nodes need a bootstrap of their own, which the planner would skip if
+    // the task still counted as completed.
     if nodes.iter().any(ObservedNode::is_control_plane) {
         cx.run.journal().completed.clear();
     }

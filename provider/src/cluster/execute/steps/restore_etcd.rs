@@ -17,6 +17,8 @@ use crate::diagnostics;
 
 impl Restore {
     /// Bootstraps etcd on `node` from the snapshot, unless a control-plane node has etcd data.
+    ///
+    /// A second restore would create a second etcd cluster, or discard what was written since.
     pub(crate) async fn bootstrap(&self, cx: &Context<'_>, node: &str) -> Result<(), Diagnostics> {
         let operation = &cx.operation;
         let machines = &cx.observed.machines;
@@ -26,8 +28,8 @@ impl Restore {
             .await
             .map_err(lifecycle_error)?
         {
-            // Not `bootstrap`: if that has just begun, the node can still have no data, and would
-            // start an empty etcd cluster.
+            // Only wait, and do not call `bootstrap`. If a restore has just begun, the node can
+            // still have no data, and would start an empty etcd cluster.
             return operation
                 .find_etcd_member(control_plane)
                 .await
@@ -38,9 +40,9 @@ impl Restore {
         let machine = machines
             .iter()
             .find(|machine| talos_address(machine).as_deref() == Some(node));
-        // While Talos reads the snapshot, another upload would damage it, and nothing else shows
-        // that an interrupted apply has begun. If etcd does not start, that apply ended before its
-        // request.
+        // The tag shows that an interrupted apply may have requested the restore in this boot.
+        // Another upload would damage the snapshot while Talos reads it, so wait for etcd first. If
+        // it does not start, that apply ended before its request.
         if machine.is_some_and(|machine| machine.tags.get(RESTORE_TAG) == Some(&boot_id))
             && operation.find_etcd_member(control_plane).await.is_ok()
         {
@@ -96,6 +98,7 @@ impl Restore {
             check.update(&part);
             upload.write(part.to_vec()).await.map_err(refused)?;
         }
+        // Before the upload is completed, so that etcd never starts from a damaged snapshot.
         let hash = check.finish().map_err(|error| {
             Diagnostic::error(summary.as_str())
                 .detail(format!(
@@ -128,8 +131,8 @@ pub(crate) async fn adapt_restored_objects(cx: &Context<'_>) -> Result<(), Diagn
     };
     tracing::info!(node = machine.name(), "updating the manifests of Talos");
     let in_inventory = cx.configs().talos_version().minor() >= INVENTORY_SINCE;
-    // Talos only creates them. Those of the snapshot can have an older Kubernetes version, and the
-    // address of the old load balancer.
+    // Talos creates the objects of its manifests, but never updates them. Those in the snapshot can
+    // have an older Kubernetes version, and the address of the old load balancer.
     if let Err(error) = operation
         .sync_manifests(&require_address(machine)?, None, in_inventory)
         .await
@@ -167,7 +170,8 @@ async fn delete_old_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
         .list_kubernetes_nodes()
         .await
         .map_err(lifecycle_error)?;
-    // An interrupted apply may have created groups.
+    // An interrupted apply may have created groups. Their nodes belong to the new cluster, and must
+    // not be deleted.
     let launched = cx.run.groups().await?.addresses;
     let is_launched = |address: &String| {
         address

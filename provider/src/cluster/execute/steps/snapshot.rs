@@ -14,7 +14,8 @@ pub(crate) async fn snapshot_etcd(
     task: Task,
 ) -> Result<(), Diagnostics> {
     cx.report("Taking a snapshot of etcd");
-    // The oldest member decides the format of the data.
+    // The snapshot is named after the oldest versions, because the oldest member decides the format
+    // of the data.
     let voters: Vec<_> = cx
         .observed
         .nodes()

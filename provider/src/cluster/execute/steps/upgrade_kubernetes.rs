@@ -29,6 +29,8 @@ pub(crate) async fn prepare_kubernetes(cx: &Context<'_>, plan: &Plan) -> Result<
         .machines
         .iter()
         .filter_map(|it| it.components.get(&planner::Component::ApiServer));
+    // After the upgrade, the API server could no longer serve objects of an API that it has
+    // removed.
     if api_servers.any(|running| running.minor < version.minor().into()) {
         check_removed_apis(cx, version).await?;
     }
@@ -127,8 +129,9 @@ pub(crate) async fn set_version(
     let name = node.name();
     let program = component.name();
     cx.report(&format!("Changing {program} to {version}"));
-    // The planner changes the other components after all API servers, and from then on there is no
-    // way back.
+    // The planner changes the other components only after all API servers, when the upgrade can no
+    // longer be reverted. The state records that now, or after a failure the old version would
+    // still look current.
     if component != Component::ApiServer {
         cx.run.recorder.set_kubernetes_version(version);
     }
@@ -150,6 +153,8 @@ pub(crate) async fn set_version(
             .replace_config(address, config.to_yaml())
             .await
             .map_err(|error| cx.wait_error(error))?;
+        // Without these waits, a version that does not start would reach the next node too, and in
+        // the end stop all API servers.
         match component {
             Component::Proxy => {}
             Component::Kubelet => {

@@ -49,6 +49,7 @@ pub(crate) async fn upgrade_talos(
     let spec = cx.run.spec;
     let specified = spec.installation_of(&node.machine.pool);
     let address = &node.address()?;
+    // Once for each step, before its first node is drained.
     if is_first {
         check_running_configs(cx)?;
         cx.run.region_context.create_schematic(specified).await?;
@@ -65,20 +66,25 @@ pub(crate) async fn upgrade_talos(
     } else {
         specified.schematic.custom()
     };
-    // Nothing is downgraded.
+    // A node that is newer than the spec keeps its version, and only changes its extensions. An
+    // older Talos might not read the node's data.
     let (image, wanted) = installer(cx, schematic, (&specified.version).max(&running.version))?;
-    // The reboot of an interrupted apply has just completed it.
+    // The reboot of an interrupted apply has just completed the upgrade. Another one would disrupt
+    // the node for nothing, but it still has to be verified.
     if running == wanted {
         cx.run.journal().unverified.insert(node.machine.id.clone());
         return Ok(());
     }
-    // If the installer refuses, no pod was evicted for it.
+    // Where Talos allows it, the installer runs before the drain. If it fails, no pod was evicted
+    // for nothing.
     if running.version.installs_for_next_boot() {
         let boot_id = cx
             .within(RESPONSE_TIMEOUT)
             .boot_id(address)
             .await
             .map_err(failed)?;
+        // The tag comes first, because no API shows what the next boot starts. Without it, a
+        // reverted upgrade would stay on the disk unnoticed.
         cx.run.tag(node.machine, INSTALLS_TAG, &boot_id).await?;
         Box::pin(cx.operation.install_talos(address, &image))
             .await
@@ -132,8 +138,10 @@ pub(crate) async fn keep_installation(
     cx.run.tag(node.machine, INSTALLS_TAG, "").await
 }
 
-/// Checks that the planned version accepts what the nodes run. They boot with that, and get the
-/// planned config afterwards.
+/// Checks that the planned version of Talos accepts the configs that the nodes run.
+///
+/// They boot the new version with the old config, and get the planned one only afterwards. A node
+/// whose config is refused would not come back healthy.
 pub(crate) fn check_running_configs(cx: &Context<'_>) -> Result<(), Diagnostics> {
     for node in cx
         .observed

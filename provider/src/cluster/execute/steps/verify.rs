@@ -17,7 +17,7 @@ use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE
 use crate::diagnostics;
 
 /// How long a node that has been running may take to become healthy. After that, the next apply
-/// replaces it.
+/// replaces the node.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(10);
 
 fn ids(nodes: &[ObservedNode<'_>]) -> Vec<String> {
@@ -69,6 +69,7 @@ pub(crate) async fn verify_nodes(
     cx: &Context<'_>,
     nodes: Vec<ObservedNode<'_>>,
 ) -> Result<(), Diagnostics> {
+    // The wait below would time out for a stranded learner. The next plan makes it rejoin.
     if Box::pin(finds_stranded_learners(cx, &nodes)).await? {
         return Ok(());
     }
@@ -76,6 +77,8 @@ pub(crate) async fn verify_nodes(
         .run
         .unless_crashed(&ids(&nodes), Box::pin(wait_until_healthy(cx, &nodes)))
         .await?;
+    // User data has secrets, which some clouds show to every viewer. Only a healthy node is known
+    // to have its config on its disk, and can do without it.
     let hidden: Vec<_> = nodes
         .iter()
         .map(|node| cx.run.cloud().hide_user_data(&node.machine.id))
@@ -90,8 +93,8 @@ pub(crate) async fn verify_nodes(
             .and_then(|name| objects.get(name))
         {
             set_labels(cx, node, &object.name, &object.labels).await?;
-            // A new machine with the hostname of a lost one takes over its Node object, which may
-            // be cordoned.
+            // A new machine with the hostname of a lost one takes over its Node object, and would
+            // inherit its cordon. Other nodes lose only the cordon of a drain, never a user's.
             let is_new =
                 cx.run.is_creating() || cx.run.journal().created.contains_key(&node.machine.id);
             if is_new && object.unschedulable {
@@ -114,6 +117,7 @@ pub(crate) async fn verify_nodes(
                 talos.schematic.as_deref(),
             );
         }
+        // Last, because the planner takes a verified node as proof that its config works.
         cx.run.recorder.set_config(
             node.machine,
             Some(&node.config().or_else(|_| cx.specified(node))?),
@@ -124,8 +128,9 @@ pub(crate) async fn verify_nodes(
     Ok(())
 }
 
-/// A learner that an earlier apply has left may have rebooted, and then never votes. The planner
-/// decides what follows.
+/// Returns whether one of these nodes is a stranded learner, and notes those in the journal.
+///
+/// A learner that an earlier apply has left may have rebooted since, and then never votes.
 async fn finds_stranded_learners(
     cx: &Context<'_>,
     nodes: &[ObservedNode<'_>],
@@ -155,7 +160,8 @@ async fn wait_until_healthy(
     cx: &Context<'_>,
     nodes: &[ObservedNode<'_>],
 ) -> Result<BTreeMap<String, String>, Diagnostics> {
-    // An earlier apply may have changed their config without seeing the result.
+    // An earlier apply may have changed the config of these nodes without seeing the result. A node
+    // can still look ready while its kubelet or a static pod fails with that config.
     let changed: Vec<_> = nodes
         .iter()
         .filter(|node| !node.state.is_verified && !has_booted(cx, node))
@@ -168,6 +174,8 @@ async fn wait_until_healthy(
     });
     let all = addresses(nodes, |_| true)?;
     let control_plane = addresses(nodes, |node| node.state.etcd.is_some())?;
+    // The other members must list the new voters too. Otherwise, the next step could rely on a
+    // member that the rest of etcd does not count.
     let witnesses = cx.observed.addresses(planner::Machine::is_healthy_voter);
     let readiness = cx.readiness()?;
     let etcd = || async { operation.wait_for_voters(&control_plane, &witnesses).await };
@@ -209,7 +217,8 @@ async fn wait_until_healthy(
     let names = Box::pin(healthy)
         .await
         .map_err(|error| cx.wait_error(error))?;
-    // The controller may not run yet if the cluster is just getting it.
+    // A new node runs no workloads until the controller has initialized it. But if the cluster is
+    // just getting the controller, it may not run yet, and the wait would time out.
     if let Some(controller) = cx.configs().controller().filter(|_| {
         cx.run.is_creating() || !nodes.iter().any(|node| node.state.needs_initialization)
     }) {
@@ -233,7 +242,8 @@ pub(crate) async fn rejoin_etcd(
         .await
         .map_err(|error| cx.wait_error(error))?;
     cx.run.recorder.count_reboot(node.machine);
-    // It is no member for a moment, but has not left.
+    // The node is no member for a moment. If it still counted as verified, the next observation
+    // would conclude that it has left etcd, and the planner would replace it.
     cx.run.recorder.set_config(node.machine, None);
     let mut journal = cx.run.journal();
     journal.stranded.remove(&node.machine.id);

@@ -39,7 +39,8 @@ pub(crate) async fn apply_groups(
         let grows =
             existing(&spec.machine.zone).is_some_and(|group| size > group.size.max(spec.size.min));
         changes.push(async move {
-            // A group grows to its minimum, and keeps that size afterwards.
+            // An existing group ignores `initial_size`, so its minimum is raised for a moment. It
+            // keeps the size when the minimum is lowered again.
             if grows {
                 groups
                     .apply(&GroupSpec {
@@ -62,8 +63,8 @@ pub(crate) async fn apply_groups(
     try_join_all(changes).await?;
     cx.run.journal().applied_pools.insert(pool.to_owned());
 
-    // Only if its nodes are needed. Otherwise, a shortage of Spot Instances would block all other
-    // changes.
+    // Wait for the nodes only if they are needed: before old nodes are drained, or if the pool
+    // grows. Otherwise, a shortage of Spot Instances would block all other changes.
     let spec = cx.run.spec;
     let changes = sizes.iter().any(|(zone, size)| {
         existing(zone).is_none_or(|group| group.size < *size || group.launches != Some(trust))
@@ -81,8 +82,8 @@ pub(crate) async fn apply_groups(
             !spec.groups.contains_key(&group.pool)
                 || (group.pool == pool && !sizes.contains_key(&group.zone))
         });
-    // From the state, because an interrupted apply may have changed the groups without getting
-    // their nodes.
+    // Compare with the state, not with the groups. An interrupted apply may have changed the groups
+    // without getting their nodes.
     let before_and_after = cx
         .run
         .prior()
@@ -142,6 +143,7 @@ pub(crate) async fn remove_groups(
             .flat_map(|group| &group.machines)
             .map(|machine| machine.id.clone())
             .collect();
+        // If these groups have the only healthy targets, deleting them would stop the ingress.
         wait_for_others(cx, &ingress.target_group_ids, &leaving).await?;
     }
     for group in &removed {

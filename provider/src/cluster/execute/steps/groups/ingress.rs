@@ -1,5 +1,8 @@
 //! Keeps a roll from taking more nodes out of the ingress load balancer before the new ones receive
 //! traffic.
+//!
+//! Nodes can become ready faster than they pass health checks, so the pool could run out of healthy
+//! targets.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -48,6 +51,7 @@ impl PoolGroups<'_> {
         mut groups: Groups,
         expected: &mut ExpectedTargets,
     ) -> Result<Groups, Diagnostics> {
+        // A pool that had no healthy target has no traffic to protect, and may never get one.
         let Some(spec) = self.specs.first().filter(|_| expected.count > 0) else {
             return Ok(groups);
         };
@@ -60,6 +64,7 @@ impl PoolGroups<'_> {
                 .flat_map(|group| &group.machines)
                 .collect();
             let is_late = Instant::now() >= deadline;
+            // Remembered for the rest of the roll. Otherwise, each round would wait five minutes.
             expected.has_all_new_nodes &= !is_late;
             let awaits_new_node = expected.has_all_new_nodes
                 && machines.iter().any(|it| {

@@ -37,6 +37,7 @@ impl PoolGroups<'_> {
                 .iter()
                 .filter(|machine| fits(machine))
                 .count();
+            // Only ready nodes of this zone return, and no more than the group's maximum allows.
             let returning: Vec<_> = groups
                 .detached
                 .iter()
@@ -47,7 +48,8 @@ impl PoolGroups<'_> {
                 .take((spec.size.max as usize).saturating_sub(current))
                 .collect();
             for (machine, node) in returning {
-                // First, because no later apply would uncordon a member of a group.
+                // Uncordon before attaching. After a kill in between, no later apply would uncordon
+                // a member of a group.
                 self.operation
                     .uncordon(&node.name)
                     .await

@@ -27,14 +27,16 @@ impl PoolGroups<'_> {
     /// Deletes the surplus nodes of a pool, and replaces the outdated ones, up to `max_surge` at a
     /// time.
     pub(crate) async fn roll(&self, pool: &str, max_surge: usize) -> Result<(), Diagnostics> {
+        // No node leaves while the pool is short of ready nodes. Its pods might find no room.
         let mut groups = self.wait_for_nodes(pool).await?;
         self.taint_outdated(pool, &groups).await?;
         let mut expected = self.expected_targets(pool, &groups).await?;
-        // Each node needs a round to be detached, and one to be deleted.
+        // Each node needs a round to be detached, and one to be deleted. Without a limit, the roll
+        // would never end if something else kept making the group launch outdated nodes.
         let nodes: usize = groups.of_pool(pool).map(|group| group.machines.len()).sum();
         for _ in 0..2 * nodes + SPARE_ROUNDS {
-            // After the drains, because a new node may only become healthy with the pods that they
-            // evict.
+            // Wait for the targets only after the drains. A new node may become a healthy target
+            // only with the pods that they evict, so an earlier wait would time out.
             if !groups.detached.iter().any(|machine| machine.pool == pool) {
                 groups = Box::pin(self.wait_for_targets(pool, groups, &mut expected)).await?;
             }
@@ -47,6 +49,8 @@ impl PoolGroups<'_> {
                 self.delete_node(machine).await?;
             }
             let mut replaced = Vec::new();
+            // The next nodes are detached only when the last ones are gone, to stay within
+            // `max_surge`.
             if detached.is_empty() {
                 let Some(ids) = self
                     .detach_next(groups.of_pool(pool).collect(), max_surge)
@@ -56,6 +60,8 @@ impl PoolGroups<'_> {
                 };
                 replaced = ids;
             }
+            // The next round drains the detached nodes, so their replacements have to be ready
+            // first.
             let before = std::mem::replace(&mut groups, self.wait_for_nodes(pool).await?);
             check_replacements(pool, &replaced, &before, &groups)?;
         }
@@ -122,7 +128,8 @@ impl PoolGroups<'_> {
                 0 => (outdated.len(), Replacement::Launch),
                 surplus => (surplus, Replacement::None),
             };
-            // A group that shrinks must not be left with the nodes that someone has cordoned.
+            // Cordoned nodes go first. Otherwise, a group that shrinks could be left with only
+            // nodes that take no pods.
             if replacement == Replacement::None {
                 let nodes = self
                     .operation
@@ -133,7 +140,8 @@ impl PoolGroups<'_> {
                     launched_node(it, &nodes).is_some_and(|node| !node.unschedulable)
                 });
             }
-            // The group has kept room for its surplus machines until now.
+            // The group's maximum was left high enough for its surplus machines, so that the cloud
+            // would not terminate them without a drain. They are gone, so it can be lowered now.
             if replacement == Replacement::Launch && group.size != spec.size {
                 self.apply(spec).await?;
             }
@@ -157,6 +165,8 @@ impl PoolGroups<'_> {
     /// Drains and deletes all nodes of a group that is no longer planned, `batch` at a time.
     pub(crate) async fn empty(&self, group: &Group, batch: usize) -> Result<(), Diagnostics> {
         let summary = format!("Cannot delete pool `{}` in `{}`", group.pool, group.zone);
+        // First, because the minimum size or the autoscaler would otherwise replace the nodes that
+        // leave.
         self.run
             .group_api()?
             .close_group(group)
@@ -175,6 +185,7 @@ impl PoolGroups<'_> {
             {
                 self.delete_node(machine).await?;
             }
+            // Deleting the group terminates its machines without a drain, so none may be left.
             if group.machines.is_empty() && group.detaching == 0 {
                 return Ok(());
             }
@@ -231,6 +242,7 @@ impl PoolGroups<'_> {
             machine.id, machine.pool
         );
         terminated.map_err(|error| diagnostics::apply_error(&summary, &error))?;
+        // Only after the termination. Otherwise, the kubelet could register the node again.
         match drained {
             Some((name, uid)) => self
                 .operation

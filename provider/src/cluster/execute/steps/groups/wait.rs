@@ -45,7 +45,8 @@ impl<'a> Wait<'a> {
         let operation = &self.groups.operation;
         let elapsed = self.started.elapsed();
         let pause = (elapsed / 10).clamp(FIRST_PAUSE, LONGEST_PAUSE);
-        // In time, so that this error is shown and not that of the whole apply.
+        // Fail shortly before the deadline. Otherwise, the apply's general timeout would hide the
+        // cause.
         if Instant::now() + pause * 2 >= operation.deadline {
             return Err(lifecycle_error(lifecycle::Error::Timeout {
                 step: self.step,
@@ -89,7 +90,7 @@ impl PoolGroups<'_> {
                         .check_launches(group, failures.entry(zone.clone()).or_default())
                         .await?
                     {
-                        // First, so that the error at the deadline has it.
+                        // First in the list, because only three problems are shown.
                         problems.insert(0, cause);
                     }
                     problems.push(format!(
@@ -135,6 +136,8 @@ impl PoolGroups<'_> {
             .iter()
             .filter_map(|it| Some((it, problem(it)?)))
             .collect();
+        // An outdated node may never become ready. Waiting for it would block the change that
+        // repairs the pool.
         let broken = unready.iter().filter(|(it, _)| {
             it.is_in_service && is_outdated(it, &spec.revision, &spec.machine_types)
         });
@@ -148,8 +151,10 @@ impl PoolGroups<'_> {
             .collect())
     }
 
-    /// Fails if a group keeps failing to launch instances. `failures` are the IDs of its attempts
-    /// since the last success. Temporary failures do not count: it returns their cause.
+    /// Fails if a group keeps failing to launch instances, instead of waiting for the timeout.
+    ///
+    /// `failures` are the IDs of the group's attempts since its last success. A temporary failure
+    /// does not count, and its cause is returned.
     async fn check_launches(
         &self,
         group: &Group,
