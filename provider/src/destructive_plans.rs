@@ -1,6 +1,7 @@
 //! Refuses a plan that destroys a resource although one of its creates is known to fail.
 //!
-//! Terraform plans resources concurrently, so whichever of the two is planned last gets the error.
+//! Terraform plans resources concurrently, so the error goes to whichever is planned last: the
+//! destroy or the create.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};

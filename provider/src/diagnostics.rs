@@ -37,7 +37,8 @@ pub(crate) fn lookup_error(attribute: &str, summary: &str, error: &Error) -> Dia
 }
 
 fn diagnostic(summary: &str, error: &Error, next_run: &str) -> Diagnostic {
-    // The first two summaries are the same for all operations.
+    // Errors about missing credentials and unreachable APIs have the same summary for all
+    // operations.
     let diagnostic = match error {
         Error::MissingCredentials { cloud, .. } => {
             Diagnostic::error(format!("No credentials for {cloud}")).code("unauthorized")

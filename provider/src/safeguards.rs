@@ -54,8 +54,8 @@ pub(crate) struct Safeguards {
 }
 
 impl Safeguards {
-    /// Reads the provider's attribute and the environment. The stricter one applies, so that a
-    /// configuration cannot loosen what its CI job demands.
+    /// Reads the provider's attribute and the environment variables. The stricter setting applies,
+    /// so that a configuration cannot loosen what its CI job demands.
     pub(crate) fn new(strict_refresh: &Value<bool>) -> Result<Self, Diagnostic> {
         let is_configured = !matches!(strict_refresh, Value::Null | Value::Known(false));
         let safeguards = Self {
@@ -76,8 +76,8 @@ impl Safeguards {
         Ok(safeguards)
     }
 
-    /// Refuses an operation that would stop halfway without IAM and Route 53, or would take a
-    /// record that it has not read for a missing one.
+    /// Refuses an operation that needs IAM or Route 53 while they are skipped. It would stop
+    /// halfway, or conclude that a DNS record is missing because it has not read it.
     pub(crate) fn require_global_services(&self, operation: &str) -> Result<(), Diagnostic> {
         if !self.skip_global_services {
             return Ok(());

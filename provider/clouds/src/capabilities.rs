@@ -3,9 +3,9 @@
 /// Whether a cloud supports a feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Support {
-    /// It does.
+    /// The cloud supports the feature.
     Supported,
-    /// It does not. The reason is a sentence for the user.
+    /// The cloud does not support the feature. The reason is a sentence for the user.
     Unsupported(&'static str),
 }
 

@@ -110,7 +110,7 @@ impl ConfigPatchInput<'_> {
         let rule = serde_json::json!({
             "apiVersion": "v1alpha1",
             "kind": "RoutingRuleConfig",
-            // Its priority: before the rules of Cilium, which start at 9.
+            // The name is the rule's priority: before the rules of Cilium, which start at 9.
             "name": "5",
             "src": self.pod_cidr,
             "dst": "169.254.169.254/32",

@@ -92,7 +92,7 @@ impl EncryptionKey {
     }
 }
 
-/// Each derived key encrypts only once.
+/// Returns the nonce. It can be constant, because each derived key encrypts only once.
 fn nonce() -> Nonce {
     Nonce::assume_unique_for_key([0; NONCE_LEN])
 }

@@ -18,8 +18,8 @@ pub trait GroupApi: Send + Sync {
     /// Like [`GroupApi::list_groups`], but never from a cache, because groups change by themselves.
     async fn current_groups(&self, cluster_anchor_id: &str) -> Result<Groups>;
 
-    /// Checks that a group can describe these nodes besides this many tags of the user. The error
-    /// is a sentence.
+    /// Checks that the labels and taints of these nodes fit into a group that also has this many of
+    /// the user's tags. The error is a sentence.
     fn check_node_template(
         &self,
         template: &NodeTemplate,

@@ -60,7 +60,7 @@ pub trait HomeApi: Send + Sync {
 pub struct BucketSpec {
     /// Its name.
     pub name: String,
-    /// Days to keep replaced and deleted objects. Without them, it needs no versioning.
+    /// Days to keep replaced and deleted objects. With `None`, the bucket needs no versioning.
     pub noncurrent_days: Option<u32>,
     /// Days until objects expire.
     pub retention_days: Option<u32>,

@@ -13,7 +13,8 @@ use crate::Result;
 
 type Request<T> = BoxFuture<'static, Result<Arc<T>>>;
 
-/// Reads with a lower maximum age precede a change or wait for one.
+/// Reads with a lower maximum age than this come before a change or wait for one, so they stay
+/// fresh even during a refresh.
 const SHORTEST_CACHED: Duration = Duration::from_secs(1);
 const REFRESH_MAX_AGE: Duration = Duration::from_mins(10);
 

@@ -69,7 +69,8 @@ pub(super) async fn create(
         .tag_anchor(&anchor, &AnchorTag::Finished)
         .await
         .map_err(failed)?;
-    // Last, so that the next apply can adopt it again after an interruption.
+    // The mark `kept` is removed last, so that the next apply can adopt the backup store again
+    // after an interruption.
     if was_kept {
         kept::mark(cloud, &anchor, false).await.map_err(failed)?;
     }

@@ -2,7 +2,7 @@
 
 use clouds::{AnchorResource, AnchorTag, Cloud, tags};
 
-/// Sets or removes the mark.
+/// Sets or removes the tag that marks a backup store as kept.
 pub(super) async fn mark(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,

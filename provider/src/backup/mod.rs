@@ -102,7 +102,7 @@ impl Resource for BackupResource {
         private: Option<()>,
         state: BackupModel,
     ) -> Result<Option<(BackupModel, Option<()>)>, Diagnostics> {
-        // Terraform counts other private data as drift.
+        // Return the private data unchanged, because Terraform would count a change as drift.
         Ok(shared_read::refresh(Box::pin(read::read(cx, state)))
             .await?
             .map(|model| (model, private)))

@@ -46,14 +46,15 @@ pub(super) async fn read(
         // Otherwise, the state would forget a bucket that still has backups.
         return match connection.cloud.bucket(&id.name, None).await {
             Ok(_) => Err(unrecognized().into()),
-            // S3 denies it if another account has taken the name.
+            // S3 denies the request if another account has taken the bucket's name.
             Err(Error::NotFound { .. } | Error::Denied { .. } | Error::Unsupported { .. }) => {
                 Ok(None)
             }
             Err(error) => Err(failed(error).into()),
         };
     };
-    // After the loss of the state, no import would find it.
+    // The bucket's tag names another environment. If the state were lost, no import would find the
+    // bucket, so that is an error.
     if anchor.scope.environment != id.region.scope().environment {
         return Err(unrecognized().into());
     }
@@ -71,7 +72,7 @@ pub(super) async fn read(
         deletion_protection: deletion_protection::refresh(anchor, &state.deletion_protection),
         ..state
     };
-    // A failed create has not finished adopting it.
+    // A kept backup store stays unfinished if a failed create has only begun to adopt it.
     let status = match state.status.as_str() {
         Some(ownership::UNFINISHED) if anchor.is_kept() => ownership::UNFINISHED,
         _ => ownership::status(anchor),

@@ -13,8 +13,8 @@ use crate::ownership::{READY, ReplacementKey};
 use crate::tags;
 use crate::values::{list_value, non_empty, string_map, unknown_at_apply};
 
-/// Tag of a backup store with `cloud_region`. It has `region_id`, which an import cannot tell from
-/// the ID.
+/// Tag of a backup store with `cloud_region`. Its value is `region_id`, which an import cannot
+/// derive from the ID of the backup store.
 pub(super) const REGION_ID_TAG: &str = "inferadb.com/region-id";
 
 pub(super) fn region_id(model: &BackupModel) -> Result<RegionId, Diagnostic> {
@@ -203,7 +203,8 @@ pub(super) fn refreshed(
     } else {
         Vec::new()
     };
-    // Only durable backup stores have lifecycle rules. The others do not store these.
+    // Only durable backup stores have lifecycle rules. On other clouds, the numbers of days stay as
+    // they are in the state.
     let stored =
         |days: Option<u32>, state: &Value<i64>| if durable { count(days) } else { state.clone() };
     BackupModel {
@@ -290,7 +291,7 @@ fn refreshed_replica(
             .is_ok_and(|region| region == existing.provider_region)
     };
     let mut aws = state.known().map_or(Value::Null, |state| state.aws.clone());
-    // An empty block stays.
+    // Only set a value that differs, because setting null would remove an empty block.
     if aws.setting(Setting::PermissionsBoundary).into_known() != existing.permissions_boundary {
         aws.set_setting(
             Setting::PermissionsBoundary,

@@ -156,7 +156,7 @@ fn demand(args: &AccountArgs, has_region: bool) -> Demand {
         volume_gib: args.volume_gib.into(),
         images: 1,
         clusters: 1,
-        // That of the ingress.
+        // The rule for the ingress.
         firewall_rules: 1,
         group_pools: args.spot_nodes.len() as u64,
         ..Demand::default()

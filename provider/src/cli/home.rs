@@ -64,7 +64,7 @@ enum Action {
 }
 
 impl HomeArgs {
-    /// Whether it can take as long as a bucket has objects.
+    /// Returns whether the command deletes a bucket, which takes long if that has many objects.
     pub(super) fn deletes_bucket(&self) -> bool {
         matches!(self.action, Action::DeleteBucket { .. })
     }

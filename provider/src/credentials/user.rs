@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use clouds::Cloud;
 
-/// People also need credentials during an outage of the service that knows their names.
+/// Timeout for looking up the caller's name. People also need credentials during an outage of the
+/// service that knows their names.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the caller's name in the cloud. If the cloud does not say, returns `local:` and the name

@@ -61,8 +61,8 @@ pub(crate) async fn find(
 /// Finds the region of a cluster.
 pub(crate) async fn region(cloud: &dyn Cloud, scope: &Scope) -> Result<Option<AnchorResource>> {
     let mut anchors = regions(cloud, scope).await?;
-    // Interrupted creations can leave several, of which the next apply keeps one. No cluster is
-    // created in any of them before.
+    // Interrupted creations can leave several unfinished regions, of which the next apply keeps
+    // one. None of them has a cluster yet, so any will do.
     if anchors.iter().all(|anchor| !anchor.finished) {
         anchors.truncate(1);
     }

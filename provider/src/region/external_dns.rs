@@ -91,8 +91,8 @@ impl ExternalDns<'_> {
         applied.map_err(|error| diagnostics::apply_error(&summary, &error).at(path!("dns")))
     }
 
-    /// Deletes the record. This must precede the load balancer, because other customers get its
-    /// address.
+    /// Deletes the record. Do that before deleting the load balancer, whose address may go to
+    /// another customer of the cloud.
     pub(super) async fn delete(&self) -> Result<(), Diagnostic> {
         let Some((cloud, record)) = self.tagged().await? else {
             return Ok(());
@@ -160,8 +160,8 @@ impl ExternalDns<'_> {
         })
     }
 
-    /// Returns the record in the tag. Fails for credentials of another account, in which it would
-    /// look deleted.
+    /// Returns the record that the tag names. Fails for credentials of another account, in which
+    /// the record would look deleted.
     async fn tagged(&self) -> Result<Option<(Arc<dyn Cloud>, ExternalRecord)>, Diagnostic> {
         let Some(tag) = self.anchor.tags.get(TAG) else {
             return Ok(None);

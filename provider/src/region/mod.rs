@@ -115,7 +115,7 @@ impl Resource for RegionResource {
             cx.warn(warning);
             return Ok(Some((state, private)));
         }
-        // Terraform counts other private data as drift.
+        // Return the private data unchanged, because Terraform would count a change as drift.
         Ok(shared_read::refresh(Box::pin(read::read(cx, state)))
             .await?
             .map(|model| (model, private)))

@@ -66,8 +66,8 @@ pub(super) async fn read(
     ))
 }
 
-/// Returns the network that the region has created, if it exists and no other state owns it. A plan
-/// would create a second one, and replace the clusters in it.
+/// Returns the network that the region has created, if it exists and no other state owns it. If
+/// that went unnoticed, a plan would create a second network, and replace the clusters.
 async fn unrecognized_network<'s>(
     cloud: &dyn Cloud,
     state: &'s RegionModel,

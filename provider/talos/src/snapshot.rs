@@ -11,9 +11,9 @@ const BLOCK: u64 = 512;
 /// Whether a snapshot ends with a hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotFormat {
-    /// It does.
+    /// The snapshot ends with the hash.
     WithHash,
-    /// It does not, so it is a copy of a database.
+    /// The snapshot has no hash, so it is a copy of a database.
     WithoutHash,
 }
 

@@ -246,8 +246,8 @@ pub(crate) async fn delete(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
     }
 }
 
-/// S3 disables ACLs only if that of the bucket grants nothing (S3 user guide, "Prerequisites for
-/// disabling ACLs").
+/// Disables the ACLs of a bucket. S3 allows that only if the bucket's ACL grants nothing (S3 user
+/// guide, "Prerequisites for disabling ACLs").
 pub(crate) async fn disable_acls(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
     let object = &format!("bucket `{bucket}`");
     let client = &client(aws, region).await?;

@@ -58,7 +58,7 @@ pub(crate) struct Caches {
     pub(crate) buckets: SharedRead<Vec<String>>,
     /// Names of the account's instance profiles that have a role.
     pub(crate) instance_profiles: SharedRead<Vec<String>>,
-    /// Those of virtual CPUs and of storage.
+    /// The quotas of virtual CPUs and of storage.
     pub(crate) ec2_quotas: SharedReads<Option<Quota>>,
 }
 

@@ -28,7 +28,7 @@ pub(crate) const CONSISTENCY_TIMEOUT: Duration = Duration::from_mins(2);
 pub(crate) const DELETE_TIMEOUT: Duration = Duration::from_mins(20);
 /// Pause before the first retry.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
-/// The same after throttling.
+/// Pause before the first retry after throttling.
 const FIRST_THROTTLED_PAUSE: Duration = Duration::from_millis(500);
 
 /// A call that has not been sent yet.

@@ -13,8 +13,10 @@ const MISSING: &str = "ResourceNotFoundException";
 /// What the API answers for a secret that is scheduled for deletion.
 const DELETED: &str = "InvalidRequestException";
 
-/// Not below `inferadb/`, which External Secrets can read. With the anchor, a new cluster does not
-/// wait until the secret of its predecessor is gone.
+/// Returns the name of a cluster's secret.
+///
+/// It is not below `inferadb/`, which External Secrets can read. It includes the anchor's ID, so
+/// that a new cluster need not wait until the secret of its predecessor is gone.
 fn name(cluster: &AnchorResource) -> String {
     let AnchorResource {
         scope, name, id, ..
@@ -107,7 +109,7 @@ impl ClusterSecretsApi for Aws {
         }
     }
 
-    /// User data needs a permission of its own.
+    /// No role for viewing shows user data, because reading it needs a permission of its own.
     async fn viewers_of_user_data(&self) -> Result<Option<Vec<String>>> {
         Ok(None)
     }

@@ -25,7 +25,8 @@ fn describe(name: &str) -> String {
     format!("role `{name}`")
 }
 
-/// Has no conditions: the services do not document which context keys they send.
+/// Returns the trust policy for a service. It has no conditions, because the services do not
+/// document which context keys they send.
 fn trust_policy(service: &str) -> Value {
     json!({
         "Version": "2012-10-17",
@@ -37,7 +38,7 @@ fn trust_policy(service: &str) -> Value {
     })
 }
 
-/// IAM returns policies URL-encoded.
+/// Compares a policy with one that IAM has returned, which is URL-encoded.
 fn is_policy(encoded: Option<&str>, desired: &Value) -> bool {
     let decoded: Vec<u8> = encoded.into_iter().flat_map(percent_decode_str).collect();
     serde_json::from_slice(&decoded).is_ok_and(|actual| policy::is_same(&actual, desired))
@@ -298,8 +299,8 @@ pub(crate) async fn delete_with_all_policies(
     );
     for result in [inline, attached] {
         match result {
-            // The conflict can also be with the policy that was just deleted. That one ends by
-            // itself.
+            // The role may have no other policies: the conflict can also come from the policy that
+            // was just deleted, and then ends by itself. So a denial is no error.
             Err(error @ Error::Denied { .. }) => {
                 tracing::warn!(role = name, %error, "cannot remove the other policies of the role");
             }
@@ -327,7 +328,8 @@ async fn delete_policy(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
 /// Deletes the inline policies of a role, except for one.
 async fn delete_other_policies(aws: &Aws, name: &str, kept: &str) -> Result<()> {
     let client = &aws.clients().iam;
-    // A page has 100, and all of them together have at most 10,240 characters.
+    // One page is enough: it has 100 policies, and all policies of a role together have at most
+    // 10,240 characters.
     let call = aws.call(Api::Iam, "iam:ListRolePolicies", describe(name));
     let response = ignore_not_found(
         call.send(|| client.list_role_policies().role_name(name).send())

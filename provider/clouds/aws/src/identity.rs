@@ -48,8 +48,8 @@ impl Aws {
         Ok(call.send(|| client.get_caller_identity().send()).await?)
     }
 
-    /// Explains missing credentials here, because the SDK reports a profile's error only to the
-    /// first caller.
+    /// Returns the account that the credentials name. Missing credentials are explained here,
+    /// because the SDK reports a profile's error only to the first caller.
     async fn account_of_credentials(&self) -> Result<Option<String>> {
         let account = self.clients().account_of_credentials().await;
         account.map_err(|error| Error::MissingCredentials {

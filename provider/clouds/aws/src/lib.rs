@@ -386,7 +386,7 @@ impl UserDataApi for Aws {
         cluster::user_data::read(self, machine_id).await
     }
 
-    /// Reading user data takes a permission of its own.
+    /// There is nothing to hide, because reading user data needs a permission of its own.
     async fn hide_user_data(&self, _: &str) -> Result<()> {
         Ok(())
     }

@@ -62,7 +62,7 @@ pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S
                     message: "S3 has no bucket with this name".to_owned(),
                 });
             }
-            // S3 does not say which of the two it is.
+            // S3 does not say whether a permission is missing or another account owns the bucket.
             Err(failure) if failure.is(&["AccessDenied"]) => {
                 let message = format!(
                     "{}\n\nS3 also denies it if the bucket does not belong to account `{owner}`. \
@@ -82,7 +82,7 @@ pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S
                     known => known.clone(),
                 };
                 match other {
-                    // The second redirect would be an error.
+                    // Follow only one redirect.
                     Some(other) if other != region && region == aws.region() => {
                         region = other;
                         continue;
@@ -439,7 +439,8 @@ impl Source {
     }
 }
 
-/// Continues after interruptions, because a restore cannot start again without new nodes.
+/// A download that continues after interruptions, because a restore cannot start again without new
+/// nodes.
 struct S3Download {
     source: Source,
     size: u64,

@@ -111,7 +111,8 @@ pub(crate) async fn list(
     kind: ResourceKind,
     max_age: Duration,
 ) -> Result<Vec<Anchor>> {
-    // Members need only the ID of their VPC, which never changes.
+    // Clusters and backup stores need only the ID of their VPC. That never changes, so a cached
+    // list is enough.
     let age = if kind == ResourceKind::Region {
         max_age
     } else {

@@ -110,7 +110,8 @@ impl ObjectApi for DigitalOcean {
             match bucket.is_own().await {
                 Ok(true) => return Ok(Box::new(bucket)),
                 Ok(false) => {}
-                // A restore must find its bucket while another region is down.
+                // Try the other regions, because a restore must find its bucket while one region is
+                // down.
                 Err(other) => error = other,
             }
         }

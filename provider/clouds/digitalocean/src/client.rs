@@ -29,7 +29,7 @@ pub(crate) struct DigitalOcean {
     pub(crate) importing: Mutex<()>,
 }
 
-/// The default is that of the load balancers on other clouds.
+/// Returns how long connections get to end. The default is the same as on other clouds.
 fn deregistration_delay(settings: &DigitalOceanSettings) -> Result<Duration> {
     let seconds = match (
         settings.deregistration_delay,

@@ -21,7 +21,8 @@ use crate::requests::if_exists;
 use crate::spaces::Retention;
 
 const KEYS: &str = "/v2/spaces/keys";
-/// The minimum. It delays clients after a failover.
+/// The lowest TTL that DigitalOcean allows. After a failover, clients use the old address for this
+/// long.
 const TTL_SECONDS: u32 = 30;
 
 #[derive(Deserialize)]
@@ -48,7 +49,8 @@ struct NewKey {
 
 fn retention(spec: &BucketSpec) -> Retention {
     Retention {
-        // Somebody may have enabled versioning, which cannot be disabled.
+        // Old versions always expire, because someone may have enabled versioning, which cannot be
+        // disabled.
         noncurrent: Some(spec.noncurrent_days.unwrap_or(1)),
         incomplete: Some(spec.abort_incomplete_days),
         current: spec.retention_days,
@@ -101,7 +103,8 @@ impl HomeApi for DigitalOcean {
             .header("if-none-match", "*")
             .body(b"probe");
         let mut is_refused = false;
-        // If the response to the first write is lost, its retry is already the second.
+        // Only the second write must be refused. The first one can be too, if its response is lost
+        // and it is retried.
         for _ in 0..2 {
             is_refused = match write.send().await {
                 Err(failure) if failure.status == Some(412) => true,
@@ -208,7 +211,8 @@ impl HomeApi for DigitalOcean {
                 .collect())
         };
         if let Some(address) = address {
-            // Changed in place, because resolvers cache for long that a name does not exist.
+            // The record is changed in place. If it were deleted first, resolvers would cache for a
+            // long time that the name does not exist.
             let (operation, method, path) = match existing().await?.into_iter().next() {
                 Some(record) => ("domain:update", Method::PATCH, record),
                 None => ("domain:create", Method::POST, path(zone)),

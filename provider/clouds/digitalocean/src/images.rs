@@ -13,9 +13,9 @@ use crate::client::DigitalOcean;
 use crate::naming;
 use crate::requests::if_exists;
 
-/// DigitalOcean has no other.
+/// The only architecture of Droplets.
 pub(crate) const ARCHITECTURE: &str = "amd64";
-/// As in `digitalocean/digitalocean`.
+/// Timeout for the import of an image, as in `digitalocean/digitalocean`.
 const IMPORT_TIMEOUT: Duration = Duration::from_hours(1);
 const AVAILABLE: &str = "available";
 /// The status after a failed import.
@@ -72,7 +72,7 @@ impl DiskImageApi for DigitalOcean {
                 .unwrap_or(image)
         };
         drop(importing);
-        // Not through the list, which need not have a failed image.
+        // Read the image by its ID, because the list may leave out a failed one.
         let mut poll = Poll::new(IMPORT_TIMEOUT, Duration::from_secs(15));
         while image.status != AVAILABLE {
             if image.status == FAILED {

@@ -15,7 +15,8 @@ use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
 use crate::records::Integration;
 
-/// The default of kubeadm. Nobody outside of the cluster verifies its tokens.
+/// The issuer of service-account tokens, which is kubeadm's default. Nothing outside of the cluster
+/// verifies its tokens.
 const PRIVATE_ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 
 #[async_trait]

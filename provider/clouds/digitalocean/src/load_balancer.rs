@@ -15,7 +15,7 @@ use crate::{naming, tags};
 
 const CHECK_INTERVAL_SECONDS: u64 = 3;
 const THRESHOLD: u64 = 2;
-/// When a target that accepts connections has passed its health checks.
+/// How long a new target that accepts connections takes to pass its health checks.
 pub(crate) const TIME_TO_HEALTHY: Duration =
     Duration::from_secs(CHECK_INTERVAL_SECONDS * THRESHOLD + 1);
 const EVERYONE: &str = "cidr:0.0.0.0/0";
@@ -25,10 +25,12 @@ pub(crate) struct Balancer<'a> {
     vpc: &'a Vpc,
     anchor_id: &'a str,
     purpose: &'static str,
-    /// Its own port, and that of the targets. There is one health check, for the first.
+    /// Pairs of the load balancer's port and the targets' port. Only the first pair has a health
+    /// check.
     pub(crate) ports: [(u16, u16); 2],
     proxy_protocol: bool,
-    /// Without it, the load balancer has the default timeout and keeps its size.
+    /// The size and the idle timeout. With `None`, the load balancer has the default timeout and
+    /// keeps its size.
     sizing: Option<BalancerSizing>,
 }
 
@@ -82,7 +84,8 @@ impl<'a> Balancer<'a> {
         format!("{}:{}", naming::tag(self.anchor_id), self.purpose)
     }
 
-    /// Either the name or the tag is enough, so that a change of one does not cost the address.
+    /// Returns whether this is the existing load balancer. Either its name or its tag is enough, so
+    /// that an out-of-band change of one does not replace it and lose its address.
     fn is(&self, existing: &LoadBalancer) -> bool {
         existing.vpc_uuid == self.vpc.id
             && (existing.name == self.name()
@@ -212,7 +215,8 @@ impl<'a> Balancer<'a> {
         if is_active(&current) {
             return Ok(current);
         }
-        // Clients may use the address of one that has worked before.
+        // A load balancer with an address has worked before, and clients may use that address. So
+        // only one without an address is deleted.
         let next_step = if current.ip.is_empty() {
             self.delete(api).await?;
             "It was deleted. Apply again"

@@ -18,7 +18,7 @@ pub(crate) struct Pacing {
 }
 
 impl Pacing {
-    /// `variable` reads the environment.
+    /// Reads the limits from the settings, or else from the environment with `variable`.
     pub(crate) fn new(
         settings: &DigitalOceanSettings,
         variable: fn(&str) -> Option<String>,

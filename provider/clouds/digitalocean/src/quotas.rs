@@ -26,7 +26,7 @@ impl QuotaApi for DigitalOcean {
         Ok(quotas.into_iter().flatten().collect())
     }
 
-    /// The API does not report it.
+    /// The API does not report this quota.
     async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
         Ok(None)
     }

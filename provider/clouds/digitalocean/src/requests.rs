@@ -24,7 +24,8 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 const THROTTLE_TIMEOUT: Duration = Duration::from_mins(15);
 const MAX_CONCURRENT: usize = 10;
 const MAX_RESPONSE_SIZE: usize = 32 << 20;
-/// In the 403 of a load balancer that is still applying a change (digitalocean/openapi#1173).
+/// Part of the message with which a load balancer refuses a change (403) while it is still applying
+/// another one (digitalocean/openapi#1173).
 pub(crate) const BUSY: &str = "processes previous actions";
 
 pub(crate) type Cause = Box<dyn std::error::Error + Send + Sync>;
@@ -156,7 +157,7 @@ pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
 
 pub(crate) struct Sender {
     secure: OnceCell<Client>,
-    /// For an [`endpoint`] without TLS.
+    /// The client for an [`endpoint`] without TLS.
     loopback: OnceCell<Client>,
     slots: Semaphore,
     pacing: Pacing,
@@ -248,7 +249,7 @@ impl Sender {
 }
 
 async fn client(has_tls: bool) -> Result<Client, Cause> {
-    // reqwest needs a default. This fails only if there is one.
+    // reqwest needs a default crypto provider. An error means that one is already installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let builder = Client::builder()
         .user_agent("terraform-provider-inferadb")
@@ -263,12 +264,13 @@ async fn client(has_tls: bool) -> Result<Client, Cause> {
     } else {
         builder.no_proxy().tls_certs_only([])
     };
-    // It reads the certificates of the operating system.
+    // Building the client blocks, because it reads the certificates of the operating system.
     Ok(tokio::task::spawn_blocking(|| builder.build()).await??)
 }
 
-/// The limit per minute sends `retry-after`, and the limit per hour `ratelimit-reset`. At most a
-/// minute, because clocks differ.
+/// Returns how long to wait for a rate limit: at most a minute, because clocks differ.
+///
+/// The limit per minute sends `retry-after`, and the limit per hour `ratelimit-reset`.
 fn time_until_reset(headers: &HeaderMap, now: SystemTime) -> Duration {
     let seconds = |name: &str| {
         headers

@@ -13,7 +13,8 @@ use crate::requests::if_exists;
 
 /// A key and a value of the provider on a Droplet: `inferadb:CLUSTER_ID:KEY:VERSION:VALUE`.
 ///
-/// Two calls replace a tag. If only the first one is made, the version says which of both counts.
+/// Replacing a tag takes two calls. If only the first one is made, the Droplet has both tags, and
+/// the higher version counts.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct MachineTag {
     pub(crate) cluster_id: String,
@@ -46,7 +47,7 @@ impl MachineTag {
         )
     }
 
-    /// Returns those among these names, oldest first.
+    /// Returns the provider's tags among these names, oldest first.
     pub(crate) fn all(names: &[String]) -> Vec<Self> {
         let mut tags: Vec<Self> = names.iter().filter_map(|name| Self::parse(name)).collect();
         tags.sort_by_key(|tag| tag.version);

@@ -58,7 +58,7 @@ use self::inventory::CACHED;
 
 /// The only zone.
 const ZONE: &str = "local";
-/// There is no firewall for published ports.
+/// The allowed CIDR block of published ports, for which there is no firewall.
 const ANYWHERE: Ipv4Net = Ipv4Net::new_assert(Ipv4Addr::UNSPECIFIED, 0);
 
 /// Returns a client for a Docker engine. Its first call connects.
@@ -206,7 +206,8 @@ impl ClusterApi for Docker {
         cluster::read(self, anchor_id, CACHED).await
     }
 
-    /// The engine has no permissions, so `read_cluster` reports all drift.
+    /// `read_cluster` already reports all drift, because on Docker no read needs another
+    /// permission.
     async fn cluster_drift(&self, _: &ClusterSpec, _: &ClusterState) -> Result<Vec<String>> {
         Ok(Vec::new())
     }
@@ -266,7 +267,8 @@ impl UserDataApi for Docker {
         machines::user_data(self, machine_id).await
     }
 
-    /// Whoever can inspect a container can also read its disks.
+    /// Hiding the user data would not help: whoever can inspect a container can also read its
+    /// disks.
     async fn hide_user_data(&self, _: &str) -> Result<()> {
         Ok(())
     }

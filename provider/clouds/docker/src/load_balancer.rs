@@ -25,8 +25,8 @@ use super::{images, naming, volumes};
 const FOLDER: &str = "/usr/local/etc/haproxy";
 /// Name of the configuration file.
 const FILE: &str = "haproxy.cfg";
-/// Copy of the configuration, written after the reload. So a change that was interrupted before it
-/// counts as not done.
+/// Copy of the configuration that is written after the reload. A change that was interrupted before
+/// the reload then counts as not done.
 const LOADED: &str = "loaded.cfg";
 /// Memory limit in bytes. HAProxy needs a few MiB. The limit protects the host from a wrong
 /// configuration.

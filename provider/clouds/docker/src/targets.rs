@@ -16,7 +16,8 @@ use super::labels::HOLDER;
 use super::load_balancer::{self, Target};
 use super::{containers, naming, network_bindings, volumes};
 
-/// A change takes a few calls. Whoever holds the lock for this long was killed.
+/// How long a lock is valid. A change takes only a few calls, so a process that holds the lock for
+/// this long was killed.
 const LEASE: Duration = Duration::from_secs(20);
 /// Timeout for getting the lock.
 const LOCK_TIMEOUT: Duration = Duration::from_mins(3);
@@ -155,7 +156,7 @@ async fn lock(docker: &Docker, load_balancer: &Container) -> Result<()> {
         format!("{:032x}", rand::random::<u128>()),
     );
     let mut poll = Poll::new(LOCK_TIMEOUT, Duration::from_secs(1));
-    // By our own clock, because the holder can be on another computer.
+    // The lease is measured with this computer's clock, because the holder can be on another one.
     let mut first_seen = BTreeMap::new();
     loop {
         let holder = volumes::create(docker, &volume, &labels)

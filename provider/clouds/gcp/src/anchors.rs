@@ -25,13 +25,13 @@ const ANNOTATION: &str = "inferadb-record";
 /// Who owns a resource, and those of its settings that no other object has.
 #[derive(Clone, Default, Deserialize, Serialize)]
 pub(crate) struct Record {
-    /// Starts the names of the resource's objects.
+    /// The prefix of the names of the resource's objects.
     pub(crate) id: String,
     pub(crate) name: String,
     environment: String,
     region: String,
     provider_region: String,
-    /// Random. For names that must not be guessed, or that Google blocks after a deletion.
+    /// A random text for names that must not be guessed, or that Google blocks after a deletion.
     pub(crate) nonce: String,
     /// The provider's own tags.
     tags: Tags,
@@ -43,7 +43,7 @@ pub(crate) struct Record {
     pub(crate) dns: Vec<DnsEntry>,
     pub(crate) accounts: Option<Accounts>,
     pub(crate) issuer: Option<String>,
-    /// By name of the group.
+    /// The limits of each group, by its name.
     pub(crate) groups: BTreeMap<String, GroupLimits>,
 }
 
@@ -74,7 +74,8 @@ pub(crate) struct Accounts {
     pub(crate) worker: Option<String>,
 }
 
-/// A managed instance group has only a target size.
+/// The limits of a group. They are recorded here, because a managed instance group has only a
+/// target size.
 #[derive(Clone, Default, Deserialize, Serialize)]
 pub(crate) struct GroupLimits {
     pub(crate) pool: String,

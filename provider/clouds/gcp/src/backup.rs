@@ -111,7 +111,8 @@ fn with_placement(cloud: &Gcp, spec: &BackupSpec, mut settings: Value) -> Result
     Ok(settings)
 }
 
-/// A policy that somebody has locked only protects more, and cannot be unlocked.
+/// Returns the lock of a bucket. A retention policy that someone has locked is no drift: it only
+/// protects more, and cannot be unlocked.
 fn lock(bucket: &Value) -> Option<Lock> {
     let period = bucket["retentionPolicy"]["retentionPeriod"].as_str()?;
     let seconds: u64 = period.parse().ok()?;
@@ -293,7 +294,7 @@ impl BackupApi for Gcp {
         if anchor.is_live(self).await? {
             let bucket = StorageBucket::new(self, anchor_id);
             if force {
-                // No request can bypass a retention policy.
+                // Remove the retention policy first, because no request can bypass it.
                 let request = bucket
                     .request("storage.buckets.update", Method::PATCH)
                     .json(&json!({ "retentionPolicy": null }));

@@ -6,7 +6,8 @@ use http::Method;
 use crate::rest::Rest;
 
 pub(crate) enum Caller {
-    /// The credentials name it. Its tokens lack the scope `userinfo.email`, so Google would not.
+    /// The service account that the credentials name. Google would not tell, because its tokens
+    /// lack the scope `userinfo.email`.
     ServiceAccount(String),
     /// Google's OpenID Connect API knows the owner of the token, as for `hashicorp/google`.
     Token(Rest),

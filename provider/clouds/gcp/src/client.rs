@@ -21,7 +21,8 @@ pub(crate) struct Gcp {
     pub(crate) cloud_region: CloudRegion,
     pub(crate) caller: Caller,
     pub(crate) compute: Compute,
-    /// For the quotas. Google's client for projects would add much to the build for one call.
+    /// The REST API of Compute Engine, to read the quotas. Google's client for projects would add
+    /// much to the build for one call.
     pub(crate) compute_rest: Rest,
     pub(crate) secrets: Secrets,
     pub(crate) storage: Rest,
@@ -38,8 +39,8 @@ pub(crate) struct Gcp {
 
 impl Gcp {
     pub(crate) fn new(region: &str, settings: &GcpSettings) -> Result<Self> {
-        // Google's crates build their own HTTP clients, which panic without a default. It may be
-        // installed already.
+        // Google's crates build their own HTTP clients, which panic without a default crypto
+        // provider. An error means that one is already installed.
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let cloud_region = CloudRegion {
             provider_type: ProviderType::Gcp,

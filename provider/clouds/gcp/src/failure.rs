@@ -205,7 +205,7 @@ impl From<google_cloud_gax::error::Error> for Failure {
 }
 
 impl From<reqwest::Error> for Failure {
-    /// Without the URL, which for an upload is a credential.
+    /// Leaves out the URL, which for an upload is a credential.
     fn from(error: reqwest::Error) -> Self {
         Self::NoResponse(causes(&error.without_url()))
     }

@@ -23,7 +23,8 @@ fn email(cloud: &Gcp, account: &str) -> String {
     format!("{account}@{}.iam.gserviceaccount.com", cloud.project())
 }
 
-/// Organizations that were created since May 2024 have such a policy by default.
+/// Adds the next step to the error of an organization policy that forbids keys. Organizations that
+/// were created since May 2024 have it by default.
 fn explain_policy(error: Error) -> Error {
     match error {
         Error::Failed {
@@ -77,7 +78,8 @@ impl ProjectApi for Gcp {
         let deactivate = keys(self, "storage.hmacKeys.update", Method::PUT)
             .segment(id)
             .json(&json!({ "state": "INACTIVE" }));
-        // It fails for a key that is inactive already.
+        // The deactivation fails for a key that is already inactive, so its error counts only if
+        // the deletion fails too.
         let deactivated = if_exists(deactivate.send().await);
         let delete = keys(self, "storage.hmacKeys.delete", Method::DELETE).segment(id);
         match if_exists(delete.send().await) {

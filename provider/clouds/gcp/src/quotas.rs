@@ -62,7 +62,8 @@ impl Quotas {
         }
     }
 
-    /// Newer series have their quota only in the Cloud Quotas API.
+    /// Returns the name of the quota for the CPUs of these machines. Newer series have their quota
+    /// only in the Cloud Quotas API.
     fn cpu_metric(&self, machines: &MachineDemand) -> String {
         // Spot VMs count towards the standard quota until the project has one for them.
         let has_spot_quota = self.0.get(SPOT_CPUS).is_some_and(|quota| quota.limit > 0);
@@ -127,12 +128,13 @@ impl QuotaApi for Gcp {
         let ports = 2 * demand.public_balancers;
         for (metric, needed) in [
             ("NETWORKS", demand.networks),
-            // A private region has a second one for proxies.
+            // A private region has a second subnet for proxies.
             ("SUBNETWORKS", demand.networks + routers),
             ("ROUTERS", routers),
             ("IMAGES", demand.images),
             ("INSTANCE_TEMPLATES", zones * demand.group_pools),
-            // From the nodes, from the API load balancer, and from clients.
+            // A cluster has three rules: from the nodes, from the API load balancer, and from
+            // clients.
             ("FIREWALLS", 3 * demand.clusters + demand.firewall_rules),
             ("STATIC_ADDRESSES", demand.public_balancers),
             ("IN_USE_ADDRESSES", demand.public_balancers),
@@ -142,7 +144,7 @@ impl QuotaApi for Gcp {
             ("HEALTH_CHECKS", ports),
             ("TARGET_TCP_PROXIES", ports),
             ("SECURITY_POLICIES", demand.restricted_ports),
-            // At least one that allows, and the default.
+            // A policy has at least one rule that allows, and the default rule.
             ("SECURITY_POLICY_RULES", 2 * demand.restricted_ports),
         ] {
             project.add(metric, needed);

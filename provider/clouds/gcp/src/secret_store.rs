@@ -22,13 +22,14 @@ use crate::failure::{EXISTS, STALE, if_exists, poll, unless};
 use crate::rest::{Request, text};
 use crate::secrets::unreadable;
 
-/// Its value is `VERSION:RANDOM`.
+/// The annotation with which a writer claims the next version number. Its value is
+/// `VERSION:RANDOM`.
 const CLAIM: &str = "inferadb-next-version";
 /// How long a writer may take after its claim.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// After this time, the writer of an unchanged claim has given up or was killed.
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(20);
-/// IDs cannot have slashes.
+/// What replaces a slash in a name, because IDs cannot have slashes.
 const SEPARATOR: &str = "--";
 
 /// A secret by its name in the store.
@@ -93,8 +94,8 @@ impl<'a> Entry<'a> {
         Ok(self.describe(&number.to_string()).await?.is_some())
     }
 
-    /// `latest` can lag, but a version that is asked for by its number cannot (Secret Manager docs,
-    /// "Resource consistency").
+    /// Returns the current version. The alias `latest` can lag, but a version that is asked for by
+    /// its number cannot (Secret Manager docs, "Resource consistency").
     async fn current(&self) -> Result<Option<Version>> {
         let mut current = self.access("latest").await?;
         loop {

@@ -4,7 +4,7 @@
 use crate::anchor::Scope;
 use crate::integration::{CloudController, TokenSecret, without_comments};
 
-/// Its releases do not follow those of Kubernetes.
+/// The version of the controller. Its releases do not follow those of Kubernetes.
 const VERSION: &str = "v0.1.68";
 
 pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
@@ -14,7 +14,7 @@ pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
     },
     cluster_id,
     credential_provider: None,
-    // Where the CSI driver reads it too.
+    // The CSI driver reads its token from the same Secret.
     token_secret: Some(TokenSecret {
         name: "digitalocean",
         key: "access-token",

@@ -101,8 +101,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         reattaches_machines: false,
     },
     config_patches,
-    // `SpacesRegions` in digitalocean/terraform-provider-digitalocean.
     needs_own_encryption: true,
+    // `SpacesRegions` in digitalocean/terraform-provider-digitalocean lists those with Spaces.
     bucket_region: |region| {
         if matches!(region, "nyc1" | "nyc2") {
             "nyc3"
@@ -121,7 +121,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     firewall: None,
     ingress: None,
     health_checks: None,
-    // Those of all regions. A region can reserve more, which only the apply finds out.
+    // The blocks that all regions reserve. A region can reserve more, which only the apply finds
+    // out.
     reserved_cidrs: &[
         "10.229.0.0/16",
         "10.244.0.0/16",

@@ -129,7 +129,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         is_part_of_failover: true,
     }),
     reserved_cidrs: &[],
-    // The configuration of a global load balancer spreads in several minutes (its setup guides).
+    // By Google's setup guides, the configuration of a global load balancer takes several minutes
+    // to propagate.
     balancer_delay: Duration::from_mins(10),
     default_group_role: None,
     archive: Some(ArchiveClass {

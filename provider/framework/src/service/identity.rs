@@ -36,7 +36,7 @@ impl<P: Provider> Service<P> {
         if !identity.is_wholly_known() || identity == block.empty() {
             return None;
         }
-        // An invalid value is reported for the state.
+        // An encoding error is ignored here, because encoding the state reports the same value.
         let identity_data = Some(convert::encode_value(&identity, &block.ty()).ok()?);
         Some(ResourceIdentityData { identity_data })
     }

@@ -105,7 +105,8 @@ pub(in crate::cli) async fn credential(
 }
 
 impl CredentialArgs {
-    /// Not in `~/.cache`, which CI systems upload.
+    /// Returns the path of the cached certificate. It is not in `~/.cache`, which CI systems
+    /// upload.
     fn cache(&self) -> Option<PathBuf> {
         let name = fingerprint(&format!("{} {} {}", self.cluster_id, self.ca, self.ttl));
         Some(
@@ -128,7 +129,7 @@ impl CredentialArgs {
 
     /// Returns the `ExecCredential`. If the cache cannot be written, kubectl is only slower.
     async fn store(&self, credentials: &KubernetesCredentials) -> Zeroizing<String> {
-        // Early, because the cluster's clock can be ahead.
+        // Renew before the certificate expires, because the cluster's clock can be ahead.
         let renewal = expiry(&credentials.kubeconfig)
             .map(|expiry| expiry - (self.ttl / 4_i32).min(Duration::minutes(5)));
         let status = json!({

@@ -9,7 +9,7 @@ pub(crate) fn read(anchor: &AnchorResource) -> Option<&str> {
     anchor.tags.get(TAG).map(String::as_str)
 }
 
-/// Call it once the API servers have the name in their certificates.
+/// Sets the tag. Call it only once the API servers have the name in their certificates.
 pub(crate) async fn apply(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,

@@ -23,14 +23,15 @@ use super::machines::{BOOTSTRAP_TAG, CAS_TAG, generation_in};
 use crate::cluster::spec::cluster::Spec;
 use crate::diagnostics;
 
-/// Has no `Debug`, because it contains secrets.
+/// The secrets of a cluster. The type has no `Debug`, so that they reach no log.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Keyring {
-    /// With the new CAs during a rotation.
+    /// The secrets. During a rotation, they have the new CAs.
     pub(crate) bundle: SecretsBundle,
     pub(crate) generation: u32,
     old_cas: Option<CaCertificates>,
-    /// With the old CAs. It is lost with the last control-plane node that needs it.
+    /// During a rotation, the secrets with the old CAs. They cannot be read back once the last old
+    /// control-plane node is gone.
     old_bundle: Option<SecretsBundle>,
     /// The generation of the old CAs, while no user data has the new ones.
     #[serde(skip)]
@@ -48,8 +49,8 @@ impl Keyring {
         }
     }
 
-    /// Returns the recorded keyring, unless a kill has lost it or kept a rotation out
-    /// of it.
+    /// Returns the recorded keyring. Reads it from the user data instead if a kill has lost it, or
+    /// if a machine has newer CAs than it.
     pub(crate) async fn load(
         cloud: &dyn Cloud,
         recorded: Option<Self>,
@@ -271,7 +272,8 @@ async fn read_user_data(
     Ok(None)
 }
 
-/// User data does not say which version of Talos it was written for.
+/// Returns the additional CAs that user data accepts. Tries each version of Talos, because user
+/// data does not say which one it was written for.
 fn accepted_cas(user_data: &[u8]) -> Option<CaCertificates> {
     let text = std::str::from_utf8(user_data).ok()?;
     let parse = |minor| {

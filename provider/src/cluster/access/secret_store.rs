@@ -1,5 +1,5 @@
-//! The copy of a cluster's secrets that takes the place of the one in the private state
-//! (docs/architecture-decisions/0167).
+//! The copy of a cluster's secrets in the cloud's secret store, which takes the place of the one in
+//! the private state (docs/architecture-decisions/0167).
 //!
 //! It changes only when a rotation is complete. Until then, [`Keyring::load`] finds the new CAs in
 //! the user data, as it does after a kill.
@@ -14,23 +14,24 @@ use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cluster::Spec;
 use crate::diagnostics;
 
-/// Tells an import and a delete that the cluster has a copy. It is there whenever the copy is.
+/// Tag of the anchor that tells an import and a delete that the cluster has a copy. Whenever the
+/// copy exists, so does the tag.
 const TAG: &str = "inferadb.com/secret-store";
 
 pub(crate) fn is_used(anchor: &AnchorResource) -> bool {
     anchor.tags.contains_key(TAG)
 }
 
-/// What a caller gets of the copy.
+/// The result of reading the copy.
 pub(crate) enum Stored {
     Keyring(Box<Keyring>),
-    /// It does not exist, or is no file with secrets.
+    /// The copy does not exist, or does not contain secrets.
     Missing,
     Denied(clouds::Error),
 }
 
 impl Stored {
-    /// For callers that must have the permission.
+    /// Returns the keyring, or an error if the caller may not read it.
     pub(crate) fn allowed(self, anchor: &AnchorResource) -> Result<Option<Keyring>, Diagnostics> {
         match self {
             Self::Keyring(keyring) => Ok(Some(*keyring)),

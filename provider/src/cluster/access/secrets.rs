@@ -46,7 +46,7 @@ pub(crate) fn of_user(model: &ClusterModel) -> Result<Option<SecretsBundle>, Dia
     Ok(Some(secrets))
 }
 
-/// Fails if `secrets_wo` has other secrets than a cluster, which cannot change them.
+/// Fails if `secrets_wo` differs from the secrets of the existing cluster, which cannot change.
 pub(crate) fn check_those_of_user(
     model: &ClusterModel,
     actual: &Keyring,
@@ -63,7 +63,8 @@ pub(crate) fn check_those_of_user(
         .at(path!("secrets_wo")))
 }
 
-/// A rotation changes the CAs, but not the key of service accounts.
+/// Returns whether both are the secrets of one cluster. After a rotation, the CAs differ, so only
+/// the key of the service accounts is compared.
 fn are_same(secrets: &SecretsBundle, actual: &Keyring) -> bool {
     if actual.generation == 0 {
         return secrets.fingerprint() == actual.bundle.fingerprint();

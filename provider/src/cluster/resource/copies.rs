@@ -10,7 +10,7 @@ use tf_provider::{Diagnostic, Value};
 
 use crate::cluster::model::ClusterModel;
 
-/// Ends the sentence about a copy in `drift`. The next apply does not revert these.
+/// The end of the sentence about a copy in `drift`. The next apply does not revert such entries.
 const NOT_THE_NODE: &str = "but is not that node";
 
 /// Separates the machines of a cluster into its nodes and spares.

@@ -109,8 +109,8 @@ pub(super) async fn create(
             .map_err(failed)?;
     }
 
-    // Before the nodes, because their configs have the URL. If the account does not allow it, no
-    // node is paid for.
+    // The issuer comes before the nodes, because their configs have its URL. And if the account
+    // does not allow the issuer, the apply fails before any node costs money.
     token_issuer::apply(&region_context, &cluster, &mut plan, &bundle).await?;
     recorder.update(|model, _| token_issuer::copy_attributes(&plan, model));
 
@@ -134,7 +134,8 @@ pub(super) async fn create(
     };
     adopt_machines(&run, &keyring, &existing).await?;
     let (keyring, facts) = Box::pin(converge(&run, keyring)).await?;
-    // Only now, because the folder is that of the original cluster.
+    // A restored cluster stores its secrets only once it is complete, because it writes to the
+    // folder of the original cluster.
     if restore.is_some() {
         store_secrets(cx.provider(), &spec, &keyring).await?;
     }
@@ -158,8 +159,8 @@ pub(super) async fn create(
     hostname::apply(cloud, anchor, &plan.api_hostname)
         .await
         .map_err(failed)?;
-    // Last, because the next apply can resume an unfinished cluster. A finished one that no state
-    // contains needs an import.
+    // The cluster is marked as finished last. The next apply can resume an unfinished cluster, but
+    // a finished one that no state contains needs an import.
     cloud
         .tag_anchor(anchor, &AnchorTag::Finished)
         .await

@@ -65,9 +65,11 @@ pub(super) async fn delete(
         return Ok(());
     };
     deletion_protection::check_tag(anchor)?;
-    // Otherwise, a node without its tags would keep running.
+    // Restore the tags first. Otherwise, the deletion would miss a node that has lost them, and it
+    // would keep running.
     machines.restore(cloud, &anchor.id).await.map_err(failed)?;
-    // First, because only the anchor leads to the copy. The user data has the secrets too.
+    // The copy in the secret store goes first, because only the anchor leads to it. If the deletion
+    // then fails, the user data still has the secrets.
     secret_store::delete(cloud, anchor).await.map_err(failed)?;
     cloud
         .delete_cluster(

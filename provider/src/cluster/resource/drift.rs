@@ -57,7 +57,8 @@ pub(super) fn refresh_firewall(state: &mut ClusterModel, cluster: &ClusterState)
             *attribute = list_value(&actual);
         }
     };
-    // A missing load balancer has no list, and is drift by itself.
+    // A missing load balancer has no allowed CIDR blocks to compare. It is reported as drift by
+    // itself.
     if !cluster.api_address.is_empty() {
         refresh(
             &mut state.kubernetes_api_allowed_cidrs,
@@ -83,7 +84,8 @@ pub(super) async fn of_objects(
     cluster: &ClusterState,
 ) -> Result<Vec<String>, Diagnostics> {
     let summary = format!("Cannot check cluster `{}` for drift", anchor.name);
-    // An error would also prevent the apply that repairs the region.
+    // A missing region is only reported as unchecked. An error would also prevent the apply that
+    // repairs the region.
     let Some(region) = region else {
         let detail = "Its region does not exist, or has lost its tags. Plan its `inferadb_region`.";
         unchecked::report(cx, &summary, detail)?;
@@ -112,8 +114,8 @@ pub(super) fn add_retagged(cluster: &mut ClusterState, retagged: &[Machine]) {
     }
 }
 
-/// Fails if a node of the state exists although it is not in `recognized`. A plan would create it
-/// or its whole cluster a second time.
+/// Fails if a node of the state exists although it is not in `recognized`. Otherwise, a plan would
+/// create the node or its whole cluster a second time.
 pub(super) async fn check_others_are_gone(
     cloud: &dyn Cloud,
     state: &ClusterModel,
@@ -127,7 +129,7 @@ pub(super) async fn check_others_are_gone(
     ) else {
         return Ok(());
     };
-    // Any role and index show whether it exists.
+    // The lookup needs a role and an index, but any will do to see whether the machine exists.
     let identity = Tags::from([
         (
             tags::ROLE.to_owned(),

@@ -104,7 +104,7 @@ pub(super) fn final_state(
         model.talosconfig = Value::Null;
     } else if !model.kubeconfig.is_known() || !model.talosconfig.is_known() {
         let (kubeconfig, talosconfig) = credentials::for_state(&model, &keyring.bundle)?;
-        // The plan can keep one of them.
+        // The plan may have kept one of the two credentials, which then must not change.
         if !model.kubeconfig.is_known() {
             model.kubeconfig = kubeconfig.into();
         }

@@ -108,7 +108,8 @@ impl Resource for ClusterResource {
                 "change `cloud_integration`, `oidc_issuer_url` or `aws`",
             )?;
         }
-        // The plan during the apply could come to other steps, which Terraform would refuse.
+        // The plan during the apply could have different steps than this one, which Terraform would
+        // refuse.
         if !cx.is_config_known || plan.tags_all.is_unknown() {
             plan.rollout = Value::unknown();
         }

@@ -165,7 +165,7 @@ pub(super) async fn read(
     set_drift(&mut state, &cluster, &spares);
 
     let groups = list_groups(cloud, &anchor.id).await.map_err(failed)?;
-    // Behind a closed firewall, no worker serves.
+    // If the firewall does not let the ingress load balancer in, no worker counts as a target.
     let serving = region.filter(|_| cluster.allows_ingress);
     let listed = Listed {
         cloud,
@@ -202,7 +202,7 @@ pub(super) async fn read(
     if let Some(keyring) = &keyring {
         super::cas::refresh(cx, keyring, &mut state);
     }
-    // An interrupted apply can have written them.
+    // An interrupted apply can have given nodes write-only patches that the state does not list.
     state.add_unstored(facts.iter().flat_map(Facts::write_only_entries));
     let observed = facts.as_ref().zip(keyring.as_ref());
     refresh_nodes(
@@ -247,7 +247,7 @@ pub(super) async fn read(
 /// What the cloud has returned for a cluster.
 struct Listed<'a> {
     cloud: &'a dyn Cloud,
-    /// Those of the ingress load balancer.
+    /// The targets of the ingress load balancer.
     targets: &'a BTreeMap<String, TargetHealth>,
     machines: &'a [Machine],
     groups: &'a Groups,

@@ -75,7 +75,8 @@ pub(super) async fn update(
             Ok(private.keyring.clone())
         }
     };
-    // Other programs can take snapshots before the next apply does.
+    // Store the secrets in the new bucket now. Other programs can take snapshots before the next
+    // apply does, and those could not be restored without the secrets.
     if plan.etcd_snapshots != prior.etcd_snapshots
         && let Some(keyring) = &recorded().await?
     {
@@ -99,7 +100,8 @@ pub(super) async fn update(
     let recorder = StateRecorder::new(cx, prior.clone(), ClusterPrivate::new(keyring.clone()));
     recorder.set_known_machines(&machines);
     secret_store::apply(cloud, &anchor, &plan, &keyring).await?;
-    // Before a rotation, so that its keys never reach a state that must not have them.
+    // `secrets_in_state` is recorded before a rotation begins, so that the new keys never reach a
+    // state that must not have them.
     recorder.update(|model, _| model.secrets_in_state = plan.secrets_in_state.clone());
     let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
     let apply = clouds::ApplyContext::new(&ownership_id, Some(&anchor)).observed_by(&observer);
@@ -168,7 +170,8 @@ pub(super) async fn update(
     hostname::apply(cloud, &anchor, &plan.api_hostname)
         .await
         .map_err(failed)?;
-    // Somebody may have removed the tag. Without it, another state could adopt the cluster.
+    // Someone may have removed the tag that marks the cluster as finished. Without it, another
+    // state could adopt the cluster.
     if !anchor.finished {
         cloud
             .tag_anchor(&anchor, &AnchorTag::Finished)

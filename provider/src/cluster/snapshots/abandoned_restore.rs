@@ -10,7 +10,7 @@ use tf_provider::{Diagnostic, path};
 use crate::cluster::access::machines::RESTORE_TAG;
 use crate::{diagnostics, ownership};
 
-/// Records that a cluster gets the secrets of a snapshot. No machine may have them before.
+/// Records that a cluster gets the secrets of a snapshot. Call it before any machine has them.
 pub(crate) async fn mark(
     cloud: &dyn Cloud,
     ownership_id: &OwnershipId,
@@ -25,7 +25,7 @@ pub(crate) async fn mark(
 }
 
 /// Deletes the machines of an interrupted restore, for a creation without `restore_from`. Refuses
-/// if they can have its data.
+/// if they may already have the restored data.
 pub(crate) async fn discard(cloud: &dyn Cloud, anchor: &AnchorResource) -> Result<(), Diagnostic> {
     if !anchor.is_restoring() {
         return Ok(());

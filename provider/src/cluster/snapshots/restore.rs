@@ -86,8 +86,8 @@ impl Restore {
                 ))
                 .at(path!("restore_from", "key"))
         })?;
-        // A list also shows archived objects, and those whose key is disabled. Fail before the old
-        // cluster is deleted.
+        // Start a download, because a list also shows objects that cannot be read: archived ones,
+        // and those whose key is disabled. That must fail before the old cluster is deleted.
         bucket
             .download(key)
             .await
@@ -239,7 +239,8 @@ pub(crate) fn check_plan(restore: &Restore, plan: &ClusterModel) -> Diagnostics 
     errors
 }
 
-/// An API server reads what its own minor version and the one before it have stored.
+/// Refuses a version of Kubernetes that cannot read the snapshot. An API server reads only what its
+/// own minor version and the one before it have stored.
 fn check_kubernetes_version(restore: &Restore, plan: &ClusterModel) -> Option<Diagnostic> {
     let planned = KubernetesVersion::parse(plan.kubernetes_version.as_str()?).ok()?;
     let stored = SnapshotVersions::of(&restore.key).kubernetes?;

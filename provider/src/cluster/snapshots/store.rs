@@ -46,9 +46,10 @@ pub(crate) async fn take_snapshot(
         .map_err(failed)?;
     let encryption_key = encryption_key(bucket, settings)?;
     let folder = folder(settings, &spec.id, keyring.stored());
-    // Uploads of applies that were killed.
+    // Delete the incomplete uploads of applies that were killed.
     bucket.abort_uploads(&folder).await.map_err(failed)?;
-    // First, so that no snapshot is ever without them. Somebody can have deleted them.
+    // The secrets come first, because no snapshot can be restored without them. They are stored
+    // each time, in case someone has deleted them.
     store_secrets(provider, spec, keyring).await?;
 
     let snapshot = snapshot.await.map_err(|error| etcd_failed(&error))?;
@@ -77,7 +78,7 @@ pub(crate) async fn take_snapshot(
     Ok(())
 }
 
-/// Deletes the oldest snapshots, of which there are more than `keep`.
+/// Deletes all but the newest `keep` snapshots.
 pub(crate) async fn delete_old_snapshots(
     provider: &ProviderData,
     spec: &Spec,
@@ -131,7 +132,8 @@ pub(crate) async fn store_secrets(
     let key = format!("{}{SECRETS}", folder(settings, &spec.id, secrets));
     let file = keyring.to_file(spec);
     let encrypted = if settings.location.descriptor().needs_own_encryption {
-        // With another key, all earlier snapshots would lose their secrets.
+        // Check that the user's key decrypts the stored secrets. Overwriting them with another key
+        // would leave all earlier snapshots without readable secrets.
         let existing = bucket.list(&key).await.map_err(failed)?;
         if existing.iter().any(|object| object.key == key) {
             let stored = super::restore::read(&*bucket, &key).await.map_err(failed)?;
@@ -214,7 +216,7 @@ pub(crate) fn list_command(spec: &Spec) -> Option<String> {
     ))
 }
 
-/// Returns the oldest snapshots, of which there are more than `keep`.
+/// Returns all but the newest `keep` snapshots.
 fn surplus(mut keys: Vec<String>, keep: usize) -> Vec<String> {
     keys.retain(|key| key.ends_with(EXTENSION));
     keys.sort();
@@ -231,7 +233,7 @@ pub(crate) async fn check_bucket(
     match cloud.bucket(name, settings.bucket_owner.as_deref()).await {
         Ok(bucket) => encryption_key(&*bucket, settings)?
             .map_or(Ok(()), |key| check_key_region(&*bucket, settings, key)),
-        // The same apply can create it.
+        // The same apply may still create the bucket.
         Err(clouds::Error::NotFound { .. }) => Ok(()),
         Err(error) => {
             let summary = format!("Cannot store etcd snapshots in bucket `{name}`");

@@ -31,12 +31,12 @@ pub(crate) struct Spec {
     pub(crate) nodes: BTreeMap<String, DesiredNode>,
     /// By the name of the pool.
     pub(crate) groups: BTreeMap<String, DesiredGroup>,
-    /// Of all worker pools, also of empty ones.
+    /// The rollout settings of all worker pools, also of empty ones.
     pub(crate) rollouts: BTreeMap<String, Rollout>,
     pub(crate) node_generations: BTreeMap<String, u32>,
     pub(crate) ca_generation: u32,
     pub(crate) image: Option<String>,
-    /// Of the control plane.
+    /// What the control plane boots.
     pub(crate) installation: Installation,
     pool_installations: BTreeMap<String, Installation>,
     pub(crate) accepted_volume_loss: ObjectNames,
@@ -133,7 +133,7 @@ impl Spec {
                 .map(Zeroizing::new),
             snapshots: SnapshotSettings::parse(model),
             tags: match &model.tags_all {
-                // They decide no step, and `require` refuses them.
+                // Unknown tags affect no step, and `require` refuses them in the apply.
                 Value::Unknown(_) => BTreeMap::new(),
                 tags => string_map(tags)?,
             },
@@ -186,7 +186,7 @@ impl Spec {
         &self.input.cluster.kubernetes_version
     }
 
-    /// Returns the settings of a node that take more to change than another machine config.
+    /// Returns the settings of a node that a new machine config alone cannot change.
     pub(crate) fn creation_settings(&self, node: &DesiredNode) -> String {
         let cloud_provider = if self.input.cluster.external_cloud_provider {
             "external"

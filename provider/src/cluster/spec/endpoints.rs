@@ -43,7 +43,8 @@ pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
         .into();
     model.internal_endpoint = cluster.internal_api_address.as_deref().map(endpoint).into();
     model.node_cidr = cluster.node_cidr.map(|cidr| cidr.to_string()).into();
-    // No pod of an unfinished cluster has a token to keep.
+    // The original endpoint is kept for the tokens of pods. An unfinished cluster has no such
+    // tokens, so it takes the current one.
     if !model.original_endpoint.is_known() || model.status.as_str() == Some(UNFINISHED) {
         model.original_endpoint = model.internal_endpoint.as_str().unwrap_or(&public).into();
     }

@@ -149,7 +149,7 @@ pub(crate) fn node_template(
     let mut inputs = configs
         .node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?
         .detect_inputs();
-    // The autoscaler derives them from the group.
+    // The autoscaler derives the topology labels from the group.
     inputs
         .labels
         .retain(|key, _| !key.starts_with("topology.kubernetes.io/"));
@@ -168,8 +168,8 @@ pub(crate) fn is_outdated(
     machine.revision != revision || !machine_types.contains(&machine.machine_type)
 }
 
-/// Returns how many machines a group has above a maximum. One that replaces another for a while
-/// does not count.
+/// Returns how many machines a group has above a maximum. Machines beyond the desired size do not
+/// count, because they only overlap with one that they replace.
 pub(crate) fn surplus(group: &Group, max: u32) -> usize {
     group
         .machines

@@ -14,7 +14,8 @@ pub(super) const MANIFEST: &str = "inferadb-worker-join-token";
 /// the second.
 const GROUPS: &str = "system:bootstrappers:nodes,system:bootstrappers:workers";
 
-/// While a Node has this label, a join token can get a certificate for its name although it runs.
+/// While a Node has this label, a join token can get a certificate for its name although the node
+/// is running.
 pub(crate) const MAY_REJOIN_LABEL: &str = "node-restriction.kubernetes.io/may-rejoin";
 
 /// Prefix of the labels that keep the name of a new control-plane node from the workers' token.

@@ -326,7 +326,8 @@ impl<'a> ConfigGenerator<'a> {
             let problem = format!("A patch removes the annotation `{mark}`");
             return Err(generation_error(node, &problem));
         }
-        // A refresh knows only the fingerprint of this config, which must be that of the parsed one.
+        // Return the parsed config. A refresh parses what a node runs, and both must have the same
+        // fingerprint.
         MachineConfig::parse(config.to_yaml(), &cluster.talos_version)
             .map_err(|error| generation_error(node, &error.to_string()))
     }

@@ -10,8 +10,10 @@ use crate::cluster::model::ClusterModel;
 use crate::cluster::model::patch_blocks::Block;
 use crate::values::strings;
 
-/// Start of the annotations in each machine config with write-only patches. They arrive on a node
-/// together with the secrets, so that no refresh or import stores them, whatever the state says.
+/// Prefix of the annotations that mark a machine config with write-only patches.
+///
+/// The marks reach a node together with the secrets. So no refresh or import stores such a config,
+/// whatever the state says.
 const WRITE_ONLY: &str = "inferadb.com/write-only-patches";
 const OF_CLUSTER: &str = "inferadb.com/write-only-patches.cluster";
 const OF_BLOCK: &str = "inferadb.com/write-only-patches.block";

@@ -75,8 +75,10 @@ pub(crate) struct StateRecorder<'a> {
     has_changes: AtomicBool,
 }
 
-/// The framework reads the checkpoint only after it has dropped the apply: on an error, a panic, a
-/// timeout or an interrupt. Encoding all nodes after the change of each would take quadratic time.
+/// Saves the checkpoint.
+///
+/// The framework reads it only after it has dropped the apply: on an error, a panic, a timeout or
+/// an interrupt. Encoding all nodes after the change of each would take quadratic time.
 impl Drop for StateRecorder<'_> {
     fn drop(&mut self) {
         if self.has_changes.load(Ordering::Relaxed) {
@@ -132,7 +134,7 @@ impl<'a> StateRecorder<'a> {
         records_of(&self.lock().0)
     }
 
-    /// The next checkpoint saves them.
+    /// Records the machines and their tags. The next checkpoint saves them.
     pub(crate) fn set_known_machines(&self, machines: &[Machine]) {
         self.lock().1.machines = KnownMachines::of(machines);
     }
@@ -157,7 +159,7 @@ impl<'a> StateRecorder<'a> {
         });
     }
 
-    /// Does nothing if the state has another machine for this node.
+    /// Changes the node of a machine. Does nothing if the state has another machine for this node.
     fn change_node(&self, machine: &Machine, change: impl FnOnce(&mut Node)) {
         self.change_nodes(|nodes| {
             if let Some(Value::Known(node)) = nodes
@@ -230,9 +232,10 @@ impl<'a> StateRecorder<'a> {
         self.change_nodes(|nodes| nodes.retain(|_, node| !is_of(node, machine)));
     }
 
-    /// Returns the recorded nodes with the values that the plan knows. Terraform requires these,
-    /// also if a machine was lost after the plan and this apply has created another. The next
-    /// refresh corrects them.
+    /// Returns the recorded nodes, with the planned values where the plan knows them.
+    ///
+    /// Terraform requires the planned values, even if a machine was lost after the plan and this
+    /// apply has created another. The next refresh corrects them.
     pub(crate) fn nodes_as_planned(
         &self,
         spec: &Spec,

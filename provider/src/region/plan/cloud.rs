@@ -180,7 +180,7 @@ pub(super) async fn plan_existing_network(
     errors.collect::<Diagnostics>().into_result()
 }
 
-/// Returns the machine types with a name of InferaDB's that the cloud region offers.
+/// Returns the machine types that have an InferaDB alias and that the cloud region offers.
 async fn named_machine_types(connection: &Connection) -> Result<Vec<MachineType>, Diagnostic> {
     let cloud = &connection.cloud;
     let names = cloud
@@ -246,8 +246,8 @@ fn overlap(
     anchors: &[AnchorResource],
     networks: &[(String, Ipv4Net)],
 ) -> Option<Diagnostic> {
-    // On some clouds, the anchor is not the network itself. That of a region in an existing network
-    // has no CIDR block.
+    // On some clouds, the anchor is not the network itself. A region in an existing network does
+    // not own it, and its anchor has no CIDR block.
     let owns = |anchor: &AnchorResource, network: &str| {
         anchor.id == network
             || (anchor.cidr.is_some() && anchor.network_id.as_deref() == Some(network))

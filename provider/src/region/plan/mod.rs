@@ -127,7 +127,8 @@ pub(super) async fn create(
     Ok(replacement_key(&id, plan))
 }
 
-/// A configuration that was generated from the state repeats the values of its existing network.
+/// Keeps the configured CIDR block and zones. A configuration that was generated from the state
+/// repeats the values of its existing network.
 fn keep_configured_network(config: &RegionModel, plan: &mut RegionModel) -> Result<(), Diagnostic> {
     if config.cidr_block.is_known() && config.cidr_block != plan.cidr_block {
         return Err(config::differs_from_network("cidr_block"));
@@ -180,7 +181,7 @@ pub(super) async fn update(
             .await;
     }
     plan_zones(cx, prior, config, plan);
-    // Before the checks that would wait for Route 53.
+    // Refuse before the checks below, which would wait for Route 53 while it is down.
     if plan != prior {
         cx.provider_data
             .safeguards
@@ -298,7 +299,7 @@ fn plan_provider_region(
     if config.provider_region.is_null() {
         return Ok(());
     }
-    // These replace the resource anyway. Terraform then plans a create.
+    // Another name or cloud replaces the resource anyway. Terraform then plans a create.
     if config.name != prior.name || config.provider_type != prior.provider_type {
         return Ok(());
     }

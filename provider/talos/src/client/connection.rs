@@ -109,7 +109,7 @@ impl Connection {
             })?;
         let (alive, driver_ended) = watch::channel(());
         let driver = tokio::spawn(async move {
-            // Calls return the error themselves.
+            // The error is ignored here, because the calls on the connection return it.
             let _ = connection.await;
             drop(alive);
         });

@@ -21,7 +21,7 @@ use super::{
     connection::{Connection, Http, Pings, is_local},
 };
 
-/// The limit of Talos' own client.
+/// The maximum size of a message, as in Talos' own client.
 const MAX_MESSAGE_BYTES: usize = 32 << 20;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -74,7 +74,8 @@ impl Client {
             .split_once('/')
             .map_or((address, None), |(endpoint, node)| (endpoint, Some(node)));
         let (host, port) = split_port(endpoint);
-        // No node has an invalid address, so that calls fail instead of reaching the wrong one.
+        // An address that is not a valid header becomes one that no node has. Calls then fail,
+        // instead of reaching the wrong node.
         let header = |node| {
             HeaderValue::from_str(node).unwrap_or_else(|_| HeaderValue::from_static("invalid"))
         };

@@ -22,7 +22,7 @@ const RECOVER: &str = "EtcdRecover";
 /// How long a node may take to start a stream, or to send or accept the next part.
 const PART_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// How long an upload may take. Those who upload usually have an earlier deadline.
+/// How long an upload may take. Callers usually have an earlier deadline.
 const UPLOAD_TIMEOUT: Duration = Duration::from_hours(2);
 
 /// A snapshot that a node is sending. The node stops when this is dropped.
@@ -47,7 +47,7 @@ impl Client {
         let client = self.for_silent_calls(PART_TIMEOUT);
         let parts = client
             .machine(SNAPSHOT, Retry::No, |mut api| async move {
-                // Without a timeout, which would be for the whole stream.
+                // The request has no timeout, because it would apply to the whole stream.
                 Ok(api
                     .etcd_snapshot(Request::new(wire::EtcdSnapshotRequest {}))
                     .await?

@@ -73,7 +73,8 @@ fn is_in_first_slot(key: &ConfigValue) -> bool {
         .is_none_or(|slot| slot.is_equivalent(&0_i64.into()))
 }
 
-/// The options of a TPM and the address of a KMS can change: the slot's token has what opens it.
+/// Returns whether both keys open the same slot. The options of a TPM and the address of a KMS may
+/// differ, because the slot's token has what opens it.
 fn is_same_key(one: &ConfigValue, other: &ConfigValue) -> bool {
     let source = |key: &ConfigValue| KEY_SOURCES.map(|field| key.at(&[field]).is_some());
     let is_salted = |key: &ConfigValue| key.at(&["lockToState"])?.as_bool().filter(|it| *it);

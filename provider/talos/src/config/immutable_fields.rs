@@ -183,7 +183,7 @@ fn list<'v>(value: &'v ConfigValue, path: &[&str]) -> &'v [ConfigValue] {
         .unwrap_or_default()
 }
 
-/// Some CNIs replace kube-proxy.
+/// Returns whether a patch may remove this image. Only that of kube-proxy, which some CNIs replace.
 fn is_removable(path: &[&str], kind: Kind) -> bool {
     path.contains(&"proxy") || kind == Some("KubeProxyConfig")
 }

@@ -142,8 +142,8 @@ pub(super) fn for_control_plane(context: &Context<'_>) -> Vec<ConfigValue> {
     ]
 }
 
-/// Returns the audiences of tokens for the API server. Tokens of a previous issuer have its URL by
-/// default.
+/// Returns the audiences of tokens for the API server. They include the previous issuer, because
+/// its tokens have the issuer's URL as their default audience.
 fn audiences(cluster: &super::ClusterInput) -> ConfigValue {
     let previous = cluster
         .previous_service_account_issuer

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::{Error, KubernetesClient, Node};
 
-/// After this time without an event, all that the server has sent are read.
+/// After this time without an event, the watch counts as having read all that the server has sent.
 const QUIET_TIME: Duration = Duration::from_millis(10);
 
 /// All Node objects, and the stream of their changes.

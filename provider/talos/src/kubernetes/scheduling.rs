@@ -21,7 +21,7 @@ pub struct Requirement {
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Toleration {
-    /// `None` matches all, also in the other fields.
+    /// The key of the taint. `None` matches any value, here and in the other fields.
     key: Option<String>,
     value: Option<String>,
     effect: Option<String>,

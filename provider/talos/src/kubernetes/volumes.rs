@@ -47,7 +47,8 @@ impl ClaimedVolume {
         })
     }
 
-    /// Returns an entry for each of these pods that uses it, or one for any pod if none does.
+    /// Returns the usable nodes for each of these pods that uses the volume, or for an arbitrary
+    /// pod if none does.
     pub(super) fn nodes(
         &self,
         pods: &[WorkloadPod],

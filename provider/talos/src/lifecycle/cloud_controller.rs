@@ -47,10 +47,12 @@ impl Operation<'_> {
         .await
     }
 
-    /// Lets the controller initialize a node that has registered without it. The controller skips
-    /// nodes without its taint. If it does not remove the taint in time, this does.
+    /// Lets the controller initialize a node that has registered without it.
+    ///
+    /// The controller skips nodes without its taint, so this adds the taint. It also removes the
+    /// taint again if the controller does not in time.
     pub async fn initialize_node(&self, name: &str) -> Result<(), Error> {
-        /// How long the removal may take after the deadline.
+        /// How long removing the taint may take after the deadline.
         const CLEAN_UP: Duration = Duration::from_secs(30);
         let taint = [format!("{UNINITIALIZED_TAINT}=true:NoSchedule")];
         self.replace_taints(name, &[], &taint).await?;

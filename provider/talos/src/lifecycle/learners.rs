@@ -91,9 +91,9 @@ pub async fn is_stranded_learner(node: &Client) -> bool {
 }
 
 impl SeenLearners {
-    /// Returns whether Talos will never promote a learner whose etcd has run for `uptime`. That
-    /// starts at zero when etcd restarts, so the time for which this wait has seen the learner
-    /// counts too.
+    /// Returns whether Talos will never promote a learner whose etcd has run for `uptime`. The
+    /// uptime starts at zero when etcd restarts, so the time for which this wait has seen the
+    /// learner counts too.
     fn is_stranded(&mut self, address: &str, uptime: Duration, now: Instant) -> bool {
         let since = *self.0.entry(address.to_owned()).or_insert(now);
         uptime.max(now.duration_since(since)) >= PROMOTION_TIMEOUT

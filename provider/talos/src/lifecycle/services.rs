@@ -14,11 +14,11 @@ use super::{
 use crate::client::{Client, Error, MachineStatus, Service, Stage};
 use crate::kubernetes::PodStatus;
 
-/// Includes the time to pull a new image.
+/// How long the kubelet may take to become healthy, including the pull of a new image.
 const KUBELET_TIMEOUT: Duration = Duration::from_mins(7);
 
 /// How long Talos may take to notice that a new machine config changes the settings of the kubelet.
-/// If they stay the same, nothing says so.
+/// Nothing reports that they stay the same, so the wait always takes this long.
 const NOTICE_TIME: Duration = Duration::from_secs(2);
 
 impl Operation<'_> {

@@ -128,7 +128,7 @@ impl Operation<'_> {
 }
 
 /// Returns whether a pod has crashed after the API server had enough time to start. `ready_since`
-/// is when that became ready.
+/// is when the API server became ready.
 fn has_crashed_despite_api_server(status: &PodStatus, ready_since: Option<&Time>) -> bool {
     let (Some(crashed), Some(ready_since)) = (&status.crashed_at, ready_since) else {
         return false;

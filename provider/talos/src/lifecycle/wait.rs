@@ -13,8 +13,8 @@ use crate::client::{self, Client, ErrorKind};
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(250);
 const LONGEST_INTERVAL: Duration = Duration::from_secs(3);
 
-/// The interval is the time that has passed, divided by this. A wait then ends at most about 5 %
-/// later than it could, which adds up: a rolling update waits for every node.
+/// The polling interval is the time that has passed, divided by this. A wait then ends at most
+/// about 5 % later than it could. That matters, because a rolling update waits for every node.
 const INTERVAL_DIVISOR: u32 = 20;
 
 /// A status that was reported within this time is not reported again.

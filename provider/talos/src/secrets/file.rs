@@ -9,7 +9,8 @@ use crate::pki::{self, CertificateAndKey};
 use crate::version::TalosVersion;
 use crate::yaml::{self, Node};
 
-/// Larger than any file, so that no copy of a secret is left in memory when the text grows.
+/// The buffer's size. It is larger than any file, because a buffer that grows would leave a copy of
+/// the secrets in memory.
 const CAPACITY: usize = 32 * 1024;
 
 /// Our addition to the format, which `talosctl` ignores.

@@ -103,7 +103,8 @@ fn is_managed(rule: &LifecycleRule) -> bool {
         .is_some_and(|id| [CLEAN_UP, ARCHIVE, EXPIRE].contains(&id))
 }
 
-/// S3 returns an empty filter and a disabled option in several forms.
+/// Compares two rules. S3 returns an empty filter and a disabled option in several forms, which
+/// count as the same.
 fn is_same(actual: &LifecycleRule, desired: &LifecycleRule) -> bool {
     let normalized = |rule: &LifecycleRule| {
         let mut rule = rule.clone();

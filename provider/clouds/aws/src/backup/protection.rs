@@ -1,4 +1,4 @@
-//! The settings that protect the objects of a bucket. A replica has the same.
+//! The settings that protect the objects of a bucket. A replica must have the same settings.
 
 use clouds::{Lock, Result};
 

@@ -24,7 +24,8 @@ pub(crate) struct SecuritySettings {
     pub(crate) public_access_blocked: bool,
     pub(crate) tls_only: bool,
     owner_enforced: bool,
-    /// Roles of the account need no grant in the bucket's policy.
+    /// Whether the bucket's policy grants access. That is drift, because roles of the account need
+    /// no grant there.
     has_grants: bool,
 }
 

@@ -48,7 +48,7 @@ pub(super) struct Objects<'a> {
     spec: &'a ClusterSpec,
     cluster: &'a ClusterState,
     machines: Vec<Machine>,
-    /// Those of [`nodes_to_api`].
+    /// The security groups of [`nodes_to_api`].
     address_groups: Vec<SecurityGroup>,
 }
 

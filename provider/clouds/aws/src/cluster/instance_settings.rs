@@ -12,7 +12,8 @@ use crate::client::Aws;
 use crate::failure::ignore_not_found;
 use crate::inventory::CACHED;
 
-/// With other options, pods could read the user data, which has the keys of the cluster.
+/// Returns whether an instance has the provider's metadata options. With others, pods could read
+/// the user data, which has the keys of the cluster.
 fn has_metadata_options(instance: &Instance) -> bool {
     instance.metadata_options().is_some_and(|options| {
         options.http_tokens == Some(HttpTokensState::Required)

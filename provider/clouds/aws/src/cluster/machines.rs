@@ -80,7 +80,8 @@ pub(crate) async fn restore(aws: &Aws, anchor_id: &str, machine: &Machine) -> Re
     tags::set_ec2_tags(aws, ids, &lost)
         .await
         .map_err(|error| match error {
-            // The documented policy denies it, so that the role cannot take over other instances.
+            // The documented IAM policy denies setting the environment tag, so that the role cannot
+            // take over other instances.
             Error::Denied {
                 operation, object, ..
             } if lost.contains_key(tags::ENVIRONMENT) => Error::Failed {

@@ -59,7 +59,7 @@ pub(crate) async fn sync(
     }
     let mut rules: Vec<Vec<ExistingRule>> = groups.iter().map(security_group::rules).collect();
     if others == Others::Revoke {
-        // Their nodes no longer exist. This makes room for new rules.
+        // Revoke the rules of nodes that no longer exist first, which makes room for new rules.
         for (group, rules) in groups.iter().zip(&mut rules) {
             let unwanted: Vec<&ExistingRule> = rules
                 .iter()
@@ -100,7 +100,8 @@ pub(crate) async fn sync(
                 naming::cluster_name(&anchor.scope, &anchor.name),
                 index + 1
             );
-            // With the anchor's tag for them, the cluster's controllers could change the group.
+            // Leave out the cluster's Kubernetes tag. With it, the cluster's controllers could
+            // change this security group.
             let mut user_tags = tags::user_tags(&anchor.tags);
             user_tags.remove(&tags::kubernetes_cluster(&anchor.scope, &anchor.name));
             let tags = tags::of_cluster(&anchor.scope, &anchor.name, &display, &user_tags);

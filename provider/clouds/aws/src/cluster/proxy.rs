@@ -20,7 +20,8 @@ pub(crate) async fn set_addresses(
     if machines.iter().all(|machine| machine.public_ip.is_some()) {
         return Ok(());
     }
-    // Neither the topology of a region nor the kind of a load balancer changes.
+    // Cached anchors are enough: neither the topology of a region nor the kind of a load balancer
+    // changes.
     let (regions, cluster) = tokio::try_join!(
         anchors::regions(aws, CACHED),
         anchors::find(aws, ResourceKind::Cluster, anchor_id, CACHED)

@@ -226,7 +226,8 @@ pub(crate) async fn of_rules(aws: &Aws) -> Result<Option<usize>> {
 
 /// Returns the account's value of a quota.
 async fn value(aws: &Aws, service: &str, code: &str, name: &str) -> Result<Option<u32>> {
-    // The default endpoint would report on another EC2 than a custom one.
+    // With a custom endpoint only for EC2, Service Quotas would report the quotas of the real EC2
+    // instead.
     if aws.settings().endpoint("ec2").is_some()
         && aws.settings().endpoint("servicequotas").is_none()
     {

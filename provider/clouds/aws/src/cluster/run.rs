@@ -200,8 +200,8 @@ impl<'a> Request<'a> {
                 .name(name)
                 .build()
         });
-        // The node is then named after its instance ID. Talos omits the domain, without which the
-        // cloud controller manager finds no other name.
+        // The node is named after its instance ID. The cloud controller manager would not find it
+        // by the default hostname, because Talos omits the domain.
         let hostname = profile.as_ref().map(|_| {
             let options =
                 PrivateDnsNameOptionsRequest::builder().hostname_type(HostnameType::ResourceName);

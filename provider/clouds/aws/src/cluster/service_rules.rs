@@ -22,7 +22,8 @@ const CONTROLLER_TAG: &str = "elbv2.k8s.aws/cluster";
 const NODE_PORTS: RangeInclusive<i32> = 30000..=32767;
 const KUBE_PROXY_HEALTH_PORT: i32 = 10256;
 
-/// Anyone can write a description, so it counts only for the traffic that a Service needs.
+/// Returns whether a rule allows only the traffic that a Service needs. Its description alone
+/// proves nothing, because anyone can write one.
 pub(super) fn is_for_node_ports(existing: &ExistingRule) -> bool {
     let is_needed = match (existing.rule.protocol.as_str(), existing.rule.ports) {
         // ICMP's "fragmentation needed".

@@ -116,7 +116,8 @@ pub(crate) async fn apply(
             .as_ref()
             .is_some_and(|existing| existing.identity(role).is_managed)
     };
-    // The tag keeps the name of a managed profile until that is deleted.
+    // The tag keeps the name of a managed profile until that profile is deleted, so that a later
+    // run still finds it.
     let (replaced, others): (Vec<_>, Vec<_>) = PROFILE_TAGS
         .into_iter()
         .partition(|(role, _)| was_managed(*role) && !desired.identity(*role).is_managed);

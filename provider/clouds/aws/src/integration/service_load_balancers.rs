@@ -16,8 +16,10 @@ use crate::{load_balancer, security_group, tags};
 /// Maximum number of objects in `DescribeTags` of Elastic Load Balancing.
 const TAG_BATCH: usize = 20;
 
-/// Returns whether a controller of the cluster has created an object. Those of the provider have
-/// the cluster's tag if it is one of the user's.
+/// Returns whether a controller of the cluster has created an object.
+///
+/// The cluster's tag alone is not enough: the provider's own objects have it too if it is among the
+/// user's tags.
 fn is_of_controller<'t>(
     tags: impl Iterator<Item = (Option<&'t str>, Option<&'t str>)>,
     cluster_tag: &str,
@@ -27,7 +29,7 @@ fn is_of_controller<'t>(
         && !tags.contains_key(&Some(tags::ENVIRONMENT))
 }
 
-/// Deletes them as far as possible. Returns `true` once all are gone.
+/// Deletes the load balancers of Services as far as possible. Returns `true` once all are gone.
 pub(super) async fn delete(aws: &Aws, anchor: &AnchorResource, cluster_tag: &str) -> Result<bool> {
     let Some(nodes) = security_group::by_id(aws, &anchor.id, FRESH).await? else {
         return Ok(true);

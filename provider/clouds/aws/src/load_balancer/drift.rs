@@ -12,7 +12,8 @@ use crate::client::Aws;
 use crate::failure::ignore_not_found;
 use crate::inventory::CACHED;
 
-/// Without it, the address in a zone that has no healthy target refuses connections.
+/// Cross-zone load balancing. Without it, the address in a zone that has no healthy target refuses
+/// connections.
 pub(super) const CROSS_ZONE: (&str, &str) = ("load_balancing.cross_zone.enabled", "true");
 
 async fn crosses_zones(aws: &Aws, arn: &str) -> Result<bool> {
@@ -35,7 +36,8 @@ async fn crosses_zones(aws: &Aws, arn: &str) -> Result<bool> {
     }))
 }
 
-/// `target_groups` has the ARNs of those that exist.
+/// Returns the out-of-band changes to a load balancer. `target_groups` has the ARNs of the target
+/// groups that exist.
 pub(crate) async fn drift(
     aws: &Aws,
     balancer: &LoadBalancer,

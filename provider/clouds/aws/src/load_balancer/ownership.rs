@@ -80,7 +80,7 @@ pub(crate) async fn tags_in(aws: &Aws, vpc: &str) -> Result<Arc<BTreeMap<String,
     shared.get(CACHED, read).await
 }
 
-/// What has the name of a load balancer or target group.
+/// The result of looking up a load balancer or target group by its name.
 pub(super) enum Named<T> {
     Nothing,
     Own(T),

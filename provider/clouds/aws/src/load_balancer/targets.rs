@@ -97,7 +97,8 @@ async fn registered_in(aws: &Aws, group: &str) -> Result<BTreeMap<String, Target
         .collect())
 }
 
-/// Without `own`, the caller owns all targets that no Auto Scaling group has launched.
+/// Sets the targets of one group. Without `own`, the caller owns all targets that no Auto Scaling
+/// group has launched.
 async fn set_group_targets(
     aws: &Aws,
     group: &str,
@@ -183,8 +184,8 @@ async fn set_group_targets(
             _ => {}
         }
     }
-    // Includes targets that an earlier attempt deregistered. The caller may terminate all of them
-    // next.
+    // Also wait for targets that an earlier attempt has deregistered, because the caller may
+    // terminate all of them next.
     let deregistered: BTreeSet<&str> = health
         .iter()
         .copied()

@@ -48,7 +48,7 @@ pub(crate) async fn ensure(
     if !is_managed(anchor) {
         return Ok(());
     }
-    // First, because reads compare the gateways with this tag.
+    // Update the tag first, because reads compare the gateways with it.
     if has_single_gateway(&anchor.tags) != spec.single_nat_gateway {
         let tag = Tags::from([(tags::NAT_GATEWAYS.to_owned(), "1".to_owned())]);
         let (set, removed): (Tags, &[&str]) = if spec.single_nat_gateway {
@@ -80,7 +80,7 @@ pub(crate) async fn ensure(
         s3_endpoint::ensure(aws, spec, anchor, &ids),
     )
     .await?;
-    // Before the routes change, so that nodes stay connected.
+    // Allow the new addresses before the routes change, so that nodes stay connected.
     let addresses = nat::public_addresses(&gateways);
     cluster::allow_nat_gateways(aws, anchor, &addresses, Others::Keep).await?;
     try_join_all(subnets.nodes.iter().zip(&tables).map(|(subnet, table)| {
@@ -107,7 +107,7 @@ pub(crate) async fn ensure(
         )
         .await?;
     }
-    // Other customers get the released addresses.
+    // Revoke the released addresses, because other customers of AWS get them.
     cluster::allow_nat_gateways(aws, anchor, &addresses, Others::Revoke).await
 }
 

@@ -16,14 +16,14 @@ use crate::client::Aws;
 use crate::naming;
 use crate::tags::Tags;
 
-/// That of a load balancer, which the other records of the name can be an alias of.
+/// The TTL of a load balancer's records. Other records with this name can be aliases of one.
 const TTL_SECONDS: i64 = 60;
 
 fn set_identifier(record: &ExternalRecord) -> String {
     format!("inferadb {}", record.owner)
 }
 
-/// A caller reference has at most 64 characters.
+/// Returns a hash of the record's owner, because a caller reference has at most 64 characters.
 fn health_check_owner(record: &ExternalRecord) -> String {
     naming::digest(&[record.owner.as_str()], 24)
 }

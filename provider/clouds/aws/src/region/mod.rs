@@ -219,7 +219,7 @@ pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId) -> R
                     message: cause,
                 });
             }
-            // The user can remove them while the provider waits.
+            // Log the cause, so that the user can remove these objects while the provider waits.
             if logged_cause.as_ref() != Some(&cause) {
                 tracing::warn!(network = id, cause, "the network cannot be deleted yet");
                 logged_cause = Some(cause);

@@ -283,7 +283,7 @@ async fn associate_subnet(aws: &Aws, table: &str, subnet: &str) -> Result<()> {
                 return Ok(());
             }
             disassociate(aws, other, id).await?;
-            // Without a pause, because the subnet now uses the main route table, which has no
+            // Retry without a pause. Meanwhile, the subnet uses the main route table, which has no
             // default route.
             if !std::mem::replace(&mut has_disassociated, true) {
                 continue;
@@ -394,7 +394,8 @@ pub(crate) async fn delete_table(aws: &Aws, table: &RouteTable) -> Result<bool> 
     if is_gone(deleted)? {
         return Ok(true);
     }
-    // An unmanaged subnet uses it. Ours are deleted, so the association can go.
+    // An unmanaged subnet uses the table. The provider's own subnets are deleted, so the
+    // association can go.
     for association in table
         .associations()
         .iter()

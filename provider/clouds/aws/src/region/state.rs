@@ -44,7 +44,8 @@ pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Optio
             .await?,
         );
     }
-    // Not as drift, because only the state knows which tags of the anchor are the user's.
+    // A tag that a part has lost is removed from the region's tags, and not reported as drift. Only
+    // the state knows which tags of the anchor are the user's.
     let ids = object_ids(aws, anchor, &state).await?;
     for lost in Box::pin(user_tags::lost(aws, vpc, &ids, &state.tags))
         .await?

@@ -42,7 +42,7 @@ pub(crate) async fn apply(
 ) -> Result<TokenIssuer> {
     let bucket_url = bucket_url(aws, &cluster.anchor_id);
     let url = spec.url.clone().unwrap_or_else(|| bucket_url.clone());
-    // S3 also needs us-east-1 to configure a bucket.
+    // Like IAM, S3 needs us-east-1 to configure a bucket, so the issuer stays as it is.
     if aws.settings().skip_global_services {
         let provider_id = Some(oidc_provider::arn(aws.identity().await?, &url));
         return Ok(TokenIssuer { url, provider_id });
@@ -56,7 +56,8 @@ pub(crate) async fn apply(
     if url == bucket_url {
         let name = naming::token_issuer_bucket(&cluster.anchor_id);
         let ensured = public_bucket::ensure(aws, cluster, &name, &all, &spec.tags).await;
-        // It may have been deleted out of band, and a stranger may have taken its name.
+        // The bucket may have been deleted out of band, and a stranger may have taken its name. IAM
+        // must then stop trusting it.
         if ensured.is_err() && bucket::tags(aws, aws.region(), &name).await?.is_none() {
             oidc_provider::delete(aws, cluster, &url).await?;
         }
@@ -120,7 +121,7 @@ pub(crate) async fn drift(
         let name = naming::token_issuer_bucket(&anchor.id);
         let shared = aws.clone();
         let list = || async move { bucket::names(&shared, shared.region()).await };
-        // The list can lack a new bucket.
+        // The list can lack a new bucket, so a miss is confirmed by reading its tags.
         if !aws
             .caches()
             .buckets
@@ -164,7 +165,7 @@ pub(crate) async fn delete(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
     {
         return Ok(());
     }
-    // Whatever URL the tag has.
+    // Delete the OIDC provider for the bucket's URL, even if the tag has another URL.
     if let Some(foreign) =
         oidc_provider::delete(aws, &cluster, &bucket_url(aws, &anchor.id)).await?
     {

@@ -28,8 +28,8 @@ pub(crate) fn arn(identity: &Identity, url: &str) -> String {
 struct Existing {
     tags: Tags,
     audiences: Vec<String>,
-    /// IAM falls back to the thumbprints if it does not trust the certificate of the issuer, so a
-    /// foreign one lets its owner stand in for the issuer.
+    /// Whether it has no foreign thumbprint. IAM falls back to the thumbprints if it does not trust
+    /// the issuer's certificate, so a foreign one would let its owner impersonate the issuer.
     has_only_own_thumbprint: bool,
 }
 
@@ -38,7 +38,8 @@ impl Existing {
         self.audiences.iter().any(|audience| audience == AUDIENCE)
     }
 
-    /// With one of these, IAM accepts tokens that pods have given to other services.
+    /// Returns the other audiences. With one of these, IAM accepts tokens that pods have given to
+    /// other services.
     fn foreign_audiences(&self) -> impl Iterator<Item = &String> {
         self.audiences
             .iter()

@@ -18,7 +18,7 @@ use crate::tags::{self, Tags};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Writes {
     Denied,
-    /// IAM decides.
+    /// The policy does not deny writes, so IAM permissions decide.
     Possible,
 }
 
@@ -27,7 +27,7 @@ struct Settings {
     has_access_block: bool,
     /// Whether it has the policy that denies writes.
     has_policy: bool,
-    /// An ACL can let another account write, whatever the policy says.
+    /// Whether ACLs are disabled. An ACL could let another account write, whatever the policy says.
     disables_acls: bool,
 }
 
@@ -155,7 +155,7 @@ pub(super) async fn ensure(
     user: &Tags,
 ) -> Result<bool> {
     let existing = bucket::ensure(aws, aws.region(), name, all).await.map_err(|error| match error {
-        // The user cannot choose the name.
+        // The usual advice to choose another name does not apply, because the user cannot.
         Error::NotOwned { object, .. } => Error::NotOwned {
             object,
             message: "another account or region has the name of the OIDC issuer's bucket, so IAM must \

@@ -86,7 +86,7 @@ impl Api {
         let response = self.0.sender.send(repeat, &request).await;
         let response =
             response.map_err(|message| Failure::without_response(operation, &object, message))?;
-        // Callers that need a body notice that it is missing.
+        // A body that is not JSON becomes null. Callers that need one then report it as missing.
         let mut json: Json = serde_json::from_slice(response.body()).unwrap_or_default();
         if response.status().is_success() {
             remove_nulls(&mut json);

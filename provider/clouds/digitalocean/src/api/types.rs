@@ -74,7 +74,7 @@ pub(crate) struct Account {
     pub(crate) email: Option<String>,
     pub(crate) team: Option<Team>,
     pub(crate) droplet_limit: Option<u64>,
-    /// Only digitalocean/godo describes it.
+    /// The limit of volumes. It is not in the OpenAPI description, only in digitalocean/godo.
     pub(crate) volume_limit: Option<u64>,
 }
 

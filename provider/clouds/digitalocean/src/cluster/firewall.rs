@@ -16,7 +16,8 @@ use crate::load_balancer::Balancer;
 use crate::{naming, tags};
 
 const PROTOCOLS: [&str; 3] = ["tcp", "udp", "icmp"];
-/// The API returns `0` for it, but refuses that in requests (digitalocean/api-v2#171).
+/// The value for all ports. The API returns `0` instead, but refuses that in requests
+/// (digitalocean/api-v2#171).
 const ALL_PORTS: &str = "all";
 const FULL_RANGE: &str = "1-65535";
 const TALOS_API_PORT: &str = "50000";

@@ -1,5 +1,5 @@
-//! Objects of others that open the nodes' firewall: Droplets with its tag, and further firewalls
-//! that select nodes. An apply only takes away what connects them with the cluster.
+//! Foreign objects that open the nodes' firewall: Droplets with its tag, and further firewalls that
+//! select nodes. An apply removes only what connects them with the cluster.
 
 use clouds::Result;
 use http::Method;
@@ -15,14 +15,15 @@ use crate::{naming, tags};
 pub(super) struct ForeignAccess {
     tag: String,
     droplets: Vec<Droplet>,
-    /// With only those tags and IDs that select nodes.
+    /// The foreign firewalls, each with only those tags and IDs that select nodes.
     firewalls: Vec<Firewall>,
 }
 
 impl ForeignAccess {
     pub(super) async fn read(cloud: &DigitalOcean, cluster_id: &str) -> Result<Self> {
         let tag = naming::tag(cluster_id);
-        // Before the nodes, so that one that is being created does not look foreign.
+        // List the Droplets before the nodes, so that a node that is being created does not look
+        // foreign.
         let mut droplets = cloud
             .api
             .filter(CACHED, |droplet: &Droplet| {
@@ -42,7 +43,8 @@ impl ForeignAccess {
             .await?;
         for firewall in &mut firewalls {
             firewall.droplet_ids.retain(is_node);
-            // A tag of the user also selects other Droplets, which would lose their firewall.
+            // Only the provider's tags count. One of the user's can also select other Droplets,
+            // which would lose their firewall if it were removed.
             firewall.tags.retain(|tag| {
                 tag.starts_with(&naming::tag("")) && nodes.iter().any(|node| node.has_tag(tag))
             });

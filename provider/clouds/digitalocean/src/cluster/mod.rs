@@ -137,7 +137,7 @@ impl ClusterApi for DigitalOcean {
         // First, so that no Droplet runs without its firewall.
         machines::delete_all(self, &anchor).await?;
         if let Some(own) = firewall::find(&self.api, anchor_id, FRESH).await? {
-            // A request of a killed apply can have created it a second time.
+            // A request of a killed apply can have created the firewall a second time.
             let is_own = |other: &Firewall| {
                 other.id == own.id
                     || (other.name == name

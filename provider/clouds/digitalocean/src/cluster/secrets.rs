@@ -42,7 +42,7 @@ impl ClusterSecretsApi for DigitalOcean {
         bucket.delete(&[key]).await
     }
 
-    /// The API never returns user data.
+    /// No one can view user data, because the API never returns it.
     async fn viewers_of_user_data(&self) -> Result<Option<Vec<String>>> {
         Ok(None)
     }

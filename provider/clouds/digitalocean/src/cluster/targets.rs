@@ -63,7 +63,8 @@ pub(super) async fn set(
         let running = staying.iter().filter(|droplet| droplet.status == "active");
         let first_healthy = running
             .map(|droplet| healthy_at.get(&droplet.id).copied())
-            // The previous apply can have added it just before it ended or was killed.
+            // The previous apply can have added a target just before it ended or was killed, so
+            // older targets count from the start of this process.
             .map(|time| time.unwrap_or(cloud.connected_at + TIME_TO_HEALTHY))
             .min();
         let removes_running = leaving.iter().any(|droplet| droplet.status == "active");

@@ -74,7 +74,8 @@ pub(super) async fn create(
     wait_until_active(cloud, spec, &droplet).await
 }
 
-/// The API accepts a creation before it tries it. If it fails, the Droplet disappears.
+/// Waits until a new Droplet runs. The API accepts a creation before it tries it, and the Droplet
+/// disappears if that fails.
 async fn wait_until_active(
     cloud: &DigitalOcean,
     spec: &MachineSpec,
@@ -120,8 +121,8 @@ fn failed(spec: &MachineSpec, message: &str) -> Error {
     }
 }
 
-/// Returns the Droplet from a request of a killed apply that no list has shown yet, if it fits.
-/// Deletes the records of this node that have no Droplet.
+/// Returns the Droplet that a killed apply has requested for this node, if no list has shown it yet
+/// and it fits the spec. Deletes the node's launch records that have no Droplet.
 async fn resume(
     cloud: &DigitalOcean,
     cluster: &ClusterRef,

@@ -29,7 +29,8 @@ pub(crate) async fn of_cluster(
     id: &str,
     max_age: Duration,
 ) -> Result<Vec<Droplet>> {
-    // In this order, because a launch is recorded before its Droplet exists.
+    // List the Droplets before the launches. A launch is recorded before its Droplet exists, so
+    // every listed Droplet then has its record.
     let all = cloud.api.list::<Droplet>(max_age).await?;
     let launches = launches::of_cluster(cloud, id, max_age).await?;
     let is_own = |droplet: &&Droplet| {

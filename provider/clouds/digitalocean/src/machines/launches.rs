@@ -1,9 +1,9 @@
 //! The provider's record of the Droplets that it has created.
 //!
 //! Whoever can tag or rename a Droplet could make it look like a node, and have an apply delete it.
-//! So only the bucket of the region decides. Before a Droplet is created, it gets the copy of its
-//! user data, `user-data/CLUSTER_ID/NODE/DROPLET`. Afterwards, it gets an empty object with the
-//! same key and the suffix `.ID`.
+//! So only the bucket of the region decides. Before a Droplet is created, the bucket gets the copy
+//! of its user data, `user-data/CLUSTER_ID/NODE/DROPLET`. Afterwards, the bucket gets an empty
+//! object with the same key and the suffix `.ID`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -143,14 +143,15 @@ pub(super) async fn of_droplet(cloud: &DigitalOcean, droplet: &Droplet) -> Resul
         .find(|launch| launch.has_created(droplet)))
 }
 
-/// Records the IDs that a killed apply could not.
+/// Records the IDs of Droplets that a killed apply has created but not recorded.
 pub(crate) async fn confirm_all(
     cloud: &DigitalOcean,
     cluster_id: &str,
     nodes: &[Droplet],
 ) -> Result<()> {
     for launch in of_cluster(cloud, cluster_id, CACHED).await? {
-        // IDs grow, so a later Droplet with the same name is not taken for it.
+        // IDs grow, so the lowest one is the original. A later Droplet with the same name is not
+        // mistaken for it.
         let first = nodes
             .iter()
             .filter(|node| launch.has_created(node))

@@ -21,7 +21,7 @@ use crate::tags::{self, MachineTag};
 #[async_trait]
 impl MachineApi for DigitalOcean {
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
-        // The list of Droplets leaves them out.
+        // The list of Droplets leaves out those with GPUs, so their nodes would look lost.
         if name.starts_with("gpu-") {
             return Err(Error::Unsupported {
                 feature: format!("size `{name}`"),

@@ -32,7 +32,7 @@ impl UserDataApi for DigitalOcean {
         launch.user_data(self).await
     }
 
-    /// The API never returns user data.
+    /// There is nothing to hide, because the API never returns user data.
     async fn hide_user_data(&self, _: &str) -> Result<()> {
         Ok(())
     }

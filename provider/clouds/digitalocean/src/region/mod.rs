@@ -128,7 +128,8 @@ impl RegionApi for DigitalOcean {
     }
 }
 
-/// A VPC has no subnets, so it counts as its own.
+/// Returns the state of the network. A VPC has no subnets, so the VPC itself counts as its only
+/// subnet.
 fn network_state(vpc: &Vpc) -> RegionState {
     RegionState {
         anchor_id: vpc.id.clone(),
@@ -175,7 +176,8 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
         ));
         return Ok(state);
     };
-    // It has the CA keys of all clusters, and the only record of their Droplets.
+    // Check who can use the bucket. It has the CA keys of all clusters, and the only record of
+    // their Droplets.
     let bucket = cloud.records.bucket(&vpc.id);
     state.drift.extend(bucket.access_drift().await?);
     if !bucket.lifecycle_rules().await?.is_empty() {

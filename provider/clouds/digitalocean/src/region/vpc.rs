@@ -13,7 +13,7 @@ use crate::api::{Api, FRESH};
 use crate::client::DigitalOcean;
 use crate::{anchors, naming};
 
-/// How long deleted members may still count.
+/// How long deleted Droplets and load balancers may still count as members of a VPC.
 const RELEASE_TIMEOUT: Duration = Duration::from_mins(3);
 
 pub(super) async fn ensure(
@@ -42,9 +42,11 @@ async fn find_or_create(api: &Api, name: &str, body: &Json) -> Result<Vpc> {
     }
 }
 
-/// The first VPC of a region becomes its default: it cannot be deleted, and gets all Droplets that
-/// name no VPC. So another one takes that role. It comes second, because the CIDR block that
-/// DigitalOcean chooses could overlap that of the region.
+/// Makes another VPC the default of the region.
+///
+/// The first VPC of a region becomes its default, which cannot be deleted and gets all Droplets
+/// that name no VPC. The other VPC is created second, because DigitalOcean chooses its CIDR block,
+/// which could otherwise overlap that of the region.
 pub(super) async fn give_up_default(api: &Api, vpc: &Vpc) -> Result<()> {
     if !vpc.default {
         return Ok(());
@@ -84,7 +86,8 @@ pub(super) async fn delete(api: &Api, vpc: &Vpc) -> Result<()> {
     let mut poll = Poll::new(RELEASE_TIMEOUT, Duration::from_secs(5));
     loop {
         match api.delete(vpc).await {
-            // Members and a missing scope have the same status.
+            // The API returns the same status for a VPC that still has members and for a token that
+            // lacks the scope.
             Err(failure) if matches!(failure.status, Some(403 | 409)) => {
                 if !poll.pause().await {
                     let message = format!(

@@ -60,7 +60,7 @@ impl Space {
             return Ok(());
         }
         let object = format!("bucket `{}`", self.name);
-        // A repeated request also finds the name taken.
+        // A name that is taken may still be the team's own, if the request was repeated.
         let is_taken = match self
             .request("spaces:CreateBucket", Method::PUT)
             .header("x-amz-acl", "private")

@@ -200,8 +200,8 @@ impl Upload for MultipartUpload {
 struct RangeDownload {
     bucket: Space,
     key: String,
-    /// Keeps the parts of two versions from being mixed. Not with `If-Match`, which Spaces can
-    /// misread (slatedb/slatedb#1818).
+    /// The version that is downloaded, so that the parts of two versions are not mixed. It is not
+    /// sent as `If-Match`, which Spaces can misread (slatedb/slatedb#1818).
     etag: String,
     size: u64,
     offset: u64,

@@ -124,7 +124,7 @@ impl Request<'_> {
     /// digitalocean/terraform-provider-digitalocean does.
     pub(crate) async fn send(&self) -> Result<Response<Bytes>, Failure> {
         let mut poll = Poll::new(Duration::from_mins(5), Duration::from_secs(5));
-        // Callers have seen the bucket in the list.
+        // `NoSuchBucket` is temporary here, because callers have seen the bucket in the list.
         let is_early = |code: &str| {
             code == "OperationAborted"
                 || (code == "NoSuchBucket"
@@ -171,7 +171,7 @@ impl Request<'_> {
             }
             let mut request = builder.body(self.body.clone())?;
             key.sign(&mut request, SystemTime::now())?;
-            // hyper leaves it out for an empty body.
+            // hyper leaves out `content-length` for an empty body.
             if [Method::PUT, Method::POST].contains(&self.method) {
                 request
                     .headers_mut()
@@ -226,7 +226,7 @@ impl Request<'_> {
     }
 
     fn refusal(&self, status: StatusCode, body: &str) -> Failure {
-        // The response to `HEAD` has no body, and that of a proxy no XML.
+        // The body may not parse: the response to `HEAD` has none, and that of a proxy is not XML.
         let error: ErrorResponse = self.parse(body).unwrap_or_default();
         let text = |text: Option<String>| {
             text.filter(|text| !text.is_empty())

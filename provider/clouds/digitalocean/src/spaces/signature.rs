@@ -14,7 +14,8 @@ use zeroize::Zeroizing;
 
 use crate::requests::Cause;
 
-/// The endpoint selects the region. `digitalocean/digitalocean` signs for this one everywhere.
+/// The region in signatures. The endpoint selects the real one, and `digitalocean/digitalocean`
+/// also signs for this one everywhere.
 const REGION: &str = "us-east-1";
 
 pub(crate) struct AccessKey {

@@ -18,7 +18,7 @@ use crate::compute::{Compute, Kind, Location, change, is_like, last_segment};
 use crate::failure::if_exists;
 
 const RANGES_PER_RULE: usize = 10;
-/// Leaves room for rules of the user that deny.
+/// Priority of the provider's first rule. It leaves room for the user's own rules that deny.
 const FIRST_PRIORITY: i32 = 1000;
 // Descriptions of the rules.
 const CLIENTS: &str = "allowed CIDR blocks";
@@ -67,13 +67,13 @@ fn allowed_by(rule: &SecurityPolicyRule) -> Vec<Ipv4Net> {
     )
 }
 
-/// Returns whether a rule of the provider no longer allows. It would count as one of the user, and
-/// hide the rule that replaces it.
+/// Returns whether one of the provider's rules was changed so that it allows no one. If it stayed,
+/// it would count as the user's rule, and hide the rule that replaces it.
 fn is_inverted(rule: &SecurityPolicyRule) -> bool {
     matches!(rule.description.as_deref(), Some(CLIENTS | NODES)) && allowed_by(rule).is_empty()
 }
 
-/// Returns the rules for nodes, or all others.
+/// Returns the rules for nodes if `purpose` is [`NODES`], and all other rules otherwise.
 fn rules<'p>(policy: &'p SecurityPolicy, purpose: &str) -> Vec<&'p SecurityPolicyRule> {
     policy
         .rules
@@ -199,7 +199,8 @@ impl Balancer<'_> {
         }
     }
 
-    /// The field of a backend service cannot be written: an insert ignores it.
+    /// Sets the policy of a backend service. That takes its own call, because an insert ignores the
+    /// field.
     async fn attach(&self, service: &str, policy: Option<String>) -> Result<()> {
         let call = "compute.backendServices.setSecurityPolicy";
         let body = SecurityPolicyReference::new().set_or_clear_security_policy(policy);

@@ -18,7 +18,7 @@ use crate::failure::{poll, while_stale};
 use crate::labels::LabelChange;
 
 pub(crate) struct BalancerSpec<'a> {
-    /// For each port.
+    /// The allowed CIDR blocks for each port.
     pub(crate) allowed_cidrs: [&'a [Ipv4Net]; 2],
     /// Further clients of the first port.
     pub(crate) nodes: &'a [Ipv4Addr],
@@ -30,7 +30,7 @@ pub(crate) struct BalancerSpec<'a> {
 pub(crate) struct BalancerState {
     pub(crate) id: String,
     pub(crate) address: String,
-    /// For each port.
+    /// The allowed CIDR blocks for each port.
     pub(crate) allowed_cidrs: [Vec<Ipv4Net>; 2],
     pub(crate) proxy_protocol: bool,
     pub(crate) drift: Vec<String>,
@@ -56,7 +56,7 @@ pub(crate) fn check_cidrs(
 }
 
 impl Balancer<'_> {
-    /// Returns its address.
+    /// Creates or updates the load balancer. Returns its address.
     pub(crate) async fn apply(&self, spec: &BalancerSpec<'_>) -> Result<String> {
         let zones = self.cloud.compute.zones().await?;
         let groups = try_join_all(zones.iter().map(|zone| self.apply_group(zone)));
@@ -71,7 +71,8 @@ impl Balancer<'_> {
         let apply = |index: usize, nodes| async move {
             let port = self.ports[index];
             Box::pin(self.apply_service(port, groups)).await?;
-            // Before the forwarding rule, so that the port is never open to everyone.
+            // The policy comes before the forwarding rule, so that the port is never open to
+            // everyone.
             if self.is_public() {
                 Box::pin(self.restrict(port, spec.allowed_cidrs[index], nodes)).await?;
             }
@@ -305,8 +306,8 @@ impl Balancer<'_> {
         Ok(labels)
     }
 
-    /// Compares the size of each instance group with the control plane in its zone. Their members
-    /// would cost a call for each zone.
+    /// Compares the size of each instance group with the number of control-plane nodes in its zone.
+    /// Listing the members would cost a call for each zone.
     pub(crate) async fn target_drift(&self, machines: &[Machine]) -> Result<Vec<String>> {
         let mut changes = Vec::new();
         for group in self

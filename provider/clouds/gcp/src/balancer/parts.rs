@@ -37,10 +37,11 @@ pub(crate) const INGRESS_PORTS: [Port; 2] = [
     },
 ];
 
-/// The default of 30 seconds would end watches and gRPC streams.
+/// How long a connection may be idle. The default of 30 seconds would end watches and gRPC streams.
 const IDLE_TIMEOUT_SECONDS: i32 = 3600;
 const DRAIN_SECONDS: i32 = 30;
-/// Only a weight: Google exceeds it when all backends have reached it.
+/// The capacity of a backend. It acts only as a weight: Google exceeds it when all backends have
+/// reached it.
 const CONNECTIONS_PER_INSTANCE: i32 = 10_000;
 
 impl Port {
@@ -89,7 +90,7 @@ pub(crate) async fn set_named_ports(
 pub(crate) struct Balancer<'a> {
     pub(super) cloud: &'a Gcp,
     pub(super) anchor: &'a Anchor,
-    /// Of its address and its instance groups.
+    /// The name of its address and of its instance groups.
     pub(super) name: String,
     pub(super) owner: String,
     pub(super) ports: [Port; 2],
@@ -186,7 +187,8 @@ impl<'a> Balancer<'a> {
             .set_subnetwork(subnet)
     }
 
-    /// Without a network, an empty group cannot be a backend.
+    /// Returns an instance group. It names the network, because an empty group without one cannot
+    /// be a backend.
     pub(super) fn group(&self) -> InstanceGroup {
         InstanceGroup::new()
             .set_name(&self.name)
@@ -207,8 +209,8 @@ impl<'a> Balancer<'a> {
             .set_unhealthy_threshold(2)
     }
 
-    /// Returns a backend service with the provider's settings and these groups. Only that of the
-    /// ingress keeps others, which are the groups of pools.
+    /// Returns a backend service with the provider's settings and these groups. A service of the
+    /// ingress also keeps its other groups, which belong to pools.
     pub(super) fn service(
         &self,
         port: Port,
@@ -232,7 +234,8 @@ impl<'a> Balancer<'a> {
             )
     }
 
-    /// Without its header, which can change.
+    /// Returns the proxy of a port, without the setting for the PROXY protocol header, which can
+    /// change.
     pub(super) fn proxy(&self, port: Port) -> TargetTcpProxy {
         let proxy = TargetTcpProxy::new()
             .set_name(self.name_of(port))

@@ -248,7 +248,7 @@ pub(crate) async fn services_of(
                 .map(|service| compute.path::<BackendService>(&at, service.name())),
         );
     }
-    // By port.
+    // This sorts the paths by port, because the lower port has fewer digits.
     paths.sort_by_key(String::len);
     Ok(paths)
 }

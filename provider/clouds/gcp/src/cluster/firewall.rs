@@ -34,7 +34,7 @@ fn tcp(ports: &[Port]) -> [Allowed; 1] {
         .set_ports(ports.iter().map(|port| port.target.to_string()))]
 }
 
-/// Also notices lists that the desired rule does not have.
+/// Compares two rules. Unlike `is_like` alone, it also notices lists that only the actual rule has.
 fn is_same(actual: &Firewall, desired: &Firewall) -> bool {
     let lengths = |rule: &Firewall| {
         [
@@ -80,7 +80,8 @@ impl Rules<'_> {
             .set_allowed([Allowed::new().set_ip_protocol("all")])
     }
 
-    /// Upgrades and resets must address a specific node.
+    /// Returns the rule that lets clients reach the Talos API of each node. Upgrades and resets
+    /// must address a specific node.
     fn clients(&self, cidrs: &[Ipv4Net]) -> Firewall {
         let ranges: BTreeSet<String> = cidrs.iter().map(Ipv4Net::to_string).collect();
         self.rule("clients")
@@ -98,7 +99,8 @@ impl Rules<'_> {
             .set_allowed([allowed])
     }
 
-    /// Returns the existing rules of that kind by the ports in their names, also without sources.
+    /// Returns the existing rules for the user's `firewall_rules`, by the ports in their names.
+    /// Includes rules without sources.
     async fn existing_extras(&self, max_age: Duration) -> Result<FirewallRules> {
         let start = self.rule("extra-");
         let parse = |rule: &Firewall| {

@@ -1,5 +1,5 @@
-//! Firewall rules of others that let traffic reach the nodes. An apply disables them, which their
-//! owners can undo after they have changed the targets.
+//! Foreign firewall rules that let traffic reach the nodes. An apply disables them. Their owners
+//! can enable them again after they have changed the rules' targets.
 
 use clouds::ResourceKind::Cluster;
 use clouds::{MachineRole, Result};

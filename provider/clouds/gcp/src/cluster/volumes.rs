@@ -36,7 +36,7 @@ pub(super) async fn delete(cloud: &Gcp, cluster_id: &str) -> Result<()> {
         .map(drop)
 }
 
-/// The driver writes the claim into the description.
+/// Returns the claim of a disk, which the driver writes into the description.
 fn claim(disk: &Disk) -> Option<String> {
     let description: Value = serde_json::from_str(disk.description.as_ref()?).ok()?;
     let field = |name: &str| description[format!("kubernetes.io/created-for/pvc/{name}")].as_str();

@@ -41,9 +41,9 @@ pub(crate) struct Compute {
     endpoint: String,
     credentials: Credentials,
     requests: Arc<Semaphore>,
-    /// Each reads the system's certificates, so it is built when it is first used.
+    /// The clients. Each reads the system's certificates, so it is built when it is first used.
     services: Cache<TypeId, Untyped>,
-    /// Every change clears them.
+    /// The cached lists. Every change clears them.
     pub(super) lists: Cache<(TypeId, Location), Arc<SharedRead<Untyped>>>,
     pub(super) zones: Arc<OnceCell<Vec<String>>>,
 }
@@ -186,7 +186,8 @@ impl Compute {
                 self.lists.lock().await.clear();
                 match ended {
                     Ok(Some(failure)) => Err(failure),
-                    // `send` has already retried what caused an error.
+                    // Return a failed request inside `Ok`, so that it is not retried here: `send`
+                    // has already retried it.
                     ended => Ok(ended.map(drop)),
                 }
             };
@@ -194,7 +195,8 @@ impl Compute {
         })
     }
 
-    /// Returns why an operation has failed, which it can although its status is `DONE`.
+    /// Waits for an operation, and returns why it has failed. The status `DONE` does not mean
+    /// success.
     async fn wait(&self, mut operation: Operation, name: &str) -> Result<Option<Failure>> {
         let id = &operation.name.clone().unwrap_or_default();
         // `hashicorp/google` waits this long for a security policy.

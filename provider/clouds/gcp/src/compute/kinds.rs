@@ -8,7 +8,7 @@ use super::calls::{Compute, Location, change, pages, read};
 
 #[async_trait]
 pub(crate) trait Kind: Clone + Send + Sync + 'static {
-    /// As in URLs.
+    /// The name of the collection in URLs.
     const COLLECTION: &str;
 
     fn name(&self) -> &str;

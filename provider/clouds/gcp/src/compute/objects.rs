@@ -54,7 +54,8 @@ pub(crate) fn is_like<T: Serialize>(actual: &T, desired: &T) -> bool {
     includes(&to_json(actual), &to_json(desired))
 }
 
-/// Goes through text, for which Google's crate has compiled the serializers already.
+/// Converts an object to JSON by way of text, for which Google's crate has already compiled the
+/// serializers.
 pub(crate) fn to_json(object: &impl Serialize) -> Value {
     serde_json::to_vec(object)
         .and_then(|text| serde_json::from_slice(&text))
@@ -62,7 +63,7 @@ pub(crate) fn to_json(object: &impl Serialize) -> Value {
 }
 
 impl Compute {
-    /// Returns how other objects refer to one.
+    /// Returns the path by which other objects refer to this one.
     pub(crate) fn path<K: Kind>(&self, at: &Location, name: &str) -> String {
         let location = match at {
             Location::Global => "global".to_owned(),
@@ -210,7 +211,7 @@ impl Compute {
     }
 }
 
-/// Not generic, so that it is compiled once.
+/// Reads a shared list. The function is not generic, so that it is compiled only once.
 async fn share(
     list: &SharedRead<Untyped>,
     max_age: Duration,

@@ -21,9 +21,10 @@ use crate::compute::{FRESH, Kind, change, last_segment, to_json, unsigned};
 use crate::failure::{IN_USE, if_exists, unless};
 use crate::machines::template::{GROUP, item, properties};
 
-/// Describes the nodes of an empty group (`cloudprovider/gce/templates.go` in
-/// kubernetes/autoscaler). It knows no Talos, and uses the distribution only to estimate reserved
-/// memory.
+/// Describes the nodes of an empty group for the autoscaler (`cloudprovider/gce/templates.go` in
+/// kubernetes/autoscaler).
+///
+/// The autoscaler does not know Talos, and uses the distribution only to estimate reserved memory.
 fn kube_env(template: &NodeTemplate, architecture: &str) -> String {
     let labels: Vec<String> = template
         .labels
@@ -49,7 +50,8 @@ fn kube_env(template: &NodeTemplate, architecture: &str) -> String {
     )
 }
 
-/// Templates cannot change, so the name ends in a hash of the content.
+/// Returns the template of a group. Templates cannot change, so the name ends in a hash of the
+/// content.
 async fn template(
     cloud: &Gcp,
     cluster: &Anchor,
@@ -83,11 +85,12 @@ async fn template(
         .get_or_insert_default()
         .items
         .extend(description);
-    // Groups refuse the action `DELETE`.
+    // Preempted instances are stopped, because groups refuse the action `DELETE`.
     let spot = Scheduling::new()
         .set_provisioning_model("SPOT")
         .set_preemptible(true)
-        // Without it, the shutdown begins with the notice, and leaves no time for a drain.
+        // Without this duration, the shutdown begins with the notice, and leaves no time for a
+        // drain.
         .set_preemption_notice_duration(Duration::new().set_seconds(120))
         .set_instance_termination_action("STOP");
     properties.scheduling = spec.spot.as_ref().map(|_| {
@@ -129,7 +132,8 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
         max: spec.size.max,
         autoscaled: spec.node_template.is_some(),
     };
-    // First, because reads and deletions look for groups only if the anchor has any.
+    // Record the group in the anchor first, because reads and deletions look for groups only if the
+    // anchor has any.
     cluster
         .update(cloud, &|anchor| {
             drop(anchor.record.groups.insert(name.clone(), limits.clone()));
@@ -247,7 +251,7 @@ pub(crate) async fn delete_except(
                 .delete::<InstanceTemplate>(&Global, template.name())
                 .await?;
         } else {
-            // Instances of a group can still have it.
+            // Instances of a group can still use the template, which then stays.
             unless(
                 IN_USE,
                 if_exists(InstanceTemplate::delete(&cloud.compute, &Global, template.name()).await),

@@ -129,8 +129,8 @@ impl GroupApi for Gcp {
         })
     }
 
-    /// Only notes it. The cluster autoscaler uses a group for as long as one of its flags matches
-    /// the name.
+    /// Only records in the anchor that the group is closed. The cluster autoscaler still uses a
+    /// group for as long as one of its flags matches the name.
     async fn close_group(&self, group: &Group) -> Result<()> {
         let close = |anchor: &mut Anchor| {
             anchor

@@ -42,7 +42,7 @@ pub(super) async fn managers(
         .collect())
 }
 
-/// Includes instances that the group has yet to create.
+/// Lists the members of a group, including instances that it has yet to create.
 pub(super) async fn members(cloud: &Gcp, zone: &str, name: &str) -> Result<Vec<ManagedInstance>> {
     let members = pages!(
         cloud.compute, "compute.instanceGroupManagers.list", name,
@@ -98,7 +98,7 @@ fn machine(node: &Node, is_settled: bool) -> GroupMachine {
     }
 }
 
-/// Also returns the IDs of all members, with those that are leaving.
+/// Returns the state of a group, and the IDs of all its members, including those that are leaving.
 async fn describe(
     cloud: &Gcp,
     cluster: &Anchor,
@@ -203,7 +203,8 @@ pub(super) async fn launch_failure(
     cloud: &Gcp,
     Group { id, zone, .. }: &Group,
 ) -> Result<Option<LaunchFailure>> {
-    // The list of errors also has those that are over, but only it tells attempts apart.
+    // The members show whether a launch is failing now. The list of errors also has past failures,
+    // but only that list distinguishes attempts.
     if members(cloud, zone, id).await?.iter().all(|member| {
         member
             .last_attempt

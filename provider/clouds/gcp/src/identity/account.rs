@@ -101,7 +101,8 @@ impl<'a> Account<'a> {
         )
     }
 
-    /// From the list, because IAM can deny the read of an account that does not exist.
+    /// Finds the account in the list, because IAM can deny the read of an account that does not
+    /// exist.
     async fn find(&self) -> Result<Option<Value>> {
         let accounts = self.list().pages("accounts").await?;
         Ok(accounts
@@ -243,7 +244,7 @@ impl<'a> Account<'a> {
             )?;
         }
         self.apply_role(&title).await?;
-        // The policy refuses new accounts and roles for a while.
+        // For a while, IAM refuses a policy that names a new account or role.
         let mut poll = Poll::new(Duration::from_mins(5), Duration::from_secs(5));
         loop {
             let bound = while_stale(|| self.bind(true)).await;
@@ -261,7 +262,7 @@ impl<'a> Account<'a> {
             Method::POST,
             &path,
         );
-        // An older version would drop the conditions of other bindings.
+        // An older version of the policy format would drop the conditions of other bindings.
         request.json(&json!({ "options": { "requestedPolicyVersion": 3 } }))
     }
 
@@ -301,8 +302,8 @@ impl<'a> Account<'a> {
     async fn delete(&self) -> Result<()> {
         let iam = &self.cloud.iam;
         while_stale(|| self.bind(false)).await?;
-        // The checks come after the attempts, because a list can lack a new account, and a repeated
-        // deletion fails.
+        // Try each deletion first, and check only if it fails. A list can lack a new account, so
+        // checking first could skip it. And a deletion fails if it is repeated.
         let deleted = if_exists(
             iam.request("iam.roles.delete", Method::DELETE, &self.role())
                 .send()
@@ -352,8 +353,8 @@ pub(crate) async fn apply(
         federation::delete(cloud, cluster).await?;
         let mut planned = cluster.clone();
         planned.record.accounts.clone_from(&desired);
-        // Once the anchor has the account, the cluster cannot be deleted without the permissions
-        // for these reads.
+        // Check the permissions for these reads now. Once the anchor has the account, the cluster
+        // could not be deleted without them.
         if let Some(account) = Account::of(cloud, &planned) {
             tokio::try_join!(
                 account.find(),

@@ -18,7 +18,7 @@ use crate::compute::{CACHED, drift};
 use crate::failure::{EXISTS, has_code, if_exists, poll};
 use crate::rest::{Request, items, text};
 
-/// Google only compares it with the tokens.
+/// The default issuer. Google never connects to it, and only compares it with the issuer in tokens.
 const DEFAULT_ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 
 /// A pool or a provider.
@@ -27,7 +27,7 @@ struct Object<'a> {
     collection: String,
     id: &'a str,
     id_parameter: &'static str,
-    /// To get, create, update and undelete it.
+    /// The permissions to get, create, update and undelete it.
     permissions: [&'static str; 4],
 }
 
@@ -73,7 +73,8 @@ fn provider_settings(cluster: &Anchor, keys: &str) -> Value {
     })
 }
 
-/// Returns what decides whose tokens an object accepts. Google can reformat the keys.
+/// Returns the settings that decide whose tokens an object accepts. The keys are parsed, because
+/// Google can reformat them.
 fn trust(object: &Value) -> Value {
     let oidc = &object["oidc"];
     let keys: Value = serde_json::from_str(&text(&oidc["jwksJson"])).unwrap_or_default();
@@ -116,7 +117,8 @@ impl Object<'_> {
         let object = format!("`{}`", self.path());
         let mut poll = poll();
         let sent = request.send().await;
-        // It fails if it is repeated after a lost response.
+        // A change fails if it is repeated after a lost response. If the object has changed, the
+        // first attempt has succeeded.
         if has_code(&sent, EXISTS) || (sent.is_err() && self.read().await?.as_ref() != before) {
             return Ok(());
         }
@@ -284,8 +286,8 @@ impl TokenIssuerApi for Gcp {
     ) -> Result<TokenIssuer> {
         let url = spec.url.as_deref().unwrap_or(DEFAULT_ISSUER);
         let cluster = anchors::require(self, Cluster, &cluster.anchor_id).await?;
-        // Once the anchor has the issuer, the cluster cannot be deleted without the permission for
-        // this read.
+        // Check the permission for this read now. Once the anchor has the issuer, the cluster could
+        // not be deleted without it.
         pool(self, &cluster).read().await?;
         // First, so that a deletion finds what an interrupted apply has created.
         let cluster = &cluster

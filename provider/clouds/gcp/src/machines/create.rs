@@ -99,7 +99,7 @@ async fn start(cloud: &Gcp, zone: &str, id: &str) -> Result<Machine> {
     let mut poll = poll();
     let at = Location::Zone(zone.to_owned());
     loop {
-        // Through the list, so that later reads have it.
+        // Read the instance from the list, so that later reads of the list have it too.
         let node = compute
             .list(&at, FRESH)
             .await?

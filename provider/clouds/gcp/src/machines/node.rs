@@ -30,7 +30,8 @@ pub(crate) struct Node {
 
 /// Lists the nodes of all clusters, and their copies.
 pub(crate) async fn all(cloud: &Gcp, max_age: Duration) -> Result<Vec<Node>> {
-    // In this order, because the secret is created before its instance.
+    // List the instances before the secrets. A secret is created before its instance, so every
+    // listed node then has its record.
     let instances = cloud.compute.list_zonal(max_age).await?;
     let secrets = cloud.secrets.list(max_age).await?;
     let recorded: BTreeSet<(&str, &str)> = secrets
@@ -68,7 +69,7 @@ pub(super) async fn with_tags(cloud: &Gcp, id: &str, more: &Tags) -> Result<Opti
         }))
 }
 
-/// Includes the nodes of groups.
+/// Lists the nodes of a cluster, including those of groups.
 pub(crate) async fn of_cluster(
     cloud: &Gcp,
     cluster_id: &str,
@@ -117,8 +118,8 @@ impl Node {
         Location::Zone(self.zone().to_owned())
     }
 
-    /// Whoever can set the metadata of an instance can give it any tags, and an apply would then
-    /// delete it. So its name decides.
+    /// Returns whether the instance is a copy of a node. Its name decides, because whoever can set
+    /// its metadata can give it any tags, and an apply would then delete it.
     pub(crate) fn is_copy(&self) -> bool {
         if self.tags.contains_key(tags::INDEX) {
             return !self.is_recorded;

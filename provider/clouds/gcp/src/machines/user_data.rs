@@ -18,7 +18,7 @@ use crate::compute::{CACHED, FRESH, Kind};
 use crate::failure::{deleted, while_stale};
 use crate::secrets::Secret;
 
-/// That of a secret. Metadata could have 256 KiB.
+/// The size limit of a secret's value. Metadata could have 256 KiB.
 const LIMIT: usize = 64 << 10;
 /// Annotation with the node that the name is reserved for. Removed once the instance exists, so
 /// that no later one gets its name.

@@ -219,7 +219,8 @@ async fn create(cloud: &Gcp, region: &Anchor, spec: &DnsSpec, address: &str) -> 
     own.retain(|other| *other != entry);
     own.push(entry.clone());
     let edit = |record: Option<&Value>| entry.with_target(record, &own, &target);
-    // A refusal must come before the anchor claims the record.
+    // Check for a conflict before the anchor names the record. Otherwise, the region would later
+    // treat a foreign record as its own.
     edit(entry.current(cloud).await?.as_ref())?;
     region
         .update(cloud, &|anchor| anchor.record.dns.clone_from(&own))

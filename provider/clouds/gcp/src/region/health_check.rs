@@ -7,7 +7,7 @@ use google_cloud_compute_v1::model::{HTTPSHealthCheck, HealthCheck};
 use crate::client::Gcp;
 use crate::compute::{Location, change, drift, is_like, unsigned};
 
-/// Cloud DNS needs exactly three.
+/// The regions from which Google runs the checks. Cloud DNS needs exactly three.
 const SOURCE_REGIONS: [&str; 3] = ["europe-west1", "us-central1", "us-east1"];
 
 pub(super) fn name(fqdn: &str) -> String {

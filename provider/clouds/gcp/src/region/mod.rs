@@ -29,7 +29,8 @@ impl RegionApi for Gcp {
         Ok(self.compute.zones().await?.to_vec())
     }
 
-    /// A network has no CIDR block of its own, so those of others count with each of their subnets.
+    /// Lists the CIDR blocks in use. A network has none of its own, so a foreign network counts
+    /// with each of its subnets.
     async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>> {
         let regions = anchors::list(self, Region, CACHED).await?;
         let subnets = self
@@ -193,7 +194,7 @@ fn recorded_state(cloud: &Gcp, region: &Anchor) -> RegionState {
         } else {
             Topology::Public
         },
-        // Public addresses need no subnet of their own.
+        // Public load balancers need no subnet of their own, so they use that of the nodes.
         public_subnets: if network.private {
             subnets.clone()
         } else {

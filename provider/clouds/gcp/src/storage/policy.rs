@@ -8,9 +8,11 @@ use super::bucket::StorageBucket;
 use crate::failure::while_stale;
 use crate::rest::{items, text};
 
+/// Returns whether a member of a bucket's policy may stay.
+///
 /// Backup agents need a grant for their service account, or for their pods in a workload identity
-/// pool. A new bucket also grants access to the project's basic roles. Only owners keep it: they
-/// can give themselves any role, and without the grant they could not even read the policy.
+/// pool. A new bucket also grants access to the project's basic roles. Only owners keep that grant:
+/// they can give themselves any role, and without it they could not even read the policy.
 fn is_of_project(member: &str, project: &str, number: &str) -> bool {
     match member.split_once(':') {
         Some(("projectOwner", id)) => id == project,
@@ -27,7 +29,7 @@ fn is_of_project(member: &str, project: &str, number: &str) -> bool {
 impl StorageBucket {
     /// Returns the policy without the foreign members, and those members.
     async fn split_policy(&self, project: &str, number: &str) -> Result<(Value, Vec<String>)> {
-        // An older version would drop conditions.
+        // An older version of the policy format would drop conditions.
         let request = self
             .request("storage.buckets.getIamPolicy", Method::GET)
             .segment("iam")
@@ -59,7 +61,8 @@ impl StorageBucket {
             .collect())
     }
 
-    /// A write whose response was lost is repeated with an old etag, so it then reads again.
+    /// Removes the foreign members from the policy. If a write is repeated after a lost response,
+    /// its etag is stale, and the policy is read again.
     pub(crate) async fn revoke_foreign_members(&self, project: &str, number: &str) -> Result<()> {
         while_stale(|| self.revoke_once(project, number)).await
     }

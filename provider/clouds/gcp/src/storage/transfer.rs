@@ -53,7 +53,7 @@ impl ResumableUpload {
         let location = header(&response, "location").and_then(|url| Url::parse(url).ok());
         let location =
             location.ok_or_else(|| failed(key, "the response has no URL for the upload"))?;
-        // The token goes to no other host.
+        // Take only the path and the query of that URL, so that the token goes to no other host.
         let mut session = rest.url.clone();
         session.set_path(location.path());
         session.set_query(location.query());

@@ -67,7 +67,7 @@ pub(super) async fn add_pools(
             ..pool(region_context, first, groups, &config, &disk)
         });
         model.set_setting(Setting::GroupRole, first.role.clone().into());
-        // Unlike a node, the template has the latest setting.
+        // The key comes from the template, because nodes keep the one that they were launched with.
         model.set_setting(Setting::DiskKey, disk.encryption_key.into());
         samples.push(GroupSample {
             group: first.clone(),

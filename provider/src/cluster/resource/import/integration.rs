@@ -24,7 +24,8 @@ pub(super) fn set(
     let (Some(integration), Some(config)) = (&cluster.integration, config) else {
         return Ok(());
     };
-    // An apply that was to enable it may have failed before it changed the issuer.
+    // The integration does not count if the apply that was to enable it failed before it changed
+    // the issuer.
     if !config.has_external_cloud_provider() && integration.previous_issuer.is_none() {
         return Ok(());
     }

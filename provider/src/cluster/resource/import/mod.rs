@@ -96,7 +96,7 @@ pub(super) async fn import(
         .filter(|(_, number)| *number > 0)
         .map(|(name, number)| (name, number.into()))
         .collect();
-    // It also has the old CAs of an unfinished rotation.
+    // The keyring from the user data also has the old CAs of an unfinished rotation.
     let keyring = if ca_generation > 0 {
         Keyring::read_back(cloud, &machines).await.ok().flatten()
     } else {

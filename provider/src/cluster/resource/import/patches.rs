@@ -86,8 +86,10 @@ pub(super) fn find(
     })
 }
 
-/// Returns the entries of `unstored_patches`, given the public part of each sample. What all samples
-/// lack counts for the cluster, and anything else for the block of its sample.
+/// Returns the entries of `unstored_patches`. `public` has each sample's config without secrets.
+///
+/// What is left out of all samples gets an entry for the cluster. Anything else gets one for the
+/// block of its sample.
 fn unstored(
     samples: &[Sample<'_>],
     public: &[MachineConfig],

@@ -77,7 +77,8 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
         .filter(|(_, is_set)| *is_set)
         .map(|(name, _)| name)
         .collect();
-    // An import sets both of the others. The plan checks that they agree.
+    // `extensions` and `schematic_id` can be combined, because an import sets both. The plan checks
+    // that they agree.
     if let [first @ "image", second, ..] = set[..] {
         diagnostics.push(
             Diagnostic::error(format!("`{first}` and `{second}` cannot be combined"))

@@ -81,7 +81,8 @@ async fn plan_cluster(
     if config.extensions.is_null() || config.schematic_id.is_null() {
         return plan_from_one(cx, cloud, prior, config, plan).await;
     }
-    // A configuration that was generated from the state has both.
+    // A configuration that was generated from the state has both attributes. Derive the schematic
+    // from the extensions, and check that they agree.
     let by_name = ClusterModel {
         schematic_id: Value::Null,
         ..config.clone()

@@ -85,7 +85,7 @@ pub(super) fn plan_existing(
         }
         if plan.has_integration() && controller(region_id).is_some() {
             let configs = current_configs(prior, secrets).unwrap_or_default();
-            // The endpoint, unless a patch sets another one.
+            // The previous issuer is the endpoint, unless a patch sets another one.
             let issuer = configs
                 .first()
                 .and_then(|config| config.service_account_issuers().first().copied());
@@ -268,7 +268,7 @@ fn check_credential_provider(
         return;
     }
     if config.image.is_known() && config.image != prior.image {
-        // Only new nodes boot it.
+        // Only new nodes boot the image, so it is enough to disable the credential provider.
         plan.registry_credentials = false.into();
     } else if config.image.is_unknown() && config.registry_credentials.is_null() {
         plan.registry_credentials = Value::unknown();

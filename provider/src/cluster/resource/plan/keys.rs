@@ -65,7 +65,8 @@ pub(in crate::cluster::resource) async fn with_keyring<'p>(
     let Some(private) = private.filter(|_| prior.uses_secret_store()) else {
         return Ok(private.map(Cow::Borrowed));
     };
-    // The plan during the apply must come to the same result, even if it could read more.
+    // If the refresh could not read the secrets, no plan uses them. The plan during the apply must
+    // have the same result, even if it runs with more permissions.
     let stored = if private.is_assumed {
         None
     } else {

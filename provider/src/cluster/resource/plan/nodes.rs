@@ -40,7 +40,7 @@ pub(super) struct PlannedNodes<'a> {
     pub(super) plan: &'a ClusterModel,
     pub(super) observed: &'a Observation,
     pub(super) steps: &'a Plan,
-    /// Whether the planner has had the real zones for new machines.
+    /// Whether the planner was given the real zones for new machines.
     pub(super) knows_zones: bool,
     /// Whether the keyring is the real one, on which the fingerprints of configs depend.
     pub(super) knows_secrets: bool,
@@ -89,8 +89,8 @@ impl PlannedNodes<'_> {
         if self.knows_zones {
             node.zone = machine.zone.as_str().into();
         }
-        // An unhealthy machine may recover before the apply, and one of an interrupted apply has a
-        // history.
+        // These values are unknown in two cases: an unhealthy machine may recover before the apply
+        // and stay, and a machine of an interrupted apply may already have rebooted.
         if self
             .observed
             .machines

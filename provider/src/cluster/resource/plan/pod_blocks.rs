@@ -79,7 +79,7 @@ pub(super) fn check_pod_blocks(
         .max()
         .filter(|_| can_surge)
         .unwrap_or(0);
-    // They stay until the new nodes are ready.
+    // Nodes that are removed keep their blocks until the new nodes are ready.
     let leaving: u64 = before
         .iter()
         .map(|(pool, old)| {

@@ -19,7 +19,7 @@ fn refused(index: usize, name: &str, version: &TalosVersion, detail: String) -> 
         .at(attribute(index, "talos_version"))
 }
 
-/// Checks that they fit the other attributes.
+/// Checks that `talos_version` and `extensions` of the pools fit the other attributes.
 pub(super) fn validate(config: &ClusterModel, errors: &mut Diagnostics) {
     let kubernetes = config
         .kubernetes_version

@@ -81,7 +81,7 @@ pub(super) async fn plan_steps(
     }
     .observation()?;
 
-    // Reading the zones costs calls, so an unchanged cluster does without.
+    // Reading the zones costs calls, so the plan of an unchanged cluster skips that.
     let mut target = spec.for_planner(&current_zones(spec, facts))?;
     let is_unchanged = plan.stored() == *prior
         && planner::plan(&target, observed).is_ok_and(|steps| steps.steps.is_empty());

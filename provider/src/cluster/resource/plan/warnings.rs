@@ -24,7 +24,7 @@ pub(super) fn warn_about_result(
     let mut not_repaired: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     let mut down = Vec::new();
     let mut newer = Vec::new();
-    // The refresh has warned about the others.
+    // Warn only about nodes that respond. The refresh has already warned about the others.
     let responds = |node: &NodeName| {
         facts
             .into_iter()

@@ -43,8 +43,8 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
             configured.clone()
         }
     };
-    // The default applies only to clouds with root disks. On others, it would be a state that no
-    // configuration may have.
+    // The default disk size applies only on clouds with root disks. On the others, the state would
+    // have a value that is not a valid configuration.
     let disk_size = |configured: &Value<i64>, proposed: &Value<i64>| {
         if configured.is_null() {
             default_disk.as_ref().and_then(|_| proposed.clone())

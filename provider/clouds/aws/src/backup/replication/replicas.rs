@@ -12,7 +12,8 @@ use crate::tags::{self, Tags};
 pub(crate) struct Replicas {
     /// Region and name of the current one.
     pub(crate) current: Option<(String, String)>,
-    /// The current one, if another account owns it. It is never a former one.
+    /// The current replica, if another account owns it. Such a bucket never becomes a former
+    /// replica.
     pub(super) external: Option<ExternalReplica>,
     /// Regions of former ones by name.
     former: BTreeMap<String, String>,

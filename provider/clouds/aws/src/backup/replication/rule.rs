@@ -39,8 +39,8 @@ pub(crate) async fn write_rule(aws: &Aws, source: &str, replica: &str, role: &st
     .await
 }
 
-/// A bucket has one role for all its rules, and the managed role may only write to the managed
-/// replica.
+/// Returns the error for other rules that use another role. A bucket has one role for all its
+/// rules, and the managed role may only write to the managed replica.
 fn role_conflict(source: &str, existing: &ReplicationConfiguration) -> Error {
     let rules: Vec<String> = unmanaged(Some(existing))
         .iter()

@@ -18,7 +18,7 @@ const MAX_BLOCKS: usize = 32;
 /// All empty blocks share this one.
 static EMPTY: [u8; BLOCK_SIZE] = [0; BLOCK_SIZE];
 
-/// A block of the disk. To be dropped when it is written.
+/// A block of the disk. Drop it once it is written, to free its share of the memory.
 #[derive(Debug)]
 pub(super) struct Block {
     pub(super) index: i32,

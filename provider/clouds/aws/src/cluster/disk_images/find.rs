@@ -1,5 +1,7 @@
-//! Finds what was uploaded for a cluster. A copy can have the same tags, but not the same name, or
-//! description of a snapshot.
+//! Finds what was uploaded for a cluster.
+//!
+//! A copy can have the same tags. So an AMI is recognized by its name, and a snapshot by its
+//! description.
 
 use aws_sdk_ec2::types::{Filter, Image as Ami, Snapshot};
 use clouds::{Error, Result, Scope};
@@ -69,7 +71,8 @@ pub(super) async fn images(aws: &Aws, scope: &Scope, cluster: &str) -> Result<Ve
 pub(super) async fn snapshots(aws: &Aws, scope: &Scope, cluster: &str) -> Result<Vec<Snapshot>> {
     let object = format!("the snapshots of cluster `{cluster}`");
     let mut snapshots = match list_snapshots(aws, filters(cluster), &object).await {
-        // Only clusters with extensions need this permission. Without it, nothing was uploaded.
+        // Only clusters with extensions need the permission to list snapshots. If it is missing,
+        // nothing can have been uploaded.
         Err(Error::Denied { message, .. }) => {
             tracing::info!(message, "skipping snapshots, which cannot be listed");
             Vec::new()

@@ -47,7 +47,8 @@ pub(crate) async fn ensure(
     tags.insert(tags::ARCHITECTURE.to_owned(), spec.architecture.clone());
     let name = naming::disk_image(&tags);
     tags.insert(tags::DISPLAY.to_owned(), name.clone());
-    // Several machines can need the same image at once. Those of other clusters do not wait for it.
+    // Several machines can need the same image at once, and must share one upload. The lock is per
+    // image, so that other clusters do not wait for it.
     let lock = {
         let mut locks = aws.caches().disk_image_locks.lock().await;
         Arc::clone(locks.entry(name.clone()).or_default())
@@ -96,7 +97,7 @@ async fn register(
         retried = &[DUPLICATE];
     }
     let root = official.root_device_name().unwrap_or_default();
-    // Without a size, which then is that of the snapshot. Nodes set their own.
+    // The disk has no size, so it gets that of the snapshot. Nodes set their own size.
     let disk = EbsBlockDevice::builder()
         .snapshot_id(snapshot)
         .volume_type(VolumeType::from("gp3"))

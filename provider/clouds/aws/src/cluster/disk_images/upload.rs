@@ -118,7 +118,7 @@ pub(super) async fn ensure_snapshot(
     });
     let mut attempt = 1;
     loop {
-        // Before the snapshot is started, because the source may refuse.
+        // Open the image before the snapshot is started, because the source may refuse.
         let image = source.open().await.map_err(|message| Error::Failed {
             operation: DOWNLOAD,
             object: object.clone(),
@@ -175,7 +175,7 @@ pub(super) async fn ensure_snapshot(
 
 async fn start(aws: &Aws, name: &str, tags: &Tags, size_gib: i64, object: &str) -> Result<Pending> {
     let client = &aws.clients().ebs;
-    // The same for all attempts of this call, so that EBS starts one snapshot.
+    // The token is the same for all attempts of this call, so that EBS starts only one snapshot.
     let token = OwnershipId::random().0;
     let (accepted, long): (Tags, Tags) = tags
         .clone()

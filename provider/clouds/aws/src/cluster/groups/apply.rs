@@ -59,8 +59,8 @@ pub(super) async fn apply(aws: &Aws, cluster: &ClusterRef, spec: &GroupSpec) -> 
         name: &name,
         object: format!("Auto Scaling group `{name}`"),
     };
-    // Before the tag: without the permission to list groups, a cluster with the tag could not be
-    // read.
+    // List the groups before the anchor gets the tag. If the permission for that were missing, a
+    // cluster with the tag could no longer be read.
     let (existing, _) = tokio::try_join!(request.find(), aws.launch_templates(FRESH))?;
     if !anchor.tags.contains_key(group_tags::HAS_GROUPS) {
         let tag = Tags::from([(group_tags::HAS_GROUPS.to_owned(), "true".to_owned())]);
@@ -83,7 +83,8 @@ pub(super) async fn apply(aws: &Aws, cluster: &ClusterRef, spec: &GroupSpec) -> 
             ),
         })?;
 
-    // Auto Scaling would terminate surplus instances before the caller has drained them.
+    // The maximum stays high enough for the existing instances. Otherwise, Auto Scaling would
+    // terminate the surplus ones before the caller has drained them.
     let members = u32::try_from(
         group
             .instances()
@@ -235,8 +236,10 @@ impl Request<'_> {
         }
     }
 
-    /// Leaves the desired capacity to Auto Scaling, which keeps it within the limits. Only passes a
-    /// role that changes, which takes a permission.
+    /// Updates the group.
+    ///
+    /// Leaves the desired capacity to Auto Scaling, which keeps it within the limits. Passes the
+    /// role only if it changes, because passing a role needs another permission.
     async fn update(&self, version: &Version, size: GroupSize, has_role: bool) -> Result<()> {
         let client = &self.aws.clients().autoscaling;
         let spec = self.spec;
@@ -345,7 +348,8 @@ impl Request<'_> {
         Ok(())
     }
 
-    /// It would terminate nodes without a need if somebody adds a zone to the group.
+    /// Suspends zone rebalancing, which would needlessly terminate nodes if someone added a zone to
+    /// the group.
     async fn suspend_zone_rebalancing(&self) -> Result<()> {
         let client = &self.aws.clients().autoscaling;
         self.aws

@@ -1,4 +1,4 @@
-//! Detaches instances or takes that back, and deletes groups.
+//! Detaches instances and attaches them again, and deletes groups.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -97,7 +97,8 @@ pub(super) async fn attach(aws: &Aws, group: &Group, id: &str) -> Result<()> {
                 .send()
         })
         .await?;
-    // Otherwise, an apply would terminate the instance if someone else detaches it.
+    // Reset the tag. Otherwise, an apply would terminate the instance if someone else detached it
+    // later.
     machines::tag(aws, id, group_tags::DETACHED, "no").await
 }
 

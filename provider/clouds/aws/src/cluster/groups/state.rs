@@ -210,7 +210,8 @@ pub(crate) async fn list(aws: &Aws, anchor_id: &str, max_age: Duration) -> Resul
         .collect();
     let detached = instances.iter().filter_map(|(instance, tags)| {
         let id = instance.instance_id().filter(|id| !members.contains(id))?;
-        // Anyone can set the first tag, and the apply would then terminate the instance.
+        // Anyone can set the tag `DETACHED`, and the apply would then terminate the instance. So it
+        // counts only together with the tag that EC2 alone can set.
         (tags.get(group_tags::DETACHED)? == id && tags.contains_key(group_tags::LAUNCHED_FROM))
             .then(|| machine(instance, tags))
     });
