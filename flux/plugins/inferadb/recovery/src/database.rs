@@ -13,28 +13,30 @@ use crate::stamp::{Name, Stamp};
 pub struct Version(pub u64);
 
 impl Version {
-    /// Returns the time since an earlier version, or `None` if that is later.
+    /// Returns the time since `earlier`, or `None` if `earlier` is in fact the later version.
     pub fn since(self, earlier: Self) -> Option<Duration> {
         self.0.checked_sub(earlier.0).map(Duration::from_micros)
     }
 }
 
-/// A database that has answered.
+/// The state of a database that has answered. `docs/fencing.md` lists the keys behind the fields.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Database {
     /// Its region.
     pub name: Name,
     /// The stamp in its data.
     pub stamp: Option<Stamp>,
-    /// Whether it has no key of a client.
+    /// Whether clients have stored no key in it.
     pub is_empty: bool,
     /// Whether it refuses clients.
     pub is_locked: bool,
-    /// The stamp of the data that it has yielded to.
+    /// The stamp of the newer or preferred data because of which it was locked.
     pub fence: Option<Stamp>,
-    /// The data that it copies, or that a failover wants it to copy.
+    /// In a standby, the stamp of the data that it copies. In the active region, the epoch that a
+    /// failover has announced.
     pub source: Option<Stamp>,
-    /// The highest counter that was known before its data was replaced.
+    /// The highest counter that was known before its data was replaced. Without this, deleting the
+    /// stamp would let a later epoch reuse a counter.
     pub ceiling: u32,
     /// Whether its data is from a backup, and waits for a promotion.
     pub is_restored: bool,
@@ -50,9 +52,10 @@ pub struct Database {
     pub feeds: Vec<Name>,
     /// Its current version.
     pub version: Version,
-    /// A version of the writing region. The data has all commits before it.
+    /// The active region's version at the last heartbeat in this data. The data has all commits
+    /// before that version.
     pub heartbeat: Option<Version>,
-    /// A heartbeat that was written after the lock, and so after the last commit.
+    /// A heartbeat that was written after the lock. A copy that has it also has the last commit.
     pub seal: Option<Version>,
     /// How long ago its copy was last current, if it could measure that on its own.
     pub age: Option<Duration>,
@@ -66,32 +69,33 @@ pub struct Database {
     pub is_unreported: bool,
 }
 
-/// A command that has begun to change a database. It is stored there, so anybody can resume it.
+/// A command that has begun to change a database. The database stores it, so anybody can resume it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, Serialize)]
 pub enum Operation {
-    /// It becomes the active one. This can no longer be cancelled.
+    /// The database becomes the active one. This can no longer be cancelled.
     Failover {
         /// The counter of its new epoch.
         counter: u32,
         /// Whether the replication is reversed.
         is_switch: bool,
-        /// What was accepted.
+        /// The loss that the person has accepted.
         loss: Loss,
         /// Whether its source could still accept writes at the decision.
         is_source_open: bool,
     },
-    /// It becomes a standby.
+    /// The database becomes a standby.
     Failback(Stage),
-    /// It gets the data of a backup.
+    /// The database gets the data of a backup.
     Restore {
         /// What has happened to the earlier data.
         stage: Stage,
-        /// Whether an abort unlocks it.
+        /// Whether it accepted writes before the restore, so that an abort may unlock it.
         was_writer: bool,
-        /// Whether it was the active region.
+        /// Whether it was the active region, so that the restored data may serve without a
+        /// promotion.
         may_serve: bool,
     },
-    /// It stops keeping mutations for the region of a drill.
+    /// The database stops keeping mutations for the region of a drill.
     EndOfDrill,
     /// Somebody works by hand, or with another version of the plugin.
     Manual,
@@ -100,18 +104,18 @@ pub enum Operation {
 /// The state of the data that a command replaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, Serialize)]
 pub enum Stage {
-    /// It is unchanged.
+    /// The data is unchanged.
     Intact,
-    /// It is part of a copy or of a restore, and is not worth saving.
+    /// The data is an unfinished copy or restore, and is not worth saving.
     Incomplete,
-    /// It is deleted, so a running copy or restore is the new one.
+    /// The old data is deleted. Whatever the database has now comes from the new copy or restore.
     Cleared,
 }
 
 /// Who may change a database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Lease {
-    /// Nobody holds it, it has expired, or an earlier run of the same person has it.
+    /// Nobody holds the lease, it has expired, or an earlier run of the same person has it.
     Available,
     /// This run.
     Ours,
@@ -150,13 +154,13 @@ impl Replication {
 /// The work of the backup agents on a restore.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum RestoreState {
-    /// They have none.
+    /// No restore has started.
     NotStarted,
     /// The database is locked, and has part of the data.
     Running,
-    /// It has all data.
+    /// The database has all data of the backup.
     Completed,
-    /// It keeps part of the data.
+    /// The restore was stopped, and the database keeps part of the data.
     Aborted,
 }
 
@@ -168,12 +172,13 @@ impl Database {
         }
     }
 
-    /// Whether it has the whole data of one moment.
+    /// Whether it has a consistent state of all data, and not just part of a copy or restore.
     pub fn is_intact(&self) -> bool {
         match self.stage() {
             Some(Stage::Incomplete) => false,
             Some(Stage::Cleared) => self.replication == Replication::Complete,
-            // The reverse replication of a switch starts with the data of the previous epoch.
+            // A first copy is incomplete. The exception is the reverse replication after a switch,
+            // which starts from the complete data of the previous epoch.
             None if self.replication.is_first_copy() => {
                 self.stamp.is_some() && self.stamp != self.source
             }
@@ -181,7 +186,8 @@ impl Database {
         }
     }
 
-    /// Returns the stamp of data that could be served. A new, empty database has none.
+    /// Returns the stamp of data that could be served. Incomplete data has none. Neither has a new,
+    /// empty database, or a rebuilt region could be preferred to the real data.
     pub fn data(&self) -> Option<Stamp> {
         self.stamp.filter(|stamp| {
             self.is_intact() && (stamp.is_established() || !self.is_empty || self.is_restored)
@@ -215,7 +221,8 @@ impl Database {
         pair.is_some_and(|(own, fence)| own.identity != fence.identity)
     }
 
-    /// Returns the epoch to which a failover has handed it over. That may never have begun.
+    /// Returns the epoch that a failover has announced in this database. The failover may have
+    /// stopped before that epoch began.
     pub(crate) fn successor(&self) -> Option<Stamp> {
         self.source.filter(|_| self.is_original())
     }
@@ -228,8 +235,8 @@ impl Database {
         }
     }
 
-    /// Whether it gets all commits of `source`. Its own status cannot tell: that stays the same
-    /// when the source removes it, or is rebuilt.
+    /// Whether it gets all commits of `source`. Its own replication status is not enough: that
+    /// still says "complete" after the source has removed this standby, or was rebuilt.
     pub(crate) fn follows(&self, source: &Self) -> bool {
         let is_fed = match self.replication {
             Replication::Submitted => true,

@@ -2,7 +2,7 @@
 //!
 //! A [`Run`] turns an [`Observation`] of all regions into a [`Plan`], or into a [`Refusal`] with
 //! [`Advice`]. The executor takes the first step, and observes again. Start with `docs/fencing.md`,
-//! and then read `rules`. The crate in `model` checks them.
+//! which defines the terms, and then read `rules`. The model checker in `model` checks those rules.
 
 mod database;
 mod loss;

@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 /// The commits from before a promotion that the promoted copy does not have.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, Serialize)]
 pub enum Loss {
-    /// It has all.
+    /// No commit is lost.
     #[default]
     None,
-    /// They are all within a period of this length.
+    /// All lost commits are within a period of this length.
     AtMost(Duration),
-    /// Nothing limits them.
+    /// Any number of commits can be lost.
     Unbounded(Doubt),
 }
 

@@ -6,9 +6,9 @@ use crate::stamp::{Epoch, Name, Stamp};
 /// A fact, unless it could not be read or was not understood.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Observed<T> {
-    /// It was read.
+    /// The fact was read.
     Known(T),
-    /// It can be anything.
+    /// Nothing is known, so the rules must not assume any value.
     Unknown,
 }
 
@@ -51,7 +51,7 @@ pub struct Region {
     pub role: Observed<Role>,
     /// Whether a network policy keeps clients from its database.
     pub is_disconnected: Observed<bool>,
-    /// It can be known without the role, through the link of a standby.
+    /// Can be known although the role is not, because a standby's DR agents also reach it.
     pub database: Observed<Database>,
     /// Unknown if nothing answers its DR agents.
     pub link: Observed<Link>,
@@ -60,7 +60,7 @@ pub struct Region {
 /// All regions of an environment.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Observation {
-    /// Also those that do not answer.
+    /// Includes the regions that do not answer.
     pub regions: Vec<Region>,
 }
 
@@ -102,17 +102,22 @@ impl Observation {
         self.regions.iter().filter(is_silent).map(|it| it.name)
     }
 
-    /// Returns the database with the best data. The role only decides between new databases.
+    /// Returns the database whose data should serve. The role only breaks ties, because Git can be
+    /// reverted and a region can be rebuilt.
     pub fn leader(&self) -> Option<&Database> {
         let is_active = |it: &Database| self.role(it.name) == Some(Role::Active);
         let is_accepted = |own: Stamp| {
             let mut all = self.databases().filter_map(Database::data);
             all.any(|other| other.identity == own.identity && other.is_established())
         };
+        // An empty database only leads in a new environment, where it is the active writer.
         let is_candidate = |it: &&Database| {
             it.data().is_some() || (it.is_writer() && is_active(it) && !self.is_superseded(it))
         };
         self.databases().filter(is_candidate).max_by_key(|it| {
+            // Earlier criteria win. A decided failover comes first, because it cannot be cancelled.
+            // The next four keep a rebuilt, discarded, empty or restored database from replacing
+            // the live data. Then come the highest epoch, its original, and its most current copy.
             let established = it.data().filter(|stamp| stamp.is_established());
             (
                 self.promise(it),
@@ -128,7 +133,8 @@ impl Observation {
         })
     }
 
-    /// Returns the epoch of an unfinished failover, unless another one has overtaken it.
+    /// Returns the epoch of a decided but unfinished failover. One that another failover has
+    /// overtaken does not count, because finishing it would bring back old data.
     pub(crate) fn promise(&self, database: &Database) -> Option<Epoch> {
         let counter = database.promised_counter()?;
         let region = database.name;
@@ -136,7 +142,8 @@ impl Observation {
         is_current.then_some(Epoch { counter, region })
     }
 
-    /// Returns a database with the same data in a higher epoch.
+    /// Returns a database with the same identity in a higher epoch. Restored data does not count:
+    /// its counter is high, but its commits are old.
     pub(crate) fn newer_copy(&self, database: &Database) -> Option<&Database> {
         let own = database.data()?;
         let is_newer = |stamp| own.is_older_than(stamp);
@@ -145,8 +152,10 @@ impl Observation {
             .max_by_key(|other| (other.stamp.map(|it| it.epoch), other.is_original()))
     }
 
-    /// Returns the stamps of all epochs that are known to have begun. That of restored data only
-    /// tells it apart from other restores.
+    /// Returns the stamps of all epochs that are known to have begun.
+    ///
+    /// It leaves out announced epochs and restored data that waits for a promotion. Neither has
+    /// accepted a write, and counting them would make the active region look outdated.
     pub(crate) fn stamps(&self) -> impl Iterator<Item = Stamp> {
         self.databases().flat_map(|it| {
             let copied = it.source.filter(|_| it.successor().is_none());
@@ -162,7 +171,11 @@ impl Observation {
         database.is_fenced() || database.stamp.is_some_and(is_old)
     }
 
-    /// Returns the highest counter that has begun or is planned, except the plans for one region.
+    /// Returns the highest counter that has begun or is planned. A new epoch must be above it, or
+    /// another region would not yield.
+    ///
+    /// `except` leaves out the epochs planned for one region. Otherwise, a failover would outbid
+    /// its own announcement at every step.
     pub(crate) fn highest_counter(&self, except: Option<Name>) -> u32 {
         let planned = self.databases().flat_map(|it| {
             let successor = it.successor().map(|stamp| stamp.epoch);
@@ -180,17 +193,22 @@ impl Observation {
         planned.flatten().chain(begun).max().unwrap_or(0)
     }
 
-    /// Returns the target of a failover that has handed a database over, if that has certainly not
-    /// been promoted.
+    /// Returns the target of the failover that `database` was handed over to, if cancelling is
+    /// safe.
     pub(crate) fn cancellable_failover(&self, database: &Database) -> Option<Name> {
         let planned = database.successor()?;
         let target = self.database(planned.epoch.region)?;
+        // The target must prove that it was never promoted, or unlocking `database` could create a
+        // second writer. Its ceiling still shows a promotion after its data was replaced.
         let is_unchanged = target.data()?.is_older_than(planned)
             && target.promised_counter().is_none()
             && target.ceiling < planned.epoch.counter;
+        // A decided failover to a third region also relies on the lock.
         let has_rival = self
             .others(database.name)
             .any(|other| self.promise(other).is_some());
+        // Unlocking must not expose data that is outdated, or that a command or a replication
+        // changes.
         let can_resume = database.operation.is_none()
             && !database.replication.is_running()
             && !self.is_superseded(database);

@@ -15,7 +15,8 @@ pub struct Plan {
     pub loss: Loss,
 }
 
-/// A consequence of a plan, with the data that it affects.
+/// A consequence that a person must approve. It names the affected data, so that an approval does
+/// not carry over to other data in the same region.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Stake {
     /// The region serves this data, and the replication is reversed.
@@ -28,8 +29,9 @@ pub enum Stake {
     StaysUnlocked(Name),
     /// This data of the region is saved, and deleted.
     Deletes(Name, Option<Stamp>),
-    /// The command replaces the result of this attempt. Stamps cannot always tell: a rebuilt
-    /// region can repeat an epoch that no other region knew.
+    /// The command replaces the result of this failback or restore. A late approval then cannot
+    /// undo one that has run since. Stamps cannot always show that, because a rebuilt region can
+    /// repeat an epoch that no other region knew.
     Replaces(Name, Option<i64>),
     /// The region becomes a standby for this data.
     Follows(Name, Stamp),
@@ -52,15 +54,15 @@ pub struct Step {
 /// fence, source and operation are still as observed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
-    /// Takes the lease, which fails the guards of all other runs.
+    /// Takes the lease. The guarded steps of all other runs then fail.
     Lease,
     /// Locks the database.
     Lock,
-    /// Locks the database for good, because of this data.
+    /// Locks the database for good, because the data with this stamp has replaced its own.
     Fence(Stamp),
-    /// Notes the epoch that follows. This starts the reverse agents of its region.
+    /// Stores the next epoch in the source. That starts the reverse agents in the epoch's region.
     Announce(Stamp),
-    /// Notes the epoch that follows, and locks the database.
+    /// Stores the next epoch in the source, and locks the source.
     HandOver(Stamp),
     /// Undoes `Announce` and `HandOver`.
     TakeBack,
@@ -74,7 +76,8 @@ pub enum Action {
     AwaitLink(Name),
     /// Waits a short time for the reverse replication. The command continues without it.
     AwaitReverse,
-    /// Stores a failover, and locks the database. It fails after [`crate::COMMIT_WINDOW`].
+    /// Stores the decision for a failover, and locks the database. It fails if the observation is
+    /// older than [`crate::COMMIT_WINDOW`], because the loss could have grown beyond its bound.
     Commit(Operation),
     /// Runs `fdbdr switch` with this region.
     Switch(Name),

@@ -16,7 +16,7 @@ pub struct Refusal {
 /// The cause of a refusal, with the region that it is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// Its database or its role cannot be read.
+    /// The region's database or role cannot be read.
     Unreadable(Name),
     /// Another person holds its lease.
     Leased(Name),

@@ -9,7 +9,7 @@ pub enum Request {
     Failover {
         /// The region.
         to: Name,
-        /// How it is unlocked.
+        /// How its database is unlocked.
         method: Method,
         /// Unrelated data that the person gives up.
         discard: Vec<Identity>,
@@ -40,7 +40,7 @@ pub enum Method {
     Best,
     /// A promotion.
     Promotion,
-    /// A promotion that needs no commit in another database.
+    /// A promotion that writes to no other database, for a source that answers but cannot commit.
     WithoutLock,
     /// A promotion that waits for the last commit, as in a drill.
     WithoutLoss,

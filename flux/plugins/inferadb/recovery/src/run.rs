@@ -8,7 +8,8 @@ use crate::refusal::{Advice, Reason, Refusal};
 use crate::request::Request;
 use crate::rules;
 
-/// All that a command remembers. The next run starts without it.
+/// All that a command keeps in memory. The next run starts without it, and resumes from what the
+/// databases have stored.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Run {
     request: Request,
@@ -46,7 +47,8 @@ impl Run {
 
     /// Returns the remaining steps, if the approval covers them.
     pub fn next(&self, observation: &Observation) -> Result<Plan, Refusal> {
-        // Without its leases, this run cannot rely on the steps that it remembers.
+        // Whoever has taken a lease may have undone steps that this run remembers as taken, such as
+        // a backup. Continuing would skip them, and would take the lease back from that person.
         for step in self.taken.iter().filter(|it| it.action == Action::Lease) {
             let database = observation.database(step.region);
             if database.is_some_and(|database| database.lease != Lease::Ours) {
@@ -54,9 +56,13 @@ impl Run {
             }
         }
         let plan = self.propose(observation)?;
+        // The loss grows while the question is open, so the bound that was shown can be too low
+        // now.
         if !self.limit.allows(plan.loss) {
             return Err(Reason::TooMuchLoss(plan.loss).advise(Advice::AcceptLoss));
         }
+        // The regions can have changed since the question. Without this check, a late "yes" could
+        // delete a database that has become the active one, or turn a switch into a promotion.
         if !plan.stakes.iter().all(|stake| self.covers(*stake)) {
             return Err(Reason::PlanChanged.advise(Advice::Review));
         }
@@ -64,7 +70,8 @@ impl Run {
     }
 
     fn covers(&self, stake: Stake) -> bool {
-        // To lock the source when it returns is better than what was approved.
+        // The person has accepted that a silent source stays unlocked. If it answers again, locking
+        // it only loses less, and asking again would prolong the outage.
         let has_returned = |region, data| {
             self.approved.contains(&Stake::StaysUnlocked(region))
                 && (self.approved.iter())
@@ -74,7 +81,8 @@ impl Run {
             || matches!(stake, Stake::Stops(region, data) if has_returned(region, data))
     }
 
-    /// Whether the command goes on if a step fails. The active region serves without the others.
+    /// Whether the command continues if a step fails. The active region serves without the others,
+    /// so a broken old region must not fail the command.
     pub fn can_skip(&self, step: Step) -> bool {
         let (Request::Failover { to: own, .. } | Request::Restore(own)) = self.request else {
             return false;

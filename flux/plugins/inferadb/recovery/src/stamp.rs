@@ -1,4 +1,4 @@
-//! What the data says about itself.
+//! The stamp that is stored with the data: which data it is, and how new.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,8 +13,8 @@ pub struct Name([u8; MAX_NAME]);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Identity(pub u64);
 
-/// A period in which one region accepts writes. The region orders two promotions that did not know
-/// of each other.
+/// A period in which one region accepts writes. If two promotions choose the same counter, the
+/// region's name breaks the tie, so that one of them yields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Epoch {
     /// Zero until the first standby, promotion or restore.
@@ -33,7 +33,8 @@ pub struct Stamp {
 }
 
 impl Stamp {
-    /// Whether a command has accepted this data. That of a rebuilt region is not established.
+    /// Whether a failback, failover or restore has raised the counter above zero. The new database
+    /// of a rebuilt region is not established.
     pub fn is_established(self) -> bool {
         self.epoch.counter > 0
     }

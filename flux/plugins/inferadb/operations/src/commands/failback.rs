@@ -77,7 +77,10 @@ pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
     };
     let standby = regions.get(standby).await?;
     let active = regions.get(data.epoch.region).await?;
+    // An outdated checkout may not know the region with the newest data.
     current_branch(&fleet, active).await?;
+    // A bucket that cannot be read would otherwise only fail the command after it has locked the
+    // database and ended its replication.
     if proposal.has(|action| action == Action::Save) {
         standby
             .backups()
@@ -97,7 +100,8 @@ pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
             .filter(|it| it.restore.is_none())
             .and_then(|it| it.undo),
     })?;
-    // The branch can have changed during the copy.
+    // The branch can have changed during the copy. Unpinning the roles while Git names another
+    // active region would let Flux stop the services.
     if let Ok(Some(branch)) = current_branch(&fleet, active).await {
         for region in [active, standby] {
             branch
@@ -132,8 +136,8 @@ impl FailbackArgs {
     }
 }
 
-/// Returns the branch, if Git answers and agrees with the data. Fails for a checkout that is behind
-/// it, and so may not know all regions.
+/// Returns the branch, if Git answers and names the same active region as the data. Fails if the
+/// checkout is behind the branch, because it may not know all regions.
 async fn current_branch(fleet: &Fleet, active: &Region) -> Result<Option<Branch>> {
     let Ok(branch) = Branch::synced_by(fleet, active).await else {
         return Ok(None);

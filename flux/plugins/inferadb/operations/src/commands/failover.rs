@@ -100,7 +100,8 @@ struct Outcome {
     smoke: smoke::Outcome,
 }
 
-/// It comes from the database, so every later run reports it too.
+/// The failover that began the current epoch. The database stores it, so every later run reports it
+/// too.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Promotion {
@@ -144,6 +145,7 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     if !session.ask(&args.common, &proposal, limit).await? {
         return Ok(Status::Success);
     }
+    // The standby can have become unready while the question was open.
     check_readiness(args, target, &proposal, to).await?;
     let started = Instant::now();
     session.execute().await?;
@@ -167,6 +169,8 @@ impl FailoverArgs {
         }
     }
 
+    /// Returns the loss that the command accepts. With `--yes`, nobody reads the plan, so only an
+    /// explicit option accepts any loss.
     fn limit(&self, shown: Loss) -> Limit {
         match (self.max_loss, shown) {
             _ if self.accept_any_loss => Limit::Any,
@@ -178,8 +182,8 @@ impl FailoverArgs {
     }
 }
 
-/// Fails before the first lock if the standby could not start its services. Returns a warning if
-/// the user accepts that.
+/// Fails if the standby could not start its services, because locking the old region would then
+/// leave no region serving. Returns a warning instead if the user accepts that.
 async fn check_readiness(
     args: &FailoverArgs,
     target: &Region,
@@ -191,6 +195,7 @@ async fn check_readiness(
         Some(Operation::Failover { .. })
     );
     let promotes = proposal.has(|action| matches!(action, Action::Commit(_)));
+    // A decided failover cannot be cancelled, so refusing it would only prolong the outage.
     if is_decided || !promotes || target.assignment().await?.role == Role::Active {
         return Ok(None);
     }
@@ -268,6 +273,8 @@ async fn finish(
         smoke,
     };
     args.common.output.print(&outcome)?;
+    // Only after the report. Until then, `--abort` and the next run must see that a failover has
+    // happened.
     target.acknowledge(&state).await.map_err(resumable)?;
     let branch = branch.map_err(|error| {
         resumable(error.context(format!("{} is active, but not in Git", target.name())))

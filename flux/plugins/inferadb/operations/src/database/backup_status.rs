@@ -60,7 +60,8 @@ struct Flags {
 }
 
 impl BackupStatus {
-    /// Parses the output of `fdbbackup status --json`.
+    /// Parses the output of `fdbbackup status --json`. Unknown output is `None`. If it counted as
+    /// stopped, a running backup would not be aborted before a deletion.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let output: Output = serde_json::from_str(text).ok()?;
         if !output.schema_version.starts_with("1.")

@@ -44,8 +44,8 @@ pub(crate) struct Backup {
 }
 
 impl Backup {
-    /// Returns the first and the last time that can be restored. What a failback has saved has no
-    /// times.
+    /// Returns the first and the last time that can be restored. A backup that a failback has saved
+    /// has no timeline, and so no period.
     pub(crate) fn period(&self) -> Option<(Timestamp, Timestamp)> {
         self.period_from(0)
     }
@@ -105,8 +105,8 @@ impl Backups<'_> {
         })
     }
 
-    /// Returns the point at a time, or else the latest one, in the backup with a name, or else in
-    /// the newest continuous backup that has it.
+    /// Returns the point at `time`, or the latest point if that is `None`. Searches the backup
+    /// named `backup`, or else the continuous backups, the newest first.
     pub(crate) async fn find(
         &self,
         bucket: &Bucket,
@@ -116,7 +116,8 @@ impl Backups<'_> {
         let mut names = self.names(bucket).await?;
         names.retain(|name| match backup {
             Some(wanted) => wanted == name,
-            // A `-saved` or `-recovered` copy can have older data than its name says.
+            // A `-saved` or `-recovered` copy can have older data than its name says, and would be
+            // mistaken for the newest backup.
             None => name.ends_with(|last: char| last.is_ascii_digit()),
         });
         // Describing a backup lists all its files, so older ones are only read if they are needed.

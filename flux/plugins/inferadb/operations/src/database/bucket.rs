@@ -50,7 +50,7 @@ impl Bucket {
         }
     }
 
-    /// The bucket is at the endpoint of the backups of `neighbor`.
+    /// Returns a bucket at the same endpoint as the backups of `neighbor`.
     fn named(name: &str, neighbor: &Cluster, reader: &Cluster) -> Result<Self> {
         let (endpoint, query) = neighbor
             .setting("FDB_BACKUP_URL")

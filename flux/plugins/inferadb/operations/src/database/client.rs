@@ -19,8 +19,8 @@ const CLOCK: &str = r"\xff\x02/inferadb/clock";
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_RETRIES: usize = 4;
-/// How a recovery fails a transaction: too old, future version, conflict, unknown result, process
-/// behind.
+/// The error codes with which a recovery fails a transaction: too old, future version, conflict,
+/// unknown result, process behind.
 const RECOVERY_ERRORS: [&str; 5] = ["(1007)", "(1009)", "(1020)", "(1021)", "(1037)"];
 
 /// A database, as a pod reaches it.
@@ -41,7 +41,8 @@ impl<'a> Database<'a> {
         }
     }
 
-    /// `region` is that of the pod, whose echo gives the age of a copy.
+    /// Reads the state. `region` is the region of the reading pod, whose echo gives the age of a
+    /// copy.
     pub(crate) async fn state(&self, region: &str) -> Result<State> {
         State::parse(
             &self
@@ -74,7 +75,7 @@ impl<'a> Database<'a> {
             .map_err(|_| unexpected("date"))
     }
 
-    /// Commits nothing of importance, and returns the version.
+    /// Writes an unused key, and returns the version of that commit.
     pub(crate) async fn commit(&self) -> Result<i64> {
         let output = self.as_admin(&format!("set {CLOCK} 1")).await?;
         let version = output.lines().find_map(|line| {
@@ -86,13 +87,14 @@ impl<'a> Database<'a> {
         version.ok_or_else(|| unexpected("set"))
     }
 
-    /// Makes all later commits have a higher version. Versionstamps in copied data must not repeat.
+    /// Makes all later commits have a higher version. Otherwise, new versionstamps could repeat
+    /// those in the copied data, or sort before them.
     pub(crate) async fn advance_past(&self, Version(version): Version) -> Result<()> {
         if self.commit().await?.unsigned_abs() > version {
             return Ok(());
         }
-        // fdbcli's `advanceversion` hangs in a locked database. This commit causes a recovery, so
-        // its result is unknown.
+        // fdbcli's `advanceversion` hangs in a locked database, so this sets its key directly. That
+        // causes a recovery, which hides the result of the commit. The check below decides instead.
         let bytes = version
             .saturating_add(1)
             .to_le_bytes()
@@ -108,7 +110,7 @@ impl<'a> Database<'a> {
         }
     }
 
-    /// Returns `fdbbackup status` of a tag. That of the continuous backup is `default`.
+    /// Returns `fdbbackup status` of a tag. The continuous backup has the tag `default`.
     pub(crate) async fn backup_status(&self, tag: &str) -> Result<BackupStatus> {
         let output = self
             .run(&["fdbbackup", "status", "-C", self.file, "-t", tag, "--json"])
@@ -135,7 +137,8 @@ impl<'a> Database<'a> {
             .await
     }
 
-    /// Runs a command that can be repeated. fdbcli has no retry loop.
+    /// Runs a command that is safe to repeat, and repeats it during a recovery. fdbcli does not
+    /// retry by itself.
     async fn run(&self, command: &[&str]) -> Result<String> {
         let is_recovery = |answer: &str| RECOVERY_ERRORS.iter().any(|code| answer.contains(code));
         let mut retries = 0..MAX_RETRIES;
@@ -149,8 +152,8 @@ impl<'a> Database<'a> {
     }
 }
 
-/// Waits try again after any failure of a program, because a recovery fails the transactions that
-/// are under way.
+/// Marks the failure of a program as temporary, so that waits and steps try again. Otherwise, any
+/// recovery of the database would end the command.
 pub(super) fn as_temporary(error: Error) -> Error {
     match error.kind() {
         ErrorKind::Exit(_) => error.with_kind(ErrorKind::Unreachable),

@@ -14,7 +14,7 @@ use super::state::State;
 
 /// The exit code of a guard that does not hold.
 const HAS_CHANGED: i32 = 75;
-/// More than a database has backups and standbys.
+/// More than the number of backups and standbys that a database can have.
 const MAX_CLEANUPS: usize = 16;
 const DR_TIMEOUT: Duration = Duration::from_mins(2);
 /// `fdbrestore start` lists all files of the backup.
@@ -42,7 +42,10 @@ impl Changes {
         Ok(self.set("operation", encode_operation(operation)?))
     }
 
-    /// An existing lock stays, because FoundationDB's agents check that it is theirs.
+    /// Locks the database, unless it is locked. FoundationDB's agents check that the lock has their
+    /// ID, so replacing it would stop a replication or a restore.
+    ///
+    /// A new lock clears the seal, because clients may have committed since that was written.
     pub(crate) fn lock(self, state: &State) -> Self {
         if state.is_locked {
             self
@@ -73,7 +76,7 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// Only expects a lease.
+    /// Only expects the lease, so that a renewal succeeds while a step changes the other keys.
     pub(crate) fn of_lease(database: Database<'a>, step: &str, holder: &Holder) -> Result<Self> {
         let expected = Changes::default().store("lease", holder)?.0;
         Ok(Self {
@@ -91,7 +94,8 @@ impl<'a> Guard<'a> {
         guard
     }
 
-    /// Works in a DR agent, and also expects that its link leads to an observed database.
+    /// Runs in a DR agent, and also expects that its link leads to `source` as it was observed.
+    /// Otherwise, a step could copy from a database that was rebuilt or replaced since.
     pub(crate) fn linked_to(self, source: &State) -> Self {
         let database = Database {
             container: DR_AGENT,
@@ -105,7 +109,8 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// Commits, and from then on expects the new values.
+    /// Commits, and from then on expects the new values. The next call would otherwise see this
+    /// change as a conflict.
     pub(crate) async fn commit(&mut self, changes: Changes) -> Result<()> {
         self.commit_with(&[], &changes).await?;
         let key = |pair: &str| pair.split('=').next().map(str::to_owned);
@@ -162,7 +167,7 @@ impl<'a> Guard<'a> {
             "--min-cleanup-seconds",
             "0",
         ];
-        // Each call removes one.
+        // Each call removes only one backup or standby.
         for _ in 0..MAX_CLEANUPS {
             if !self.run(&cleanup, TIMEOUT).await?.contains("Found a") {
                 return Ok(());
@@ -186,7 +191,8 @@ impl<'a> Guard<'a> {
         self.run(&command, DR_TIMEOUT).await.map(drop)
     }
 
-    /// Locks the database, which must be empty. The agents restore it, and unlock it.
+    /// Starts a restore, which locks the database. That must be empty. The backup agents then
+    /// restore the data, and unlock the database.
     pub(crate) async fn start_restore(mut self, tag: &str, point: &RestorePoint) -> Result<()> {
         self.database.container = BACKUP_AGENT;
         let version = point.version.to_string();

@@ -21,7 +21,8 @@ impl<'a> Link<'a> {
         }
     }
 
-    /// Without these, a switch hangs while both databases are locked.
+    /// Whether the agents for the reverse replication exist. Without them, a switch hangs while
+    /// both databases are locked.
     pub(crate) async fn has_reverse_agents(&self) -> Result<bool> {
         Ok(!self.0.pods(REVERSE_AGENT).await?.is_empty())
     }

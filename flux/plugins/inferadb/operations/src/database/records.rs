@@ -13,7 +13,8 @@ use super::timeline::Timestamp;
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq, Serialize)]
 pub(crate) struct Holder {
     pub(crate) person: String,
-    /// Tells the runs of one person apart.
+    /// Distinguishes the runs of one person, so that a new run stops an earlier one that only
+    /// paused.
     pub(crate) run: u64,
 }
 
@@ -56,7 +57,7 @@ pub(crate) struct Outcome {
     pub(crate) unlocked: Vec<String>,
 }
 
-/// Base64 needs none of fdbcli's quoting.
+/// Encodes a record as JSON in Base64, which needs no quoting in fdbcli.
 pub(super) fn encode(value: &impl Serialize) -> Result<String> {
     serde_json::to_vec(value)
         .map(|json| STANDARD.encode(json))

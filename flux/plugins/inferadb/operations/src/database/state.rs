@@ -15,10 +15,10 @@ use crate::output::one_line;
 /// The keys that must not change between an observation and its step.
 const GUARDED_KEYS: [&str; 6] = ["lease", "stamp", "lock", "fence", "source", "operation"];
 
-/// [`inferadb_recovery::Database`] describes the fields that it shares.
+/// The state of a database. [`inferadb_recovery::Database`] describes the fields that both have.
 #[derive(Debug)]
 pub(crate) struct State {
-    /// The region whose `fdb-status` has connected to it.
+    /// The region of the database, as its own `fdb-status` has stored it.
     pub(crate) region: Option<Name>,
     pub(crate) stamp: Option<Stamp>,
     pub(crate) fence: Option<Stamp>,
@@ -35,7 +35,7 @@ pub(crate) struct State {
     pub(crate) details: Option<Details>,
     pub(crate) outcome: Option<Outcome>,
     pub(crate) holder: Option<Holder>,
-    /// When the holder last showed that it runs.
+    /// When the holder last renewed the lease.
     pub(crate) renewed: Option<Timestamp>,
     pub(crate) replication: Replication,
     pub(crate) version: Version,
@@ -129,7 +129,8 @@ impl State {
                     .map_err(|_| unexpected("getversion"))?,
             ),
             heartbeat,
-            // A later heartbeat shows that somebody has unlocked it in between.
+            // A heartbeat after the seal shows that the database was unlocked in between. Trusting
+            // that seal would hide the commits since then from the loss.
             seal: seal.filter(|_| seal == heartbeat),
             age: output.age.map(Duration::from_millis),
             last_write: keys.parse("heartbeat")?.map(Timestamp),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-/// The object `cluster`. FoundationDB leaves out what it cannot find out in time.
+/// The object `cluster` of `status json`. FoundationDB leaves out what it cannot find out in time.
 #[derive(Deserialize)]
 pub(crate) struct Storage {
     configuration: Configuration,

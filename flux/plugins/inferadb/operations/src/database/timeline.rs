@@ -11,7 +11,8 @@ use time::OffsetDateTime;
 use crate::duration::{format_time, parse_time};
 
 const VERSIONS_PER_MILLISECOND: i64 = 1000;
-/// Two samples of one period can each be a second away from its first one.
+/// Between two jumps of the version, each point can be a second off the first one. A larger
+/// difference between two points is a jump.
 const MAX_DRIFT_MILLISECONDS: u64 = 2000;
 
 /// Milliseconds since 1970, by the clock of a node.
@@ -85,7 +86,7 @@ impl Timeline {
     }
 
     /// Returns the point at a time. Around a jump of the version, it returns the last point before
-    /// it.
+    /// the jump, because an estimate could restore commits from after that time.
     pub(super) fn at(&self, time: Timestamp) -> Option<Point> {
         let (earlier, later) = self
             .0
@@ -113,7 +114,8 @@ impl Timeline {
         (start <= end).then_some((start, end))
     }
 
-    /// Bisects, so that the result always agrees with [`Timeline::at`].
+    /// Returns the first time whose point has at least this version. It bisects, so that the result
+    /// always agrees with [`Timeline::at`].
     fn reaches(&self, version: i64) -> Option<Timestamp> {
         let mut low = self.0.first()?.time.0;
         let mut high = i64::MAX;

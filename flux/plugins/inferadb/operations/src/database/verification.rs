@@ -55,8 +55,9 @@ impl Verification {
         sentences.join(" ")
     }
 
-    /// Fails if the cluster has another master key than the backup. The smoke test would not
-    /// notice, because it creates a new client. Returns a warning if that is uncertain.
+    /// Fails if the cluster has another master key than the backup, because control could not
+    /// decrypt the restored data. The smoke test would not notice, because it creates a new client.
+    /// Returns a warning if the keys cannot be compared with certainty.
     pub(crate) fn check_master_key(&self) -> Result<Option<String>> {
         let recorded = self.master_keys.join(" and ");
         let warning = match (&self.cluster_key, self.master_keys.as_slice()) {

@@ -1,5 +1,5 @@
 //! Keeps engine and control away from the database. A lock cannot do that, because `fdbrestore`
-//! needs it unlocked and empty.
+//! needs the database unlocked and empty.
 
 use inferadb_terminal::error::Result;
 use serde_json::json;
@@ -11,7 +11,8 @@ use crate::kubernetes::{Object, kinds};
 const POLICY: &str = "deny-fdb-clients-during-restore";
 const CLIENT_LABEL: &str = "inferadb.com/fdb-client";
 
-/// A denial wins over the policies from Git, so Flux can keep running.
+/// Adds a policy that denies the traffic. It overrides the policies from Git that allow it, so Flux
+/// need not be suspended.
 pub(super) async fn disconnect(region: &Region) -> Result<()> {
     let spec = json!({
         "endpointSelector": { "matchLabels": { CLIENT_LABEL: "true" } },
@@ -42,7 +43,7 @@ pub(super) async fn reconnect(region: &Region) -> Result<()> {
         .await
 }
 
-/// Their caches have the replaced data.
+/// Restarts engine and control, which would otherwise answer from caches of the replaced data.
 async fn restart(region: &Region) -> Result<()> {
     for pod in region
         .api

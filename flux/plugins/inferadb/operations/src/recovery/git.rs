@@ -55,8 +55,8 @@ impl Branch {
         Ok(())
     }
 
-    /// Unpins the role of a cluster once it has this commit or a later one. Before that, Flux would
-    /// restore the old role.
+    /// Unpins the role of a cluster once Flux has applied this commit or a later one. Any earlier,
+    /// Flux would restore the old role.
     pub(crate) async fn hand_over(&self, region: &Region, timeout: Duration) -> Result<()> {
         if !region.assignment().await?.is_pinned {
             return Ok(());

@@ -87,7 +87,8 @@ impl RecoveryArgs {
     }
 }
 
-/// Adds the usual next step to an error after the first change.
+/// Adds the advice to run the command again, unless the error has its own next step. Use it once
+/// the command has changed something.
 pub(crate) fn resumable(error: Error) -> Error {
     if error.next_step().is_some() {
         error

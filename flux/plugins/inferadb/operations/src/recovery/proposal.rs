@@ -41,6 +41,7 @@ impl From<Loss> for LossReport {
         match loss {
             Loss::None => Self::None,
             Loss::AtMost(bound) => Self::Bounded {
+                // Rounded up, so that the number is still a bound.
                 seconds: bound.as_secs() + 1,
             },
             Loss::Unbounded(doubt) => Self::Unbounded {

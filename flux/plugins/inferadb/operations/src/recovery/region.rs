@@ -13,7 +13,7 @@ use crate::kubernetes::Kubernetes;
 use crate::output::bytes;
 use crate::progress::Step;
 
-/// During an outage, every second of waiting for the lost region counts.
+/// Short, because waiting for a lost region prolongs the outage.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(crate) struct Region {
@@ -66,12 +66,14 @@ impl Region {
             })
     }
 
-    /// Notes that the outcome in `state` was shown. The same restore then runs again if it is asked
-    /// for.
+    /// Notes that the outcome in `state` was shown. From then on, the same `restore` command starts
+    /// a new restore instead of reporting this one.
     pub(crate) async fn acknowledge(&self, state: &State) -> Result<()> {
         if !state.is_unreported {
             return Ok(());
         }
+        // Under another stamp, `unreported` would belong to a later command that nobody has seen
+        // yet.
         let mut guard = Guard::of_stamp(self.database(), "Acknowledge", state);
         guard
             .commit(Changes::default().clear(&["unreported"]))
@@ -86,7 +88,8 @@ impl Region {
         Ok(name)
     }
 
-    /// Also returns the last version in the backup.
+    /// Waits until the continuous backup has all commits so far. Returns its name and its last
+    /// version.
     pub(crate) async fn catch_up_backup(
         &self,
         step: &Step,

@@ -18,7 +18,8 @@ use crate::deployment::open_environment;
 use crate::duration::before;
 use crate::fleet::{self, Cluster, Fleet};
 
-/// The time for a region that was silent before. Each step of a promotion waits this long.
+/// The timeout for a region that did not answer last time. It is short because every step of a
+/// promotion observes again, and so waits this long for a lost region.
 const GLANCE: Duration = Duration::from_secs(3);
 
 pub(crate) struct Regions {
@@ -59,6 +60,8 @@ impl Regions {
                 region: OnceCell::new(),
                 is_silent: Cell::new(false),
             };
+            // A drill's region only exists during a drill. If it counted as silent, commands would
+            // refuse, or warn of a writer that does not exist.
             let is_absent = region.drill
                 && site
                     .connect()
@@ -108,7 +111,8 @@ impl Regions {
             .map_or_else(|| name.to_string(), |site| site.cluster.name.clone())
     }
 
-    /// Returns a database on the path on which it was read.
+    /// Returns a client that reaches a database the way the snapshot did: directly, or through a
+    /// standby's link.
     pub(super) async fn database(&self, snapshot: &Snapshot, name: Name) -> Result<Database<'_>> {
         let via = snapshot.database(name)?.via;
         let region = self.get(via).await?;
@@ -119,7 +123,7 @@ impl Regions {
         })
     }
 
-    /// Gives silent regions their full time again.
+    /// Gives silent regions their full timeout again at the next observation.
     pub(super) fn forget_silence(&self) {
         self.is_link_silent.set(false);
         for site in self.sites.values() {
@@ -139,10 +143,13 @@ impl Regions {
         let (others, mut linked) =
             tokio::join!(others, self.read_link(target.filter(|_| may_switch)));
         let mut readings = BTreeMap::from_iter(others);
+        // A source whose Kubernetes API is down can still accept writes. Through the link, the
+        // command can still read and lock it.
         if !may_switch && readings.values().any(|it| it.database.is_err()) {
             linked = self.read_link(target).await;
         }
-        // Last, because a promotion must follow soon after it has measured the age of the copy.
+        // The target is read last. `Commit` must follow within ten seconds of this reading, and
+        // waiting for a lost region could exceed that.
         if let Some((name, site)) = target.and_then(|name| self.sites.get_key_value(&name)) {
             let mut own = self.read(*name, site).await;
             if let Some((link, database)) = linked
@@ -171,7 +178,8 @@ impl Regions {
         };
         let (cluster, database) = match (both, site.region.get()) {
             (Ok(both), _) => both,
-            // Its role can be changed although its database hangs.
+            // The database may hang while the Kubernetes API answers. Without the role, the command
+            // would leave the region's services running.
             (Err(error), Some(region)) => (
                 before(Instant::now() + GLANCE, self.read_cluster(region)).await,
                 Err(error),
@@ -193,6 +201,7 @@ impl Regions {
             .iter()
             .find(|(_, site)| site.dns == assignment.active_dns);
         let role = match (assignment.role, active) {
+            // A kill can leave a role half set. Trusting the ConfigMap alone would skip the repair.
             _ if !region.is_applied(assignment.role).await? => Role::Mixed,
             (fleet::Role::Active, _) => Role::Active,
             (fleet::Role::Standby, Some((name, _))) => Role::StandbyOf(*name),

@@ -35,8 +35,8 @@ pub(crate) fn is_pinned(settings: &Object) -> bool {
     settings.0["metadata"]["annotations"][RECONCILE] == "disabled"
 }
 
-/// Fails while the roles in a cluster and in Git differ. One that does not answer passes,
-/// because it may need a repair.
+/// Fails while the roles in a cluster and in Git differ. A cluster that does not answer passes,
+/// because the check would otherwise block its repair.
 pub(crate) async fn check_role(cluster: &Cluster) -> Result<()> {
     let settings = async {
         let api = Kubernetes::connect(cluster).await?;
@@ -67,7 +67,8 @@ impl Region {
         })
     }
 
-    /// Whether both Kustomizations have a role. A killed command can leave them behind.
+    /// Whether both Kustomizations have this role. A killed command can have changed only the
+    /// settings.
     pub(super) async fn is_applied(&self, role: Role) -> Result<bool> {
         for name in KUSTOMIZATIONS {
             if !self
@@ -94,7 +95,8 @@ impl Region {
 
     pub(crate) async fn pin(&self, role: Role, active_dns: &str) -> Result<()> {
         let metadata = json!({ "annotations": { RECONCILE: "disabled" } });
-        // First, or new DR agents would start with the old address.
+        // The settings come first, or new DR agents would start with the old active region's
+        // address.
         let settings = json!({ "metadata": metadata, "data": { "DATABASE_ROLE": role, "ACTIVE_REGION_DNS": active_dns } });
         self.api
             .patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &settings)
@@ -118,6 +120,7 @@ impl Region {
     }
 
     /// Lets Git decide again. The settings come last, because they say whether the role is pinned.
+    /// Otherwise, a kill in between would leave pinned Kustomizations that no later run notices.
     pub(crate) async fn unpin(&self) -> Result<()> {
         let patch = json!({ "metadata": { "annotations": { RECONCILE: null } } });
         for name in KUSTOMIZATIONS {

@@ -19,9 +19,10 @@ use crate::database::{Changes, Database, Guard, Holder, RestorePoint};
 use crate::process::Program;
 use crate::progress;
 
-/// More steps than any command needs.
+/// More steps than any command needs. It ends a run whose rules go in a circle.
 const MAX_STEPS: usize = 200;
-/// How often in a row a step or an observation can fail. A recovery of the database fails both.
+/// How often in a row a step or an observation may fail. Both fail during a recovery of the
+/// database, which some steps cause themselves.
 const MAX_ATTEMPTS: u32 = 4;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
@@ -96,12 +97,14 @@ impl<'a> Session<'a> {
         self.approve(proposal, limit)?;
         args.confirm().await?;
         if !args.yes {
-            // A region can have returned while the question was open.
+            // A region can have returned while the question was open. With only the short timeout
+            // for silent regions, the command could miss it and leave it unlocked.
             self.regions.forget_silence();
         }
         Ok(true)
     }
 
+    /// Records the approval, and fails at once if the plan exceeds the limit or is refused.
     pub(crate) fn approve(&mut self, proposal: &Proposal, limit: Limit) -> Result<()> {
         self.run.approve(&proposal.plan, limit);
         let decision = self.run.next(&proposal.observation);
@@ -110,11 +113,12 @@ impl<'a> Session<'a> {
             .map_err(|it| self.explain(&proposal.snapshot, &it))
     }
 
-    /// Takes the approved steps, and returns the leases.
+    /// Takes the approved steps. Then releases the leases, also after a failure, so that colleagues
+    /// need not wait for them to expire.
     pub(crate) async fn execute(&mut self) -> Result<()> {
         let result = Box::pin(self.take_steps()).await;
         for database in std::mem::take(&mut self.leases) {
-            // A lease that cannot be returned expires.
+            // A lease that cannot be released expires.
             let _ = self
                 .change_lease(database, Changes::default().clear(&["lease", "renewed"]))
                 .await;
@@ -125,12 +129,15 @@ impl<'a> Session<'a> {
     async fn take_steps(&mut self) -> Result<()> {
         let mut failures = 0;
         for _ in 0..MAX_STEPS {
+            // Only the first step is taken. The others assume that nothing else changes meanwhile.
             let (snapshot, _, plan) = self.decide(Run::next).await?;
             let Some(&step) = plan.steps.first() else {
                 return Ok(());
             };
             match self.take(step, &snapshot, &plan).await {
                 Ok(()) => {}
+                // A conflict is not skipped: the region answers, and the next plan can still fence
+                // it.
                 Err(error) if self.run.can_skip(step) && error.kind() != ErrorKind::Conflict => {
                     print_warning(&format!(
                         "{}. Run the command again later.",
@@ -144,6 +151,8 @@ impl<'a> Session<'a> {
                     if !is_temporary || failures == MAX_ATTEMPTS {
                         return Err(self.with_advice(step, error));
                     }
+                    // The failed step may have taken effect, so observe again instead of repeating
+                    // it.
                     tracing::debug!("{error}");
                     tokio::time::sleep(RETRY_PAUSE * failures).await;
                     continue;
@@ -176,7 +185,8 @@ impl<'a> Session<'a> {
                 Ok(plan) => return Ok((snapshot, observation, plan)),
                 Err(refusal) => refusal,
             };
-            // One failed read must not end a command that has locked a database.
+            // One failed read makes a region look silent, which can also change the stakes and the
+            // loss. Giving up at once could leave a database locked, and no region serving.
             let can_pass = matches!(
                 refusal.reason,
                 Reason::Unreadable(_) | Reason::PlanChanged | Reason::TooMuchLoss(_)
@@ -225,6 +235,8 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
+    /// Renews the leases during a step. They would otherwise expire during a long copy or restore,
+    /// and another person's command could take them without asking.
     async fn renew_leases(&self) -> Infallible {
         loop {
             tokio::time::sleep(LEASE_DURATION / 5).await;
@@ -239,6 +251,7 @@ impl<'a> Session<'a> {
         }
     }
 
+    /// Changes a lease only while this run holds it, so that it never releases another person's.
     async fn change_lease(&self, database: Database<'_>, changes: Changes) -> Result<()> {
         Guard::of_lease(database, "UpdateLease", &self.observer.holder)?
             .commit(changes)
@@ -275,7 +288,7 @@ impl<'a> Session<'a> {
 }
 
 /// Whether a cluster answers, but not its database. A restore or a promotion raises the version,
-/// which causes a recovery. That must not end the run that resumes it.
+/// which causes a short recovery. Without a retry, a run that resumes then would be refused.
 fn may_be_recovery(snapshot: &Snapshot, refusal: &Refusal) -> bool {
     let Reason::Unreadable(name) = refusal.reason else {
         return false;

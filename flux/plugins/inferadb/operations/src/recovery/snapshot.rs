@@ -10,7 +10,8 @@ use inferadb_terminal::error::{Error, Result};
 
 use crate::database::{Holder, State};
 
-/// A wrong clock can end a lease early. That only stops its holder, whose guards then fail.
+/// How long a lease lasts without renewal. A wrong clock can end it early, but that is safe: once
+/// another run takes the lease, the guarded steps of the earlier holder fail.
 pub(super) const LEASE_DURATION: Duration = Duration::from_mins(5);
 
 /// Who observes, and for what.
@@ -35,7 +36,7 @@ pub(super) struct ClusterReading {
 pub(super) struct DatabaseReading {
     pub(super) state: State,
     pub(super) restore: RestoreState,
-    /// The region whose pod has reached it.
+    /// The region whose pod has read the database: its own, or a standby through the link.
     pub(super) via: Name,
 }
 
@@ -102,6 +103,8 @@ impl Snapshot {
             version: state.version,
             heartbeat: state.heartbeat,
             seal: state.seal,
+            // The age comes from the echo of the reading pod's region. Read through a link, it
+            // would describe the wrong copy.
             age: state.age.filter(|_| reading.via == name),
             restore: reading.restore,
             has_same_restore: restore
@@ -117,6 +120,8 @@ impl Observer {
         let has_expired = state
             .renewed
             .is_some_and(|time| state.time.since(time) > LEASE_DURATION);
+        // A person's own earlier run does not block them, or resuming after a kill would have to
+        // wait until the lease expires.
         match &state.holder {
             Some(holder) if *holder == self.holder => Lease::Ours,
             Some(holder)

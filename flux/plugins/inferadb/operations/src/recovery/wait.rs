@@ -12,11 +12,12 @@ const LONGEST_WAIT: Duration = Duration::from_hours(24 * 30);
 
 pub(super) enum Progress<T> {
     Done(T),
-    /// A phase and an amount of work in it, and the same for people.
+    /// The phase and the amount of work done in it, and a description for people.
     At((u8, u64), String),
 }
 
-/// Repeats a check until it is done, or has shown no progress for `patience`.
+/// Repeats a check until it is done, or has shown no progress for `patience`. A fixed deadline
+/// would fail the healthy copy or restore of a large database.
 pub(super) async fn while_progressing<T>(
     step: &Step,
     patience: Duration,

@@ -11,21 +11,26 @@ use crate::stamp::Name;
 pub(super) fn failover(context: &mut Context<'_>, to: Name) -> Outcome {
     let seen = context.seen;
     let target = context.require(to)?;
+    // After `Commit`, the target can be unlocked at any moment, or already is. Unlocking the source
+    // would then create a second writer.
     if target.promised_counter().is_some() || (target.is_writer() && target.is_unreported) {
         return Err(Reason::TooLate(to).run(failover_to(target)));
     }
-    // It must not report success while the region that it should unlock is silent.
+    // The abort would otherwise report success, although the silent source may still be locked.
     let original = target.stamp.map(|stamp| stamp.epoch.region);
     if let Some(silent) = seen.silent().find(|silent| Some(*silent) == original) {
         context.require(silent)?;
     }
-    // This also stops a run that is about to commit.
+    // Taking the target's lease fails the `Commit` of a failover that still runs. That could
+    // otherwise promote the target after the source is unlocked.
     context.lease(target)?;
     let is_handed_over = |it: &&Database| it.successor().is_some_and(|it| it.epoch.region == to);
     let (cancellable, superseded): (Vec<_>, Vec<_>) = seen
         .others(to)
         .filter(is_handed_over)
         .partition(|other| seen.cancellable_failover(other).is_some());
+    // The source cannot be unlocked safely. Unless a third region serves, reporting success would
+    // hide that the target was promoted, or that no region accepts writes.
     if cancellable.is_empty() && !superseded.is_empty() {
         let leader = seen.leader().unwrap_or(target);
         if leader.name == to || !leader.is_writer() {
@@ -46,8 +51,10 @@ pub(super) fn failback(context: &mut Context<'_>, standby: Option<Name>) -> Outc
         match database.operation {
             Some(Operation::Failback(Stage::Intact)) => {
                 context.lease(database)?;
+                // The database stays locked, because it would be a second writer beside the source.
                 context.plan.add(name, Action::Finish);
             }
+            // The old data is deleted, so only finishing the copy makes the region useful again.
             None | Some(Operation::Failback(_)) if !database.is_intact() => {
                 return Err(Reason::TooLate(name).run(Request::failback(name)));
             }
@@ -67,15 +74,20 @@ pub(super) fn restore(context: &mut Context<'_>, name: Name) -> Outcome {
         may_serve,
     }) = database.operation
     else {
+        // The pods have finished the restore. "Nothing to abort" would hide that the data was
+        // replaced.
         let is_complete = database.is_unreported && database.has_same_restore;
         return if is_complete { Err(too_late()) } else { Ok(()) };
     };
+    // The old data is gone and the new data is complete. An abort would only discard that too.
     if stage == Stage::Cleared && database.restore == RestoreState::Completed {
         return Err(too_late());
     }
     context.lease(database)?;
     if stage == Stage::Intact {
         context.reconnect(name);
+        // Unlocking a standby, or a region that another one has replaced meanwhile, would create a
+        // second writer.
         let resumes = was_writer && !seen.is_superseded(database) && !has_rival(seen, database);
         let action = if resumes {
             Action::Resume
@@ -86,6 +98,8 @@ pub(super) fn restore(context: &mut Context<'_>, name: Name) -> Outcome {
         return Ok(());
     }
     context.plan.stakes.push(Stake::StaysIncomplete(name));
+    // `Begin` marks the data as incomplete, and withdraws `Delegate`. Otherwise, the pods could
+    // activate a restore that completes during the abort.
     if stage == Stage::Cleared {
         context.begin(database, |stage| Operation::Restore {
             stage,
@@ -93,6 +107,8 @@ pub(super) fn restore(context: &mut Context<'_>, name: Name) -> Outcome {
             may_serve,
         });
     }
+    // `fdbrestore abort` unlocks the database. Clients could use the partial data unless they are
+    // disconnected before it, and the lock returns after it.
     if !seen.is_disconnected(name) {
         context.plan.add(name, Action::Disconnect);
     }

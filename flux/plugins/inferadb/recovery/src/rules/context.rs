@@ -33,6 +33,9 @@ impl<'a> Context<'a> {
     }
 
     /// Returns a database that the command cannot do without.
+    ///
+    /// Refuses if the database or its role is unknown, because the plan would rest on a guess. Also
+    /// refuses during manual work, which the command could undo.
     pub(super) fn require(&self, region: Name) -> Result<&'a Database, Refusal> {
         match self.seen.role(region).and(self.seen.database(region)) {
             None => Err(unreadable(region)),
@@ -47,13 +50,15 @@ impl<'a> Context<'a> {
         self.taken.iter().any(|step| is_wanted(step.action))
     }
 
-    /// Adds a step whose result no observation shows, unless this run has taken it.
+    /// Adds a step unless this run has taken it. No observation shows the result of such a step, so
+    /// it would otherwise repeat forever.
     pub(super) fn once(&mut self, region: Name, action: Action) {
         if !self.taken.contains(&Step { region, action }) {
             self.plan.add(region, action);
         }
     }
 
+    /// Plans to take the lease. Without it, two people could undo each other's steps.
     pub(super) fn lease(&mut self, database: &Database) -> Outcome {
         match database.lease {
             Lease::Taken => return Err(Reason::Leased(database.name).advise(Advice::TakeOver)),
@@ -63,7 +68,8 @@ impl<'a> Context<'a> {
         Ok(())
     }
 
-    /// Refuses while a restore can still replace the data of a database, or activate it.
+    /// Refuses while a restore is unfinished. Its agents could overwrite the data that the command
+    /// relies on, and its pods could activate the backup afterwards.
     pub(super) fn check_no_restore(database: &Database) -> Outcome {
         let name = database.name;
         let Some(Operation::Restore { stage, .. }) = database.operation else {
@@ -71,6 +77,8 @@ impl<'a> Context<'a> {
         };
         match stage {
             Stage::Cleared => Err(Reason::Unfinished(name).advise(Advice::ResumeRestore(name))),
+            // An aborted restore changes nothing any more, and must not block the command that
+            // repairs it.
             Stage::Incomplete if database.restore != RestoreState::Running => Ok(()),
             Stage::Intact | Stage::Incomplete => {
                 Err(Reason::Unfinished(name).run(Request::AbortRestore(name)))
@@ -78,10 +86,12 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Refuses while another region is about to become active.
+    /// Refuses while another region is about to become active, by a failover or by a restore. Both
+    /// regions would otherwise end up accepting writes.
     pub(super) fn check_no_rival(&self, database: &Database) -> Outcome {
         let own = self.seen.promise(database);
         for other in self.seen.others(database.name) {
+            // Of two decided failovers, only the lower one is refused, or neither could finish.
             if self.seen.promise(other) > own {
                 return Err(Reason::Unfinished(other.name).run(failover_to(other)));
             }
@@ -95,7 +105,8 @@ impl<'a> Context<'a> {
         Ok(())
     }
 
-    /// Returns the identities that compete with a database's. Epochs cannot order those.
+    /// Returns the identities of unrelated data that could be the right data instead. Epochs only
+    /// order data of one identity.
     fn competing_identities(&self, database: &Database) -> Vec<Identity> {
         let Some(own) = database.stamp else {
             return Vec::new();
@@ -116,13 +127,16 @@ impl<'a> Context<'a> {
         identities
     }
 
-    /// Refuses to prefer a database to unrelated data, unless the person has named that data.
+    /// Refuses to prefer a database to unrelated data, unless the person has named that data. A
+    /// rebuilt region could otherwise replace the real data with its empty database.
     pub(super) fn check_identity(&self, database: &Database, discard: &[Identity]) -> Outcome {
         let competing = self.competing_identities(database);
         if competing.iter().all(|identity| discard.contains(identity)) {
             return Ok(());
         }
         let best = self.seen.leader().unwrap_or(database);
+        // Advising `--discard` for a rebuilt region would give up the real data, which is in a
+        // silent region or in a backup.
         let is_rebuilt = best.is_discarded() && !best.stamp.is_some_and(Stamp::is_established);
         let refusal = Reason::Unrelated(database.name);
         Err(match self.seen.silent().next() {
@@ -136,8 +150,11 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// Tells a region about the active data, so that it stays locked and can tell others.
+    /// Locks a region with outdated data, and stores the active stamp there. Otherwise, it could
+    /// serve again as soon as a reverted commit gives it the role `active`.
     pub(super) fn fence(&mut self, other: &Database, active: Stamp, discard: &[Identity]) {
+        // A fence is permanent, so it spares newer data, and unrelated data that nobody has given
+        // up.
         let yields = |stamp: Stamp| {
             let is_unrelated = stamp.identity != active.identity;
             stamp.yields_to(active) || (is_unrelated && discard.contains(&stamp.identity))
@@ -151,9 +168,13 @@ impl<'a> Context<'a> {
     /// Stops all changes of the data that is about to be deleted, and saves it.
     pub(super) fn save(&mut self, database: &Database) {
         let name = database.name;
+        // Commits that arrive after the backup, from DR agents or from clients, would be deleted
+        // without being saved. Ending the replication unlocks the database, so the lock comes
+        // second.
         if database.replication.is_running() {
             self.plan.add(name, Action::EndReplication);
         }
+        // Part of a copy cannot be restored to a consistent state, so it is not worth a backup.
         if !database.is_intact() {
             return;
         }
@@ -162,11 +183,14 @@ impl<'a> Context<'a> {
         }
         if !database.is_empty {
             self.plan.stakes.push(Stake::Deletes(name, database.stamp));
-            // A backup that an earlier run has verified can be gone by now.
+            // Every run verifies the backup again, because the files that an earlier run has
+            // verified can be gone by now.
             self.once(name, Action::Save);
         }
     }
 
+    /// Stores the operation before any data changes. That keeps the gate closed while the data is
+    /// incomplete, and tells the next run whether the data is still worth saving.
     pub(super) fn begin(&mut self, database: &Database, operation: impl Fn(Stage) -> Operation) {
         let stage = if database.is_intact() {
             Stage::Intact
@@ -181,6 +205,7 @@ impl<'a> Context<'a> {
             .add(database.name, Action::Begin(operation(stage), ceiling));
     }
 
+    /// Removes the network policy of a restore, which would keep the clients from their database.
     pub(super) fn reconnect(&mut self, region: Name) {
         if self.seen.is_disconnected(region) {
             self.plan.add(region, Action::Reconnect);

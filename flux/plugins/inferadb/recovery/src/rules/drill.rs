@@ -9,7 +9,7 @@ use crate::request::{Method, Request};
 use crate::stamp::Name;
 
 /// Returns the next command that leads to `home` as the active region, from any point of a drill.
-/// None of them needs to lose a commit.
+/// None of these commands loses a commit.
 pub fn way_home(seen: &Observation, home: Name, away: Name) -> Result<Option<Request>, Refusal> {
     let own = Context::new(seen, &[]).require(home)?;
     Context::check_no_restore(own)?;
@@ -22,6 +22,9 @@ pub fn way_home(seen: &Observation, home: Name, away: Name) -> Result<Option<Req
         && own.replication == Replication::Complete
         && own.operation.is_none()
         && seen.role(home) == Some(Role::StandbyOf(away));
+    // While `home` has the newest data, it only needs to be unlocked. Otherwise, going straight
+    // back would lose the commits of `away`. So `away` must serve, and `home` must have a complete
+    // copy of it, before `home` takes over.
     Ok(Some(if seen.cancellable_failover(own).is_some() {
         Request::AbortFailover(away)
     } else if seen.leader().is_some_and(|leader| leader.name == home) {
@@ -44,7 +47,8 @@ fn is_active(seen: &Observation, database: &Database) -> bool {
             .all(|other| seen.promise(other).is_none())
 }
 
-/// The drill deletes its region after this, so `home` must have the newest data.
+/// The drill deletes its region after this. Unless `home` is the active one, that could delete the
+/// only copy of the newest data.
 pub(super) fn end(context: &mut Context<'_>, home: Name) -> Outcome {
     let database = context.require(home)?;
     if !is_active(context.seen, database) {
@@ -52,6 +56,7 @@ pub(super) fn end(context: &mut Context<'_>, home: Name) -> Outcome {
         return Err(Reason::NotServing(leader.name).run(failover_to(leader)));
     }
     context.lease(database)?;
+    // Otherwise, `home` would keep every mutation for the deleted standby until its disks are full.
     context.once(home, Action::RemoveStandbys);
     Ok(())
 }

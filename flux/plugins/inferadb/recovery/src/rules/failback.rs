@@ -15,6 +15,8 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
     let name = standby.name;
     Context::check_no_restore(standby)?;
 
+    // A working standby keeps its copy, because a new one leaves no complete standby for hours. A
+    // run also copies only once, or `rebuilds` would delete each new copy again.
     let has_started = context.has_taken(|action| matches!(action, Action::Copy(_)));
     let is_idle = matches!(
         standby.operation,
@@ -30,6 +32,7 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
     let data = establish(context, source, data)?;
     context.plan.stakes.push(Stake::Follows(name, data));
     if !keeps_copy {
+        // Without the fence, an old active region could serve again if the failback stops here.
         context.fence(standby, data, &[]);
     }
     if seen.role(name) != Some(Role::StandbyOf(source.name)) {
@@ -37,7 +40,10 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
     }
     context.reconnect(name);
     if !keeps_copy {
+        // Without a working link, the data would be deleted and no copy could start.
         context.once(name, Action::AwaitLink(source.name));
+        // A replication that runs after `Cleared` can have brought a complete copy. Without a new
+        // `Begin`, ending it would make that copy look incomplete, and it would not be saved.
         let has_begun = match standby.operation {
             Some(Operation::Failback(Stage::Cleared)) => !standby.replication.is_running(),
             operation => matches!(operation, Some(Operation::Failback(_))),
@@ -55,13 +61,16 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
     Ok(())
 }
 
-/// Returns the region with the newest data, which must be the active one.
+/// Returns the region with the newest data, which must be the active one. A failback deletes the
+/// standby's data, so a wrong source would replace good data with old data.
 fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Refusal> {
     let seen = context.seen;
     let Some((leader, data)) = seen.leader().and_then(|it| Some((it, it.stamp?))) else {
         return Err(no_data(seen));
     };
     let name = leader.name;
+    // The leader is only a copy while its original is silent, and the original can have later
+    // commits.
     if let Some(original) = seen.silent().find(|silent| *silent == data.epoch.region) {
         return Err(unreadable(original));
     }
@@ -69,15 +78,20 @@ fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Re
     Context::check_no_restore(leader)?;
     context.check_no_rival(leader)?;
     context.check_identity(leader, &[])?;
+    // An interrupted failover has locked the leader. The advice below would also unlock it, but in
+    // a new epoch, which cuts off its standbys. An abort keeps them.
     if let Some(target) = seen
         .cancellable_failover(leader)
         .filter(|_| leader.is_locked)
     {
         return Err(Reason::Unfinished(target).run(Request::AbortFailover(target)));
     }
+    // Ending a drill removes all standbys, and would remove the new one too.
     if leader.operation == Some(Operation::EndOfDrill) {
         return Err(Reason::Unfinished(name).run(Request::EndDrill(name)));
     }
+    // Unless lock, epoch and role agree, the leader may not be the region that clients use. A
+    // silent region could be that one, so advising a failover could create a second writer.
     if !leader.is_writer() || seen.is_superseded(leader) || seen.role(name) != Some(Role::Active) {
         return Err(match seen.silent().next() {
             Some(silent) => unreadable(silent),
@@ -87,6 +101,7 @@ fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Re
     Ok((leader, data))
 }
 
+/// Advises a restore only if all regions answer, because a silent one may have newer data.
 fn no_data(seen: &Observation) -> Refusal {
     let active = seen
         .databases()
@@ -102,10 +117,12 @@ fn choose(seen: &Observation, source: &Database, wanted: Option<Name>) -> Result
     let names = seen.regions.iter().map(|region| region.name);
     let others: Vec<Name> = names.filter(|name| *name != source.name).collect();
     match (wanted, others.as_slice()) {
+        // Making this region a standby would delete the newest data.
         (Some(name), _) if name == source.name => {
             Err(Reason::HasNewestData(name).advise(Advice::Choose(others)))
         }
         (Some(name), _) | (None, &[name]) => Ok(name),
+        // A guess could delete the data of a region that the person did not mean.
         (None, _) => Err(Reason::NoStandbyChosen.advise(Advice::Choose(others))),
     }
 }
@@ -114,10 +131,12 @@ fn check_can_delete(seen: &Observation, source: &Database, standby: &Database) -
     if !standby.is_intact() || standby.is_empty {
         return Ok(());
     }
+    // Without a stamp, nothing shows that this data is older than the source's.
     if standby.stamp.is_none() {
         return Err(Reason::Unstamped(standby.name).advise(Advice::ByHand));
     }
-    // One at a time, so that an intact copy remains if the source is lost meanwhile.
+    // Standbys are copied one at a time. Otherwise, losing the source meanwhile would leave no
+    // intact copy.
     let is_copying = |other: &&Database| other.follows(source) && !other.is_intact();
     match seen.others(standby.name).find(is_copying) {
         Some(other) => Err(Reason::Unfinished(other.name).run(Request::failback(other.name))),
@@ -125,12 +144,14 @@ fn check_can_delete(seen: &Observation, source: &Database, standby: &Database) -
     }
 }
 
-/// Raises the counter of data that gets its first standby. A rebuilt region then yields to a copy.
+/// Raises the counter of data that gets its first standby. With the counter 0, the copy could not
+/// be preferred to the new database of a rebuilt source.
 fn establish(context: &mut Context<'_>, source: &Database, data: Stamp) -> Result<Stamp, Refusal> {
     if data.is_established() {
         return Ok(data);
     }
-    // The source may itself be rebuilt, and the silent region may have the real data.
+    // The source may itself be rebuilt, and the silent region may have the real data. With a raised
+    // counter, the source would no longer yield to that data.
     if let Some(silent) = context.seen.silent().next() {
         return Err(unreadable(silent));
     }

@@ -20,17 +20,24 @@ pub(super) fn plan(
     let target = context.require(to)?;
     Context::check_no_restore(target)?;
     let is_leader = seen.leader().is_some_and(|leader| leader.name == to);
+    // Without a complete copy, the region would serve part of the data, or none. An empty database
+    // only passes as the leader, which means that no region has data yet.
     let data = target.data().or(target.stamp.filter(|_| is_leader));
     let data = data.ok_or_else(|| no_copy(seen, to))?;
+    // Promoting an old epoch would give up all commits of the newer one.
     if let Some(newer) = seen.newer_copy(target) {
         return Err(Reason::Outdated(to).run(failover_to(newer)));
     }
     context.check_no_rival(target)?;
     context.check_identity(target, discard)?;
 
+    // A target that already accepts writes keeps its epoch. A second promotion would only cut off
+    // the standbys that follow it.
     let active = if target.is_writer() && !seen.is_superseded(target) {
         context.lease(target)?;
-        // An old region that returns also accepts writes. Only its role hints at a later epoch.
+        // An old region that returns from an outage is unlocked too, and a silent region may have
+        // replaced it. Only the role `active` or an unreported activation speaks against that.
+        // Without either, the person must accept that the services may start on old data.
         let is_proven = target.is_unreported || seen.role(to) == Some(Role::Active);
         if !is_proven && seen.silent().next().is_some() {
             context.plan.loss = Loss::Unbounded(Doubt::LaterEpoch);
@@ -39,6 +46,7 @@ pub(super) fn plan(
     } else {
         activate(context, target, data, method)?
     };
+    // The target comes first, so that the service does not wait for the other regions.
     context.reconnect(to);
     context.once(to, Action::Pin(to));
     for other in seen.others(to) {
@@ -52,6 +60,7 @@ pub(super) fn plan(
     Ok(())
 }
 
+/// Advises a restore only if no database that answers has data, because a backup is older.
 fn no_copy(seen: &Observation, region: Name) -> Refusal {
     Reason::NoCopy(region).run(match seen.leader() {
         Some(leader) if leader.is_writer() => Request::failback(region),
@@ -68,16 +77,20 @@ fn activate(
     method: Method,
 ) -> Result<Stamp, Refusal> {
     let seen = context.seen;
+    // After `Commit`, the failover cannot be cancelled, so a refusal would leave no region serving.
     if target.promised_counter().is_none() {
         check_before_commit(seen, target, data, method)?;
     }
-    // With all leases, no other run can promote a region that this one sees.
+    // Without all leases, another run could promote a second region at the same time. Taking a
+    // lease is a commit, so `WithoutLock` would hang on the other databases.
     for database in seen.databases() {
         if database.name == target.name || method != Method::WithoutLock {
             context.lease(database)?;
         }
     }
     let above_all = seen.highest_counter(Some(target.name)).saturating_add(1);
+    // A resumed failover never goes below its stored counter, which can have skipped an epoch on
+    // purpose.
     let counter = above_all.max(target.promised_counter().unwrap_or(0));
     let next = data.in_epoch(counter, target.name);
     let counter = if has_switched(seen, target) {
@@ -100,14 +113,19 @@ fn check_before_commit(
 ) -> Outcome {
     let source = source_of(seen, target);
     let original = source.unwrap_or(target);
+    // An interrupted failover to another region has locked the source. Until it is cancelled, that
+    // region counts as possibly promoted, and this failover could not bound its loss.
     let earlier = seen.cancellable_failover(original);
     if let Some(other) = earlier.filter(|other| *other != target.name && original.is_locked) {
         return Err(Reason::Unfinished(other).run(Request::AbortFailover(other)));
     }
+    // The copy can be missing any number of commits that the source still has, and a failback
+    // brings them back. A source that cannot commit allows no failback, so `WithoutLock` passes.
     if method != Method::WithoutLock && source.is_some_and(|source| has_gap(target, source)) {
         return Err(Reason::Gap(target.name).run(Request::failback(target.name)));
     }
-    // The silent region may have the data that this one had before it was rebuilt.
+    // A target with the counter 0 may be a rebuilt region, and the silent region may have the real
+    // data. Once promoted, the target would no longer yield to that data.
     match seen.silent().next() {
         Some(silent) if !data.is_established() => Err(unreadable(silent)),
         _ => Ok(()),
@@ -124,7 +142,8 @@ fn is_switching(target: &Database) -> bool {
     )
 }
 
-/// Whether `fdbdr switch` has brought the last commit, and nothing has happened since.
+/// Whether `fdbdr switch` has brought the last commit, and no region has accepted writes since.
+/// Otherwise, finishing the switch would lose commits while it reports no loss.
 fn has_switched(seen: &Observation, target: &Database) -> bool {
     is_switching(target)
         && matches!(target.replication, Replication::Switched(_))
@@ -135,11 +154,14 @@ fn has_switched(seen: &Observation, target: &Database) -> bool {
 /// Returns the source, if a switch with it is possible.
 fn switch_source<'a>(seen: &'a Observation, target: &Database) -> Option<&'a Database> {
     let source = source_of(seen, target)?;
-    // `fdbdr switch` hangs on any lock but its own.
+    // `fdbdr switch` hangs on any lock but its own. A seal shows that a promotion has locked the
+    // source.
     let can_lock = match target.promised_counter() {
         Some(_) => is_switching(target) && source.operation.is_none() && source.seal.is_none(),
         None => source.is_writer() && source.operation.is_none(),
     };
+    // A switch locks the source, and then waits for the last commit and for the reverse
+    // replication. If either cannot come, it hangs while both databases are locked.
     let is_possible = can_lock
         && target.replication == Replication::Complete
         && target.follows(source)
@@ -157,6 +179,7 @@ fn switch(
 ) {
     let to = target.name;
     context.plan.stakes.push(Stake::Switches(to, data));
+    // `fdbdr switch` only locks the source. A third region would remain a second writer.
     for other in context
         .seen
         .others(to)
@@ -164,11 +187,13 @@ fn switch(
     {
         stop_writer(context, other, next);
     }
+    // The reverse agents only run for an announced epoch, and the switch hangs without them.
     if source.source != Some(next) {
         context.plan.add(source.name, Action::Announce(next));
     }
     if !is_switching(target) {
-        // Clients wait from the lock until the copy is current.
+        // Requests fail from the lock until the copy is current. Catching up first keeps that
+        // outage short.
         context.once(to, Action::AwaitCopy(source.name));
         let operation = Operation::Failover {
             counter: next.epoch.counter,
@@ -176,12 +201,15 @@ fn switch(
             loss: Loss::None,
             is_source_open: false,
         };
+        // `fdbdr switch` unlocks the target without checking any of our keys. The stored operation
+        // keeps the gate closed until `Activate` has raised the epoch.
         context.plan.add(to, Action::Commit(operation));
     }
     context.plan.add(to, Action::Switch(source.name));
 }
 
-/// `fdbdr switch` cannot resume once it has ended the replication. Returns the new counter.
+/// Finishes a switch without `fdbdr switch`, which cannot resume once it has ended the replication.
+/// Returns the new counter.
 fn finish_switch(context: &mut Context<'_>, target: &Database, data: Stamp, next: Stamp) -> u32 {
     context.plan.stakes.push(Stake::Switches(target.name, data));
     let counter = next.epoch.counter;
@@ -190,11 +218,14 @@ fn finish_switch(context: &mut Context<'_>, target: &Database, data: Stamp, next
         Some((source, Replication::Submitted)) => context.once(source, Action::AwaitReverse),
         _ => {}
     }
-    // A reverse replication that starts after the first commit would have a gap. Its agents only
-    // run for the announced epoch, so this skips that one.
+    // A reverse replication that starts after the target's first commit would miss that commit, and
+    // still look complete. Its agents only run for the announced epoch, so skipping that counter
+    // keeps them from starting.
     counter.saturating_add(1)
 }
 
+/// Locks a region that accepts writes. It would otherwise stay a second writer, whose commits are
+/// lost.
 fn stop_writer(context: &mut Context<'_>, other: &Database, next: Stamp) {
     if let Some(stamp) = other.stamp.filter(|_| other.is_writer()) {
         context.plan.stakes.push(Stake::Stops(other.name, stamp));
@@ -202,7 +233,7 @@ fn stop_writer(context: &mut Context<'_>, other: &Database, next: Stamp) {
     }
 }
 
-/// Returns the new counter.
+/// Plans a promotion, which ends the replication instead of reversing it. Returns the new counter.
 fn promote(
     context: &mut Context<'_>,
     target: &Database,
@@ -212,6 +243,8 @@ fn promote(
 ) -> u32 {
     let seen = context.seen;
     let to = target.name;
+    // A silent region cannot be locked, and no bound covers what it accepts later. The person must
+    // know that before approving.
     context.plan.stakes.push(Stake::Promotes(to, data));
     context
         .plan
@@ -222,7 +255,8 @@ fn promote(
     let is_source_open = seen.silent().any(|silent| silent == original)
         || (method == Method::WithoutLock
             && source_of(seen, target).is_some_and(Database::is_writer));
-    // Its data is gone, so nothing shows what it has accepted since the decision.
+    // The source was unlocked at the decision, and its data is gone now. Nothing shows what it has
+    // accepted in between, so the warning must stay.
     if let Some(Operation::Failover {
         is_source_open: true,
         ..
@@ -232,7 +266,8 @@ fn promote(
     {
         context.plan.stakes.push(Stake::StaysUnlocked(original));
     }
-    // As in `finish_switch`, an abandoned switch must not keep its epoch.
+    // An abandoned switch skips its announced epoch. Otherwise, its reverse replication could start
+    // late and leave a gap, as `finish_switch` explains.
     let counter = next
         .epoch
         .counter
@@ -244,7 +279,8 @@ fn promote(
         is_source_open,
     };
     if is_switching(target) {
-        // Before our own lock, on which a resumed `fdbdr switch` would hang.
+        // Replace the stored switch before locking the source. After a kill in between, the next
+        // run would otherwise resume `fdbdr switch`, which hangs on that lock.
         context.plan.add(to, Action::Commit(operation));
     }
     if method == Method::WithoutLock {
@@ -259,9 +295,12 @@ fn promote(
         }
         await_last_commits(context, target, method);
     }
+    // `Commit` follows the lock and the wait, so that `--abort` works for as long as possible. A
+    // resumed run commits again, because the loss can have grown since the stored decision.
     if !is_switching(target) && !has_committed(context) {
         context.plan.add(to, Action::Commit(operation));
     }
+    // Otherwise, the DR agents could write the old region's commits over those of the new epoch.
     if target.replication.is_running() {
         context.plan.add(to, Action::EndReplication);
     }
@@ -284,14 +323,19 @@ fn await_last_commits(context: &mut Context<'_>, target: &Database, method: Meth
     let Some(source) = source_of(context.seen, target) else {
         return;
     };
+    // A locked source writes no heartbeats. Without a seal, nothing could show that the copy has
+    // the last commit.
     if source.seal.is_none() || !source.is_locked {
         context.plan.add(source.name, Action::Seal);
     }
+    // Waiting would only prolong the outage if no commit can arrive, if none is missing, or if the
+    // loss has no bound anyway.
     if !target.follows(source) || !matches!(context.plan.loss, Loss::AtMost(_)) {
         return;
     }
     if method == Method::WithoutLoss && !is_switching(target) {
-        // The wait stays the next step until nothing is missing.
+        // Stating no loss is safe: every plan has this wait before `Commit`, until nothing is
+        // missing.
         context.plan.loss = Loss::None;
         context
             .plan
@@ -306,12 +350,15 @@ fn promotion_loss(context: &Context<'_>, target: &Database) -> Loss {
     if let Some(doubt) = loss::doubt(seen, target) {
         return Loss::Unbounded(doubt);
     }
+    // `has_gap` no longer sees a gap once the replication has ended. Without the stored loss, a
+    // resumed run would report a bound that does not hold.
     match target.operation {
         Some(Operation::Failover {
             loss: loss @ Loss::Unbounded(Doubt::Gap),
             ..
         }) => loss,
-        // The end of the replication can cause a recovery, after which the age is unknown.
+        // Ending the replication can cause a recovery, after which the copy's age is unknown.
+        // Measuring again would then stop an approved failover after its decision.
         Some(Operation::Failover { loss, .. })
             if has_committed(context) && source_of(seen, target).is_none() =>
         {

@@ -6,17 +6,22 @@ use crate::database::{Database, Replication};
 use crate::loss::{Doubt, Loss};
 use crate::observation::Observation;
 
-/// How long after its observation a promotion can begin. A loss that still grows includes this.
+/// How long a promotion may take from its observation to its `Commit`. An unlocked source accepts
+/// writes meanwhile, so the bound includes this time.
 pub const COMMIT_WINDOW: Duration = Duration::from_secs(10);
 
-/// Returns the original of which a database has a copy.
+/// Returns the database that `copy` was replicated from. Restored data has no source.
 pub(super) fn source_of<'a>(seen: &'a Observation, copy: &Database) -> Option<&'a Database> {
     seen.others(copy.name)
         .find(|other| other.is_original() && other.stamp == copy.stamp && !copy.is_restored)
 }
 
-/// A removed standby shares its log with the backup, and so gets new heartbeats after a gap.
+/// Whether the source has stopped keeping mutations for a copy.
+///
+/// The heartbeat cannot show that. A removed standby shares its log with the backup, so it gets new
+/// heartbeats after the gap, and would look current.
 pub(super) fn has_gap(copy: &Database, source: &Database) -> bool {
+    // A failover ends the replication on purpose. That must not count as a gap when it resumes.
     let has_ended_itself =
         copy.promised_counter().is_some() && copy.replication != Replication::Complete;
     !has_ended_itself && !source.feeds.contains(&copy.name)
@@ -26,6 +31,9 @@ pub(super) fn has_gap(copy: &Database, source: &Database) -> bool {
 pub(super) fn doubt(seen: &Observation, copy: &Database) -> Option<Doubt> {
     let source = source_of(seen, copy);
     let original = source.unwrap_or(copy);
+    // A later epoch may have commits that the copy's age does not cover. One is possible if a
+    // region knows of it, if the source was locked for a third region, or if this is the old
+    // original and a silent region may have replaced it.
     let successor = original.successor().filter(|_| original.is_locked);
     if copy.is_restored {
         Some(Doubt::Restored)
@@ -41,12 +49,13 @@ pub(super) fn doubt(seen: &Observation, copy: &Database) -> Option<Doubt> {
     }
 }
 
-/// Returns how far a copy is behind.
+/// Returns how far a copy is behind. If that cannot be measured, the loss has no bound.
 pub(super) fn measure(seen: &Observation, copy: &Database) -> Loss {
     if copy.is_original() {
         return Loss::None;
     }
     let growing = |age: Duration| age.saturating_add(COMMIT_WINDOW);
+    // A seal only marks the last commit while the source stays locked.
     let bound = match source_of(seen, copy).zip(copy.heartbeat) {
         None => copy.age.map(growing),
         Some((source, heartbeat)) => match source.seal.filter(|_| source.is_locked) {

@@ -11,14 +11,17 @@ use crate::stamp::{Name, Stamp};
 pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     let seen = context.seen;
     let database = context.require(name)?;
+    // A decided failover relies on this copy, and the restore would delete it.
     if seen.promise(database).is_some() {
         return Err(Reason::Unfinished(name).run(failover_to(database)));
     }
+    // Resuming a restore that has other options would bring another backup than the one asked for.
     if !database.has_same_restore {
         Context::check_no_restore(database)?;
     }
     context.lease(database)?;
-    // Clients may already use the data. A second restore would delete their commits.
+    // This restore has finished, but nobody has seen its result. Clients may already use the data,
+    // and restoring again would delete their commits.
     if database.operation.is_none() && database.is_unreported && database.has_same_restore {
         context.reconnect(name);
         if let Some(stamp) = database.stamp.filter(|_| database.is_writer()) {
@@ -29,6 +32,8 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         return Ok(());
     }
 
+    // A resumed restore uses what `Begin` has stored. The database is locked or empty by now, so
+    // observing it again would no longer show that it was the active one.
     let (stage, was_writer, may_serve) = match database.operation {
         Some(Operation::Restore {
             stage,
@@ -46,7 +51,10 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         Some(Stage::Cleared) => database.restore,
         Some(Stage::Intact) => RestoreState::NotStarted,
         Some(Stage::Incomplete) | None => {
+            // After an aborted restore, the stage is `Incomplete` both before and after `Begin`, so
+            // the step would repeat forever.
             if !context.has_taken(|action| matches!(action, Action::Begin(..))) {
+                // An interrupted abort can have left agents that still write the earlier backup.
                 Context::check_no_restore(database)?;
                 context.begin(database, operation);
             }
@@ -54,11 +62,13 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         }
     };
     match progress {
+        // The database has part of the backup, which the steps below would activate.
         RestoreState::Aborted => {
             return Err(Reason::RestoreAborted(name).run(Request::AbortRestore(name)));
         }
         RestoreState::NotStarted => {
-            // `fdbrestore` needs the database unlocked and empty. Its own lock then takes over.
+            // `fdbrestore` needs the database unlocked and empty, and a client could write into it
+            // in that moment. Clients can reconnect once `fdbrestore` has set its own lock.
             if !seen.is_disconnected(name) {
                 context.plan.add(name, Action::Disconnect);
             }
@@ -71,9 +81,12 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         RestoreState::Running | RestoreState::Completed => context.reconnect(name),
     }
 
+    // Restored data gets the highest epoch. Activating it in a standby, or after another region has
+    // taken over, would fence the region with the live data.
     let serves = may_serve && !has_rival(seen, database);
     let counter = seen.highest_counter(None).saturating_add(1);
     if progress != RestoreState::Completed {
+        // Without this, a closed terminal would leave the region down after the restore has ended.
         if serves && !database.is_delegated {
             context.plan.add(name, Action::Delegate(counter));
         }
@@ -88,7 +101,8 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     Ok(())
 }
 
-/// Whether role and epochs agree that a region is the active one. It may have been rebuilt.
+/// Whether role and epochs agree that a region is the active one. It may have been rebuilt. The
+/// role alone is not enough, because a reverted commit gives it to an outdated region.
 fn is_active(seen: &Observation, database: &Database) -> bool {
     let established = seen.stamps().filter(|stamp| stamp.is_established());
     let latest = established.map(|stamp| stamp.epoch).max();

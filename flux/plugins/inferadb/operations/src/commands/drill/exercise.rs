@@ -10,7 +10,7 @@ use crate::progress::{Poll, Step, wait_until};
 use crate::recovery::{LeaseArgs, Region, Regions, Session, way_home};
 use crate::smoke::{self, Target, TargetArgs, TestData};
 
-/// More commands than the way home has.
+/// More commands than `return_home` ever needs.
 const MAX_COMMANDS: usize = 8;
 
 pub(super) struct Exercise<'a> {
@@ -70,7 +70,7 @@ impl Exercise<'_> {
     pub(super) async fn end(&self) -> Result<()> {
         let regions = self.regions().await?;
         self.return_home(&regions).await?;
-        // Otherwise, it keeps every mutation for a standby that no longer exists.
+        // Otherwise, the permanent region keeps every mutation for a standby that no longer exists.
         self.perform(
             &regions,
             Request::EndDrill(Regions::name_of(&self.home.cluster)?),

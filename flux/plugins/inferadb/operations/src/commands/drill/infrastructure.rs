@@ -40,7 +40,8 @@ impl<'a> Infrastructure<'a> {
         self.terraform.has_resources().await
     }
 
-    /// A drill must not end another drill.
+    /// Fails if the region exists. It then belongs to another drill, whose region this one would
+    /// delete.
     pub(super) async fn check_absent(&self) -> Result<()> {
         let _step = Step::start("Planning");
         if self.exists().await? {
@@ -61,7 +62,8 @@ impl<'a> Infrastructure<'a> {
             .terraform
             .recover_and_plan(self.adoption, &step)
             .await?;
-        // After a kill, the region can have the only current data.
+        // After a kill, the region can have the only current data, which a replacement or a
+        // deletion would destroy.
         let mut changes = plan.changes.iter();
         if let Some(change) =
             changes.find(|it| !["create", "resume", "update"].contains(&it.action()))

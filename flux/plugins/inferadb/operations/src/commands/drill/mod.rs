@@ -84,7 +84,8 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     if !args.clean_up && !infrastructure.is_ours().await {
         infrastructure.check_absent().await?;
         bootstrap::require_git_credentials(&deployment)?;
-        // The way back saves the active region's data there.
+        // The failback at the end saves this region's data in its bucket. If that failed, the data
+        // could not return from the drill's region.
         home.backups()
             .names(&Bucket::of(&home.cluster, &home.cluster)?)
             .await?;
@@ -121,7 +122,8 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
                 rto_seconds: duration.as_secs(),
             })
         });
-    // The region stays while it can have the only current data.
+    // The drill's region is only deleted once the data is back, because until then it can have the
+    // only current copy.
     let clean_up = async {
         if infrastructure.exists().await? {
             Box::pin(exercise.end()).await?;

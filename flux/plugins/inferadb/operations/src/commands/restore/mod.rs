@@ -92,6 +92,8 @@ pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
     let mut proposal = session.propose().await?;
     let region = regions.get(name).await?;
     let endpoint = Target::of(cluster, &args.target).await?;
+    // A bucket that cannot be read would otherwise only fail the command after it has locked out
+    // the clients.
     if proposal.has(|action| action == Action::Save) {
         region.backups().names(&own_bucket).await?;
     }
@@ -99,6 +101,7 @@ pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
     if !session.ask(&args.common, &proposal, Limit::ZERO).await? {
         return Ok(Status::Success);
     }
+    // Before the first lock, so that the copy does not add to the outage.
     if source.needs_recovery {
         let step = Step::start("Copying the original files");
         source.point.url = region
@@ -114,7 +117,8 @@ pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
         .map_err(resumable)
 }
 
-/// Reports what the database has stored, which an earlier run or its pods may have done.
+/// Reports the result that the database has stored. An earlier run or the pods may have finished
+/// the restore.
 async fn report(args: &RestoreArgs, region: &Region, endpoint: &Target) -> Result<Status> {
     let Cluster {
         name, environment, ..
@@ -147,7 +151,8 @@ async fn report(args: &RestoreArgs, region: &Region, endpoint: &Target) -> Resul
     if !state.is_locked {
         region.await_backup(args.common.timeout).await?;
     }
-    // Last, so that running a failed command again does not restore again.
+    // This comes last. If the command failed after it, running it again would restore again, and
+    // delete the commits since.
     region.acknowledge(&state).await?;
     Ok(outcome
         .smoke
@@ -162,7 +167,8 @@ fn selection<'a>(
 ) -> Result<Selection<'a>> {
     let bucket = Bucket::select(fleet, cluster, args.from.as_deref())?;
     let time = match time {
-        // In a rebuilt cluster, that is the backup of the empty database.
+        // The cluster's own latest backup has its current data. In a rebuilt cluster, that would
+        // restore the empty database.
         "latest" if bucket.is_own && args.backup.is_none() => {
             return Err(Error::new(format!(
                 "the latest backup of {} has the data that it has now",

@@ -25,7 +25,7 @@ pub(super) struct Source {
 }
 
 impl Selection<'_> {
-    /// Adds what it has checked to the plan.
+    /// Finds and checks the backup, and adds the findings to the proposal.
     pub(super) async fn check(
         &self,
         region: &Region,
@@ -37,6 +37,7 @@ impl Selection<'_> {
         let is_new = proposal.has(|action| matches!(action, Action::Begin(..)));
         let state = proposal.state(name)?;
         let stored = state.details.as_ref().and_then(|it| it.restore.clone());
+        // A resumed restore keeps its stored point, because `latest` could mean another one by now.
         let (point, size) = if let Some(point) = stored.filter(|_| !is_new) {
             (point, String::new())
         } else {
@@ -65,9 +66,11 @@ impl Selection<'_> {
         } else {
             "Run the command with `--abort`, and start again."
         };
+        // `fdbrestore` would only find a missing or corrupt file after the data is deleted.
         let verification = region.backups().verify(&point.url, point.version).await;
         let verification = verification.map_err(|error| error.next(next))?;
         let needs_recovery = verification.needs_recovery();
+        // A resumed restore reads the stored URL, and so would not use a new copy of the files.
         if needs_recovery && !is_new {
             return Err(Error::new("the files of the backup have changed").next(next));
         }
@@ -79,6 +82,7 @@ impl Selection<'_> {
         }
         match verification.check_master_key() {
             Ok(warning) => text.warnings.extend(warning),
+            // The first run has checked the key. Refusing now could leave the database empty.
             Err(error) if self.ignores_master_key || !is_new => {
                 text.warnings.push(format!("Ignored: {}.", error.problem()));
             }
@@ -110,6 +114,8 @@ impl Selection<'_> {
                 "Run `flux inferadb backup list {name} --from s3://{bucket}`."
             ))
         })?;
+        // Whoever asks for `latest` wants the newest data. Restoring would replace a standby's
+        // newer copy with an older backup.
         if let Some((copy, backup)) = state.last_write.zip(source.time)
             && copy > backup
             && self.time.is_none()

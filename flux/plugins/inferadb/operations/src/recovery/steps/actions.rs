@@ -1,4 +1,4 @@
-//! The changes of each action.
+//! What each action changes in a database or a cluster.
 
 use inferadb_recovery::{
     Action, COMMIT_WINDOW, Epoch, Identity, Name, Operation, Replication, Stage, Stake, Stamp,
@@ -11,7 +11,8 @@ use crate::database::{Changes, Details, Guard, Outcome};
 use crate::fleet::Role;
 use crate::recovery::clients;
 
-/// The keys that are about the previous data or epoch.
+/// The keys that describe the previous data or epoch. If they stayed, the new data would look
+/// locked, fenced or restored.
 const PREVIOUS: [&str; 7] = [
     "lock", "fence", "source", "seal", "restored", "finish", "standby",
 ];
@@ -34,6 +35,7 @@ impl Context<'_> {
                 locked()?.set("seal", version).set("version", version)
             }
             Action::Establish(stamp) => changes.set("stamp", stamp),
+            // A remaining `finish` would let the pods activate the data of an earlier restore.
             Action::Begin(operation, ceiling) => locked()?
                 .operation(operation)?
                 .store("details", &self.new_details(operation)?)?
@@ -87,10 +89,12 @@ impl Context<'_> {
     fn new_details(&self, operation: Operation) -> Result<Details> {
         let state = self.state()?;
         if matches!(operation, Operation::Restore { .. }) && self.restore_point.is_none() {
-            // An abort still needs the tag.
+            // This is an abort. New details would have another tag, and `fdbrestore abort` would
+            // miss the running restore.
             return self.details().cloned();
         }
-        // The last complete data is still in the backup of the earlier attempt.
+        // Incomplete data is not saved. So keep the name of the earlier attempt's backup, which is
+        // the only way back to the last complete data.
         let is_incomplete = matches!(
             operation,
             Operation::Failback(Stage::Incomplete)
@@ -108,6 +112,8 @@ impl Context<'_> {
         })
     }
 
+    /// Stores a failover, unless [`COMMIT_WINDOW`] has passed since the observation. After a longer
+    /// pause, the promotion could lose more than the person has accepted.
     async fn decide(&self, operation: Operation) -> Result<()> {
         let state = self.state()?;
         let last = Version(
@@ -122,12 +128,14 @@ impl Context<'_> {
     }
 
     async fn switch(&self, source: Name) -> Result<()> {
+        // Without these agents, `fdbdr switch` would hang while both databases are locked.
         self.await_reverse_agents().await?;
         let guard = self
             .without_backup()
             .await?
             .linked_to(self.snapshot.state(source)?);
-        // Its own checks would refuse to resume, because the source is locked by then.
+        // Without `-f`, `fdbdr` would refuse to resume a switch, because the source is locked by
+        // then.
         guard.fdbdr(&["switch", "-f"]).await
     }
 
@@ -145,12 +153,13 @@ impl Context<'_> {
                     .fdbdr(&["abort", "--cleanup"])
                     .await
             }
+            // The source may be lost, and any other abort would wait for it.
             None => guard.fdbdr(&["abort", "--dstonly"]).await,
         }
     }
 
-    /// The version is about to jump, and a backup would write a file for every 20 seconds of the
-    /// gap.
+    /// Stops the continuous backup, and returns the guard. The version is about to jump, and the
+    /// backup would write a file for every 20 seconds of the gap.
     async fn without_backup(&self) -> Result<Guard<'_>> {
         let guard = self.guard().await?;
         guard.abort_backup("default").await?;
@@ -166,6 +175,8 @@ impl Context<'_> {
             .clear(&PREVIOUS)
             .clear(&["operation"]);
         if let Some(Operation::Failover { .. }) = state.operation {
+            // A killed `fdbdr switch` may not have raised the version. New commits could then get
+            // lower versionstamps than the copied ones.
             if let Replication::Switched(version) = state.replication {
                 self.region()
                     .await?
@@ -190,7 +201,10 @@ impl Context<'_> {
 
     async fn copy(&self, source: Stamp) -> Result<()> {
         let guard = self.guard().await?;
+        // Otherwise, the region's own backup and standbys would copy the deletion.
         guard.stop_copies().await?;
+        // The deletion also checks the source. If that was lost or replaced since the observation,
+        // this region can have the only copy.
         let mut guard = guard.linked_to(self.snapshot.state(source.epoch.region)?);
         let changes = deletion(Operation::Failback(Stage::Cleared))?;
         guard.commit(changes.set("source", source)).await?;
@@ -201,7 +215,8 @@ impl Context<'_> {
         let details = self.details()?;
         let point = details.restore.as_ref().ok_or_else(missing_details)?;
         let mut guard = self.guard().await?;
-        // Standbys and the backup must keep the replaced data.
+        // Otherwise, the standbys and the backup would copy the deletion, and lose the replaced
+        // data.
         guard.stop_copies().await?;
         guard.commit(deletion(operation)?).await?;
         guard.start_restore(&details.tag(), point).await
@@ -209,7 +224,8 @@ impl Context<'_> {
 
     async fn remove_standbys(&self) -> Result<()> {
         let mut guard = self.guard().await?;
-        // No backup may start in between, or the cleanup would remove its log too.
+        // The stored operation keeps the pods from starting a new backup. The cleanup would remove
+        // the log of that backup too, and leave a gap in it.
         guard
             .commit(Changes::default().operation(Operation::EndOfDrill)?)
             .await?;
@@ -232,7 +248,8 @@ impl Context<'_> {
     }
 }
 
-/// Deletes all data and the lock, as `fdbrestore` and `fdbdr` require.
+/// Deletes all data and the lock, as `fdbrestore` and `fdbdr` require. The same transaction stores
+/// the new stage. Otherwise, a kill could leave an empty database that counts as intact.
 fn deletion(operation: Operation) -> Result<Changes> {
     Changes::default()
         .clear(&["data", "stamp"])

@@ -20,7 +20,7 @@ pub(in crate::recovery) struct Context<'a> {
     pub(in crate::recovery) progress: &'a progress::Step,
     pub(in crate::recovery) holder: &'a Holder,
     pub(in crate::recovery) restore_point: Option<&'a RestorePoint>,
-    /// How long a wait can make no progress.
+    /// How long a wait may go without progress before it fails.
     pub(in crate::recovery) patience: Duration,
 }
 
@@ -37,6 +37,8 @@ impl<'a> Context<'a> {
         self.state()?.details.as_ref().ok_or_else(missing_details)
     }
 
+    /// Expects the state from which the step was decided. Reading the state again here would accept
+    /// changes that the rules have never seen.
     pub(super) async fn guard(&self) -> Result<Guard<'a>> {
         let database = self
             .regions

@@ -14,7 +14,8 @@ impl Context<'_> {
         let region = self.region().await?;
         let bucket = Bucket::of(&region.cluster, &region.cluster)?;
         let details = self.details()?;
-        // What a failback deletes can be all that is left of some commits, so it must not expire.
+        // Only a restore may rely on the continuous backup, which expires. A failback can delete
+        // the only copy of some commits, so it needs a backup that is kept.
         let continuous = if details.restore.is_some() {
             self.continuous_backup(&bucket)
                 .await
@@ -48,6 +49,7 @@ impl Context<'_> {
     async fn continuous_backup(&self, bucket: &Bucket) -> Result<Option<String>> {
         let region = self.region().await?;
         let status = region.database().backup_status("default").await?;
+        // Waiting for a stopped or lagging backup could keep the database locked until the timeout.
         if !matches!(status, BackupStatus::Running { latest: Some(point), .. } if point.is_recent())
         {
             return Ok(None);
@@ -69,6 +71,8 @@ impl Context<'_> {
             region.cluster.environment, region.cluster.region
         );
         let version = while_progressing(self.progress, self.patience, async || {
+            // Only a backup with this attempt's name counts. One from an earlier attempt has other
+            // data.
             let written = match region.database().backup_status(TAG).await? {
                 BackupStatus::Completed {
                     name: Some(own),
@@ -94,7 +98,8 @@ impl Context<'_> {
         self.verify(bucket, name, version).await
     }
 
-    /// The database only knows what it has sent. The files can be gone.
+    /// Reads the backup in the bucket. The database only knows what it has sent, so without this,
+    /// data could be deleted although the files of its backup are gone.
     async fn verify(&self, bucket: &Bucket, name: String, version: i64) -> Result<String> {
         self.progress.update(format!("reading {name}"));
         self.region()

@@ -12,7 +12,7 @@ use crate::recovery::wait::{Progress, until, while_progressing};
 
 /// How long a promotion waits for the last commits of a locked database.
 const LAST_COMMITS: Duration = Duration::from_secs(15);
-/// A new DR agent takes over the tasks of a lost one after a minute.
+/// Long enough for a new DR agent to take over the tasks of a lost one, which takes a minute.
 const AGENT_TAKEOVER: Duration = Duration::from_mins(2);
 
 impl Context<'_> {
@@ -20,7 +20,8 @@ impl Context<'_> {
         let region = self.region().await?;
         let seal = self.snapshot.state(source)?.seal;
         let has_arrived = async || Ok(region.state().await?.heartbeat >= seal);
-        // The next observation shows what is still missing.
+        // A timeout is no failure, because the source is locked and the outage has begun. The next
+        // plan counts the missing commits as loss, and checks that against the limit.
         let _ = until(
             self.progress,
             self.patience.min(LAST_COMMITS),
@@ -34,12 +35,16 @@ impl Context<'_> {
     pub(super) async fn await_copy(&self, source: Name) -> Result<()> {
         let region = self.region().await?;
         let source = self.snapshot.state(source)?;
+        // A sealed source writes no more heartbeats, so the copy would never reach its current
+        // version.
         let wanted = source.seal.unwrap_or(source.version);
         let is_failback = self
             .plan
             .stakes
             .iter()
             .any(|it| matches!(it, Stake::Follows(..)));
+        // A failover gives up sooner, because clients may be waiting, and a promotion is still
+        // possible.
         let patience = if is_failback {
             self.patience
         } else {
@@ -47,7 +52,8 @@ impl Context<'_> {
         };
         let copied = while_progressing(self.progress, patience, async || {
             let state = region.state().await?;
-            // A heartbeat from an earlier epoch is a version of another database.
+            // A heartbeat from an earlier epoch is a version of another database. It can be higher
+            // than `wanted`, and would end the wait too early.
             let heartbeat = state.heartbeat.filter(|_| state.stamp == source.stamp);
             Ok(match (state.replication, heartbeat) {
                 (Replication::Complete, Some(heartbeat)) if heartbeat >= wanted => {
@@ -74,6 +80,7 @@ impl Context<'_> {
         let region = self.region().await?;
         let is_linked = async || {
             let remote = region.link().source().state(&region.cluster.region).await?;
+            // Agents that started before the role changed still reach the previous active region.
             Ok(remote.region == Some(source))
         };
         until(
@@ -106,7 +113,8 @@ impl Context<'_> {
         let name = self.step.region.to_string();
         let has_started =
             async || Ok(database.state(&name).await?.replication != Replication::Submitted);
-        // Without it, the old region needs a new copy. That is better than an outage.
+        // A timeout is no failure. Without the reverse replication, the old region needs a new
+        // copy, but waiting longer would prolong the outage.
         let _ = until(
             self.progress,
             self.patience.min(AGENT_TAKEOVER),
