@@ -71,8 +71,8 @@ impl Command {
         releases::hand_over(&repository.root()?, environment)
     }
 
-    /// Returns the name of its transcript, unless it only reads, or only writes files of which
-    /// Git keeps the history.
+    /// Returns the name of the command's transcript. A command has none if it only reads, or only
+    /// writes files whose history Git keeps.
     pub fn transcript_name(&self) -> Option<&'static str> {
         match self {
             Self::Init(_)

@@ -110,7 +110,7 @@ fn layer(
 /// Gets each event in one call, and passes it on at once, so that a kill loses nothing.
 struct Redacting<W> {
     output: W,
-    /// With the number of secrets that it knows.
+    /// The redactor, and the number of secrets that it was built for.
     redactor: Option<(Redactor, usize)>,
 }
 

@@ -17,9 +17,10 @@ const NAMESPACE: &str = "flux-system";
 
 /// What to wait for.
 pub(crate) struct Expected<'a> {
-    /// This commit or a later one. Without it, Flux fetches its source again.
+    /// The commit to wait for. A later one also counts. With `None`, Flux is asked to fetch its
+    /// source again.
     pub(crate) commit: Option<&'a str>,
-    /// The Kustomizations that need not become ready, with the reason.
+    /// The Kustomizations that need not become ready, each with the reason.
     pub(crate) excused: BTreeMap<String, String>,
     /// For each Kustomization.
     pub(crate) timeout: Duration,
@@ -64,7 +65,8 @@ pub(crate) async fn wait(
         let is_known = expected
             .commit
             .is_some_and(|commit| revision.ends_with(commit));
-        // After a request, the revision is at least as new as the one that was checked.
+        // Once Flux has handled our request, its revision is at least as new as the expected
+        // commit.
         let is_fresh = request.is_some()
             && object.text("/status/lastHandledReconcileAt") == request.as_deref();
         if object.is_ready() && (is_known || is_fresh) {
@@ -195,7 +197,7 @@ fn waits_for(kind: kinds::Kind, object: &Object) -> Option<String> {
         (!object.is("/status/health/available"))
             .then(|| "the database is not available yet".to_owned())
     } else {
-        // One that waits for another is not the cause.
+        // An object that only waits for a dependency is not the cause.
         let is_blocked = object
             .condition("Ready")
             .is_some_and(|ready| ready.reason == "DependencyNotReady");

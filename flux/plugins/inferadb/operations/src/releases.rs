@@ -90,7 +90,7 @@ pub(crate) fn hand_over(root: &Path, environment: &str) -> Result<()> {
         return Ok(());
     };
     let plugin = folder.join("flux-inferadb");
-    // It would belong to another release, and hand over again forever.
+    // A link would lead to the plugin of another release, which would hand over again, forever.
     if plugin.is_symlink() {
         return Err(missing(&release.to_string()));
     }

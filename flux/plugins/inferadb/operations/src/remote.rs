@@ -78,7 +78,8 @@ impl ImageRepository {
                 .client
                 .send_to_registry(&url, &IMAGE_TYPES.join(", "), authorization)
             {
-                // Registries refuse a token for a private repository.
+                // A registry can refuse to issue a token for a private repository. That means no
+                // access.
                 Err(FleetError::HttpStatus {
                     status: 400..=409, ..
                 }) => return Ok(None),

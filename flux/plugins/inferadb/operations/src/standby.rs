@@ -25,9 +25,9 @@ pub struct Readiness {
 /// Something that a standby is not known to have.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Gap {
-    /// What it is part of.
+    /// The need that it belongs to.
     pub need: Need,
-    /// Whether it is certain.
+    /// Whether it is missing, or could not be checked.
     pub state: GapState,
     /// The details, for people.
     pub cause: String,

@@ -81,7 +81,7 @@ fn write_files(root: &Path, name: &str, to: &str, region: Option<&str>) -> Resul
     // The other plugin runs this command again, and finds the key already set.
     releases::hand_over(root, name)?;
 
-    // `apply` never reaches a cluster on Docker.
+    // `apply` does not work on Docker, so those clusters move to the release here.
     if !environment.profile().is_on_cloud() {
         for cluster in Fleet::read(root.to_owned())?.environment(name)? {
             advance_release(cluster)(root)?;

@@ -20,7 +20,7 @@ pub(crate) struct Account {
     /// Whether the state bucket exists.
     pub(crate) has_bucket: bool,
     pub(crate) zone: Option<Zone>,
-    /// Those that one cluster and its region consume.
+    /// The quotas that one cluster and its region consume.
     pub(crate) quotas: Vec<Quota>,
     #[serde(default)]
     pub(crate) missing_machine_types: Vec<String>,
@@ -75,8 +75,8 @@ impl Account {
         .id)
     }
 
-    /// Fails unless the credentials work and belong to the `expected` account. Names of clusters
-    /// and secrets are the same in all.
+    /// Fails unless the credentials work and belong to the `expected` account. Clusters and secrets
+    /// have the same names in every account, so a command would not notice the wrong one.
     pub(crate) async fn check_credentials(
         provider: &Provider,
         cluster: &Cluster,
@@ -179,7 +179,7 @@ impl Deployment {
         if let Some(cluster) = clusters.first() {
             Account::check_credentials(&self.provider, cluster, self.account_id()).await?;
         }
-        // Google's project is the one that we select.
+        // Google Cloud needs no check, because the plugin selects the project itself.
         let on_digitalocean = clusters
             .iter()
             .find(|it| it.provider_type == ProviderType::DigitalOcean && !is_at_home(it));
@@ -284,7 +284,8 @@ impl Deployment {
             .zone)
     }
 
-    /// Whether a region's state has a place yet. It calls no other region and no global service.
+    /// Whether the bucket for a region's state exists. This calls no other region and no global
+    /// service.
     pub(crate) async fn has_backend(&self, cluster: &Cluster) -> Result<bool> {
         match region_backend(&self.environment, self.region(cluster)?) {
             Some(backend) => Ok(Account::read(self.with_bucket(&backend)).await?.has_bucket),

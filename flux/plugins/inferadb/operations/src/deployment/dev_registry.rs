@@ -10,7 +10,7 @@ use crate::fleet::Cluster;
 use crate::process::Program;
 
 const REGISTRY_VERSION: &str = "3.1.2";
-/// In the order of their deletion.
+/// The kinds of Docker objects, in the order of their deletion.
 const KINDS: [&str; 3] = ["container", "volume", "network"];
 const PORT_VARIABLE: &str = "DEV_REGISTRY_PORT";
 

@@ -13,7 +13,8 @@ use crate::terraform::{Change, Plan};
 /// Longer than the provider's own timeout.
 const DELETE_TIMEOUT: Duration = Duration::from_mins(65);
 
-/// Fails if a plan to destroy would delete backups. Its state then has not got `keep_backups`.
+/// Fails if a plan to destroy would delete backups. That happens if `keep_backups` has not reached
+/// the state.
 pub(crate) fn check_plan(plan: &Plan, environment: &str) -> Result<()> {
     let deletes_backups = |change: &&Change| {
         change.kind == "inferadb_fdb_backup"
@@ -59,8 +60,9 @@ pub(crate) async fn names(deployment: &Deployment, clusters: &[&Cluster]) -> Res
     Ok(names)
 }
 
-/// Returns the buckets that may have backups, even if the environment no longer writes any. The
-/// plugin creates its own buckets before the secrets, so it must look into them.
+/// Returns the buckets that may have backups, even if the environment no longer writes any. A
+/// bucket that the plugin has created only counts if it has backups, because it already exists
+/// before the first secret does.
 pub(crate) async fn with_content(
     deployment: &Deployment,
     clusters: &[&Cluster],

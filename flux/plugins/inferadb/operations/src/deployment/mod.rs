@@ -136,7 +136,8 @@ impl Deployment {
         Ok(clusters)
     }
 
-    /// The next drill would delete what another command has created in its region.
+    /// Fails for the region of a drill. The next drill would delete whatever a command creates
+    /// there.
     pub(crate) fn check_permanent(&self, cluster: &Cluster) -> Result<()> {
         if !self.region(cluster)?.drill {
             return Ok(());

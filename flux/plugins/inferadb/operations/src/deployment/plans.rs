@@ -99,7 +99,8 @@ impl Planned {
 }
 
 impl<'a> Plans<'a> {
-    /// Without the account, it only calls the regions of these clusters.
+    /// Plans the root modules. Unless it includes the account, it only calls the regions of these
+    /// clusters.
     pub(crate) async fn new(
         deployment: &Deployment,
         includes_account: bool,

@@ -11,7 +11,7 @@ use crate::releases;
 use crate::terraform::{Adoption, Terraform};
 
 impl Deployment {
-    /// Returns the one with what the regions share, if the home has one.
+    /// Returns the root module for what the regions share, if the home has one.
     pub(crate) fn account_root(&self) -> Result<Option<Terraform>> {
         let folder = self.environment.account_folder();
         folder

@@ -9,7 +9,8 @@ use inferadb_terminal::error::{Error, Result};
 
 use crate::process::blocking;
 
-/// Only its owner can read it, and only one command uses it at a time.
+/// The folder of one environment. Only its owner can read it, and only one command uses it at a
+/// time.
 pub(crate) struct Workspace {
     root: PathBuf,
     path: PathBuf,

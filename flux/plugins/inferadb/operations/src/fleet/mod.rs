@@ -206,8 +206,8 @@ fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a String>) 
     }
 }
 
-/// An invalid file must not stop a failover. The provider then uses `GOOGLE_PROJECT`, or asks for
-/// it.
+/// Returns `None` for an invalid file, which must not stop a failover. The provider then uses
+/// `GOOGLE_PROJECT`, or asks for that variable.
 fn gcp_project(root: &Path, environment: &str) -> Option<String> {
     Environment::open(root, environment)
         .ok()?
@@ -300,7 +300,7 @@ impl Cluster {
         self.role == Role::Standby
     }
 
-    /// Whether faults need a special approval. An unknown profile must not lift that.
+    /// Whether injecting faults needs a special approval. An unknown profile counts as production.
     pub fn is_production(&self) -> bool {
         !matches!(self.setting("PROFILE"), Some("dev" | "trial" | "staging"))
     }

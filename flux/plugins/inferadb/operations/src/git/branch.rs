@@ -10,7 +10,7 @@ use super::draft::Draft;
 
 /// The branch that generated clusters sync.
 pub(crate) const BRANCH: &str = "main";
-/// How often a commit is built if others push first.
+/// How often to build a commit again when others push first.
 const ATTEMPTS: usize = 3;
 
 /// A branch of `origin`, as it was last fetched.

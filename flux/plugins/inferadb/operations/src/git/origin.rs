@@ -6,7 +6,7 @@ use inferadb_terminal::error::{Error, Result};
 
 use crate::process::Program;
 
-/// Returns its URL as Flux would use it.
+/// Returns the URL of `origin` as Flux would use it.
 pub(crate) async fn origin_url(root: &Path) -> Option<String> {
     let url = Program::git(root, "config")
         .args(["--get", "remote.origin.url"])

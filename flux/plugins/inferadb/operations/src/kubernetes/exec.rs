@@ -62,7 +62,7 @@ impl Kubernetes {
         let limited = [&["timeout", &seconds], command].concat();
         let program = command.first().unwrap_or(&"");
         let mut failure = Error::unreachable(format!("no pod of `{}` runs", container.label.1));
-        // The pods of a lost node still look as if they ran.
+        // Try each pod, because those of a lost node still look as if they were running.
         for pod in self.pods(container).await? {
             let place = format!("{}: {}/{}", self.name, pod.name(), container.name);
             tracing::debug!("{place}: run {}", command.join(" "));
@@ -95,7 +95,8 @@ impl Kubernetes {
         }
         match answer {
             Ok(Ok(connection)) => Ok(connection),
-            // Not an outage: a failover must not take it for a lost database.
+            // This is no outage. As an unreachable error, a failover would mistake it for a lost
+            // database.
             Ok(Err(kube::Error::Api(status))) if matches!(status.code, 401 | 403) => {
                 Err(Error::new(format!(
                     "cannot run programs in the pod `{pod}`: {}",

@@ -59,7 +59,7 @@ impl Kubernetes {
             return Self::open(source, &cluster.name).await;
         };
         let api = Self::open(Source::File(context.clone()), &cluster.name).await?;
-        // With swapped files, a command would empty the wrong database.
+        // If the user has swapped two kubeconfigs, a command would empty the wrong database.
         let settings = api
             .get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings")
             .await?;
@@ -126,7 +126,8 @@ impl Kubernetes {
         #[derive(Deserialize)]
         struct Page {
             metadata: ListMeta,
-            // It can be null. Without it, the answer is no list, rather than an empty one.
+            // `items` can be null, but not missing. An answer without it must not pass for an empty
+            // list.
             #[serde(deserialize_with = "Option::deserialize")]
             items: Option<Vec<Object>>,
         }
@@ -264,7 +265,8 @@ impl Kubernetes {
         }
         let client = self.session.client().await;
         let mut response = self.exchange(&client, &method, path, body).await;
-        // The API has not acted on such a request, so any method can be repeated.
+        // The API has not acted on a request that got the status 401, so any method can be
+        // repeated.
         if response
             .as_ref()
             .is_ok_and(|response| response.status == StatusCode::UNAUTHORIZED)

@@ -45,7 +45,7 @@ impl Session {
         let mut current = self.client.lock().await;
         if Arc::ptr_eq(&current, refused) {
             tracing::debug!("renew the credentials for {}", self.server);
-            // A wait tries again, so the user can log in while a restore continues.
+            // Waits retry an unreachable error, so the user can log in while a restore continues.
             let (server, client) = Box::pin(self.source.client()).await.map_err(|error| {
                 error
                     .context("cannot renew the credentials")
@@ -93,10 +93,11 @@ impl Source {
             .to_string()
             .trim_end_matches('/')
             .to_owned();
-        // This runs the program of a context that has one.
+        // This blocks if the context has a credential plugin, because it runs that program.
         let client = spawn_blocking(move || {
             kube::Client::try_from(config).map_err(|error| match error {
-                // Its message has the program's environment and output.
+                // The original message has the plugin's environment and output, which can be
+                // secret.
                 kube::Error::Auth(_) => "the context gives no credentials".to_owned(),
                 _ => root_cause(&error),
             })
@@ -107,7 +108,7 @@ impl Source {
         Ok((server, client))
     }
 
-    /// The parser's message would quote the key.
+    /// Returns an error without the parser's message, which would quote the private key.
     fn invalid(&self) -> Error {
         match self {
             Self::File(KubeconfigContext { file, name }) => Error::new(format!(

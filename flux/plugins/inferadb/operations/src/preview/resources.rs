@@ -35,7 +35,7 @@ impl RootChanges {
             attributes: change.attributes(),
             rollout: change.rollout(),
         });
-        // The others are about options that the plugin sets.
+        // Warnings without an address are about options that the plugin sets itself.
         let warnings = plan
             .warnings
             .iter()

@@ -29,7 +29,8 @@ pub(super) fn parse(messages: &str) -> Option<Error> {
         .collect();
     let first = &lines.first()?.kind;
     let kind = match first {
-        // A caller that handles one kind would ignore the other errors.
+        // Mixed errors get no specific kind, or a caller that handles one kind would ignore the
+        // rest.
         _ if lines.iter().any(|line| line.kind != *first) => ErrorKind::Other,
         Kind::Conflict => ErrorKind::Conflict,
         Kind::MissingCluster => ErrorKind::MissingCluster,

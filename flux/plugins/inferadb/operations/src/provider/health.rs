@@ -39,7 +39,7 @@ impl Health {
         Some((members.healthy, members.expected))
     }
 
-    /// Returns why nodes are not ready, unless the Node objects show all of it.
+    /// Returns why nodes are not ready, unless the Node objects already show the whole cause.
     pub fn missing_nodes(&self) -> Option<&str> {
         let is_shown = self.0.get("NodesReady")?.has_missing_nodes == Some(false);
         self.problem("NodesReady").filter(|_| !is_shown)

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use regex::Regex;
 
-/// How the name of a secret ends. Control's session IDs are its cookies.
+/// The endings of names whose values are secret. Control's session IDs count, because they are its
+/// cookies.
 const NAME: &str = r"(?i-u:password|passwd|passphrase|secret|token|credentials?|authorization|cookie|session(?:[_-]?id)?|(?:api|auth|access|private|master|routing|signing)[_.-]?key)";
 /// The engine colors the names and the equals signs in its logs.
 const COLORS: &str = r"(?:\x1b\[[0-9;]*m)*";
@@ -22,7 +23,7 @@ impl Patterns {
             &format!(r#"{NAME}{COLORS}\\?["']?[:=]{COLORS} ?(?:{value})"#),
             // A key of the database, as fdbcli prints and sets it.
             &format!(r"/{NAME}(?:' is `| )([0-9A-Za-z+/=]{{16,}})"),
-            // Without its end, the rest of the text may be the key.
+            // If the END line is missing, the whole rest of the text may be the key.
             r"(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|\z))",
             r"(eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*)",
             r"(?:Bearer|Basic) ([A-Za-z0-9._~+/=-]{8,})",

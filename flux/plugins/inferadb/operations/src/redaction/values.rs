@@ -14,7 +14,7 @@ const PUBLIC_KEYS: &[&str] = &["ca.crt", "tls.crt", "known_hosts", "namespace"];
 const SHORTEST_VALUE: usize = 6;
 /// Longer values are files, of which only parts are searched for.
 const LONGEST_VALUE: usize = 8192;
-/// The shortest word of a file that can be random.
+/// In a file, only words of at least this length are treated as possible secrets.
 const SHORTEST_WORD: usize = 16;
 
 pub(super) fn of_secrets(secrets: &[Object]) -> Vec<Zeroizing<Vec<u8>>> {

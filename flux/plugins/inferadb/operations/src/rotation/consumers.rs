@@ -167,8 +167,8 @@ impl Inventory {
                     && canary.text("/spec/targetRef/name") == Some(target)
             })
         };
-        // The target of a Canary has no pods of its own, and a restart would start a release. Its
-        // primary has them.
+        // The target of a Canary has no pods of its own, and restarting it would start a release.
+        // The pods belong to its primary.
         if canary(object.name()).is_some() {
             return None;
         }

@@ -57,7 +57,7 @@ impl Site<'_> {
         if copy.fields.iter().all(is_current) {
             return Ok(Poll::Done(()));
         }
-        // Each time, because the store's copy in this region can be behind.
+        // Force a sync at every check, because the store's copy in this region can still be behind.
         let patch = json!({ "metadata": { "annotations": { "force-sync": format_time(OffsetDateTime::now_utc()) } } });
         let current = self
             .api

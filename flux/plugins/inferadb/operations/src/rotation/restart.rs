@@ -51,7 +51,7 @@ impl Site<'_> {
         timeout: Duration,
     ) -> Result<()> {
         let now = OffsetDateTime::now_utc();
-        // Two restarts can be within a second.
+        // The nanoseconds keep the value distinct for two restarts within one second.
         let annotations = json!({ "inferadb.com/restarted-at": format!("{} {}", format_time(now), now.nanosecond()) });
         let patch =
             json!({ "spec": { "template": { "metadata": { "annotations": annotations } } } });
@@ -212,7 +212,7 @@ impl Site<'_> {
         );
         let eviction = json!({
             "apiVersion": "policy/v1", "kind": "Eviction", "metadata": { "name": pod.name() },
-            // The new pod has the same name.
+            // The new pod has the same name, and a repeated request must not evict it.
             "deleteOptions": { "preconditions": { "uid": pod.text("/metadata/uid") } },
         });
         match self
@@ -271,8 +271,9 @@ impl Site<'_> {
     }
 }
 
-/// A Canary stays `Failed` after an earlier release, and Flagger then renews the status' own time
-/// every minute. Only that of its one condition stays.
+/// Whether a Canary has failed since `before`. It stays `Failed` after an earlier release, and
+/// Flagger updates the time of its status every minute. So this compares the time of its condition,
+/// which only changes with a new failure.
 fn has_failed_since(before: &Object, canary: &Object) -> bool {
     const TIME: &str = "/status/conditions/0/lastUpdateTime";
     let is_failed = |canary: &Object| canary.text("/status/phase") == Some("Failed");

@@ -106,7 +106,8 @@ impl CloudStore {
         self.list_in(&self.region).await
     }
 
-    /// Returns the keys of the first region that answers, and why it is not the first one.
+    /// Returns the keys from the first region that answers. If that is a replica, also returns the
+    /// error of the main region.
     pub async fn list_any(&self) -> Result<(Vec<StoredKey>, Option<Error>)> {
         let list = |region| before(Instant::now() + REGION_TIMEOUT, self.list_in(region));
         let failure = match list(&self.region).await {
@@ -183,7 +184,7 @@ impl CloudStore {
 
     /// Returns the value of a key, and the version that [`CloudStore::put`] replaces.
     pub async fn get_for_update(&self, key: &str) -> Result<Option<(Properties, VersionId)>> {
-        // In this order, a change between the two reads makes `put` fail.
+        // The version is read first, so that a change between the two reads makes `put` fail.
         let id = self.command("version", key).output().await?;
         Ok(self.get(key).await?.zip(VersionId::parse(&id)))
     }

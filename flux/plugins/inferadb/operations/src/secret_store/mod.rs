@@ -62,7 +62,8 @@ impl SecretStore {
         }
     }
 
-    /// Returns the keys of the first copy that answers, and why it is not the first one.
+    /// Returns the keys from the first copy that answers. If that is a replica, also returns the
+    /// error of the main copy.
     pub async fn list_any(&self) -> Result<(Vec<StoredKey>, Option<Error>)> {
         match self {
             Self::Cloud(store) => store.list_any().await,

@@ -267,7 +267,7 @@ impl<'a> Session<'a> {
         .next(next))
     }
 
-    /// Returns the message of an error. A server can repeat the request in it.
+    /// Returns the message of an error response. A server can repeat parts of the request in it.
     fn message(&self, response: &Response) -> String {
         let json: Value = serde_json::from_str(response.body.expose()).unwrap_or_default();
         let mut message = json["error"]

@@ -12,7 +12,7 @@ pub(crate) fn compare_copies(clusters: &mut [ClusterStatus]) {
         .collect();
     for (cluster, finding) in clusters.iter_mut().zip(findings) {
         let Some(finding) = finding else { continue };
-        // Samples and roles cannot tell which copy may go, so the advice changes nothing.
+        // `status` cannot tell which copy may be deleted, so it only advises a dry run.
         let cause = format!(
             "{finding}. Do not unlock or delete a database. `flux inferadb failback {} --region {} \
              --dry-run` gives the next step",

@@ -51,7 +51,7 @@ impl<'a> Monitor<'a> {
             cluster,
             ..
         } = *self;
-        // The last fifth is for the steps that need the snapshot.
+        // The last fifth of the time is reserved for the checks that follow the snapshot.
         let deadline = Instant::now() + timeout * 4 / 5;
         let end = Instant::now() + timeout;
         let mut status = ClusterStatus {
@@ -120,7 +120,8 @@ enum Unobserved {
     Api(Error),
 }
 
-/// Controllers quote what they could not use, such as a URL with a token.
+/// Removes secrets from the problems. Controllers quote what they could not use, such as a URL with
+/// a token.
 fn redact(status: &mut ClusterStatus, secrets: &[Object]) {
     if status.problems.is_empty() {
         return;

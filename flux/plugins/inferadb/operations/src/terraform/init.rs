@@ -13,7 +13,8 @@ use super::lock_file::{self, ADDRESS};
 /// Terraform and OpenTofu look for providers in this folder of a root module, without any CLI
 /// configuration.
 const MIRROR: &str = "terraform.d/plugins";
-/// What the installer gives Terraform too, so that both have the same checksum (ADR 0120).
+/// The script that Terraform runs as the provider. The installer uses the same one, so that both
+/// have the same checksum (ADR 0120).
 const LAUNCHER: &str = include_str!("../../../../../../provider/package/launcher.sh");
 
 /// The only provider that a root module can gain or lose.
@@ -24,7 +25,7 @@ impl Terraform {
     /// credentials.
     pub(crate) async fn init(&self, has_backend: bool) -> Result<()> {
         self.unlock_other_version().await?;
-        // A killed repair can have left it.
+        // A killed repair can have left its override file behind.
         self.delete_repair_override().await?;
         let mirror = self.folder.join(MIRROR);
         write_package(&mirror, &self.provider.version)
@@ -87,7 +88,8 @@ async fn write_package(mirror: &Path, version: &str) -> std::io::Result<()> {
     let package = mirror.join(format!("{ADDRESS}/{version}/{system}_{processor}"));
     fs::create_dir_all(&package).await?;
     fs::write(mirror.with_file_name(".gitignore"), "*\n").await?;
-    // Replaced at once: Terraform may be running it for another environment, through the cache.
+    // The launcher is replaced atomically, because Terraform may be running it for another
+    // environment, through the cache.
     let draft = mirror.with_file_name("launcher");
     fs::write(&draft, LAUNCHER).await?;
     fs::set_permissions(&draft, std::fs::Permissions::from_mode(0o755)).await?;

@@ -1,8 +1,8 @@
 //! The output of all commands that have changed a state since its last complete apply.
 //!
-//! Terraform writes straight to this file, and holds a lock on it until it exits. So it survives
-//! the end of the plugin and saves its state, and the next run can wait for it. If Terraform itself
-//! is killed, the file says what it was doing.
+//! Terraform writes straight to this file, and holds a lock on it until it exits. So if the plugin
+//! ends, Terraform continues and saves its state, and the next run can wait for it. If Terraform
+//! itself is killed, the file says what it was doing.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};

@@ -58,7 +58,7 @@ pub(crate) struct Terraform {
 }
 
 impl Terraform {
-    /// `name` is that of its files in `work`.
+    /// `name` names this root module's files in the folder `work`.
     pub(crate) fn new(
         tool: &Tool,
         provider: PinnedProvider,
@@ -191,7 +191,7 @@ impl Terraform {
             .env("TF_LOG_PROVIDER", "INFO")
             .env("TF_LOG_PATH", &log);
 
-        // The provider also enforces it for steps that become known during the apply.
+        // The provider also enforces the limit for steps that only become known during the apply.
         if let Some(limit) = plan.max_disruption {
             let inherited = std::env::var(MAX_DISRUPTION)
                 .ok()

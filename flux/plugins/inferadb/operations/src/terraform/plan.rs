@@ -129,7 +129,8 @@ impl Drop for Plan {
 }
 
 impl Terraform {
-    /// Plans only the cluster. The saved plan includes the override, so the file can go at once.
+    /// Plans only the cluster. The saved plan includes the override file, so that is deleted at
+    /// once.
     pub(crate) async fn plan_repair(&self, step: &Step) -> Result<Plan> {
         self.unlock(step).await?;
         let (name, text) = REPAIR_OVERRIDE;

@@ -102,7 +102,8 @@ impl Terraform {
         if killed.is_empty() {
             return Ok(());
         }
-        // It takes the lock, and changes nothing.
+        // This command needs the state's lock, and changes nothing. If it fails, it shows who has
+        // the lock.
         let probe = [
             "untaint",
             "-no-color",
@@ -161,8 +162,8 @@ impl Terraform {
     }
 }
 
-/// Returns the resources whose creation has started, with their IDs if it was completed. Those
-/// whose names were taken are not ours.
+/// Returns the resources whose creation has started, with their IDs if it was completed. It leaves
+/// out those that failed because the name was in use: the existing object is not ours.
 fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
     let mut started = BTreeMap::new();
     let mut taken = BTreeSet::new();

@@ -39,8 +39,8 @@ struct Instance {
 }
 
 impl State {
-    /// Parses the output of `state pull`. Only no output means no state: what counts as empty can
-    /// be overwritten.
+    /// Parses the output of `state pull`. Only empty output means that there is no state. Anything
+    /// else that is not understood is an error, because a missing state may be overwritten.
     pub(super) fn parse(text: &str) -> Result<Self> {
         if text.trim().is_empty() {
             return Ok(Self::default());

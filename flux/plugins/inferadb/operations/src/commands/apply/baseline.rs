@@ -10,7 +10,7 @@ use crate::status::{ClusterStatus, Problem, Severity, State};
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Baseline {
-    /// What had errors, for each cluster that answered.
+    /// The subjects that had errors, for each cluster that answered.
     errors: BTreeMap<String, BTreeSet<String>>,
     pub(super) passed_smoke: bool,
     /// The Kustomizations of the changed cluster that are not expected to become ready.
@@ -49,7 +49,8 @@ impl Baseline {
                     .then(|| format!("{name} does not answer"));
             }
             let known = known?;
-            // A failing Kustomization has no error while Flux tries it again.
+            // A failing Kustomization shows no error while Flux retries it. So the baseline can
+            // have missed its error, which would now look new.
             let is_stuck = |subject: &str| {
                 let layer = subject.strip_prefix("Kustomization flux-system/");
                 layer.is_some_and(|layer| self.stuck.contains(layer))
@@ -75,7 +76,7 @@ fn errors(cluster: &ClusterStatus) -> impl Iterator<Item = &Problem> {
 /// applied is untested.
 pub(super) fn stuck(kustomizations: &[Object], changes_release: bool) -> BTreeSet<String> {
     let mut stuck = BTreeSet::new();
-    // Each round adds those that depend on the last one's.
+    // Each round adds the Kustomizations that depend on one from the round before.
     for _ in kustomizations {
         for object in kustomizations {
             let fails = object.condition("Ready").is_some_and(|ready| {

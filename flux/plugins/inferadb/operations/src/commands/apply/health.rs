@@ -1,7 +1,7 @@
 //! Observes an environment before and after the change of one cluster.
 //!
-//! The baseline stays in that cluster until the change has passed. Otherwise a second run would
-//! take the damage of the first for normal, and continue with the active region.
+//! The baseline is stored in that cluster until the change has passed its checks. Otherwise, a
+//! second run would treat the first run's damage as normal, and continue with the active region.
 
 use std::time::Duration;
 
@@ -42,8 +42,9 @@ pub(super) async fn unfinished(cluster: &Cluster) -> Result<Option<Baseline>> {
         .map_err(|error| Error::new(format!("the ConfigMap `{RECORD}` is invalid: {error}")))
 }
 
-/// Fails unless a standby has a copy of the database. The commit of a failover starts CI, while the
-/// old region has writes that nothing has saved yet, and the new one has the only current data.
+/// Fails unless a standby has a copy of the database. The commit of a failover starts CI, and an
+/// apply at that time would put data at risk: the old region has writes that no backup has yet, and
+/// the new region has the only current data.
 pub(super) async fn check_replicates(standby: &Cluster) -> Result<()> {
     let sample = async { Sample::read(&Kubernetes::connect(standby).await?).await };
     if sample

@@ -1,7 +1,7 @@
 //! `flux inferadb apply`.
 //!
-//! It plans again, and gets an `approval`. `regions` then changes one region at a time. `health`
-//! compares the environment with its `baseline` after each.
+//! `apply` plans again, and gets an `approval`. `regions` then changes one region at a time. After
+//! each region, `health` compares the environment with its `baseline`.
 
 mod approval;
 mod baseline;
@@ -259,7 +259,8 @@ impl ApplyArgs {
             .or(self.yes.then_some(Disruption::Reboot))
     }
 
-    /// Nobody has approved the deletion of a node if the steps are known only during the apply.
+    /// Returns the most that the apply may do to nodes. If the plan could not show its steps,
+    /// nobody has approved the deletion of a node, so the default allows only reboots.
     fn limit(&self, changes: Option<&RootChanges>) -> Option<Disruption> {
         let is_unknown = changes.and_then(RootChanges::rollout) == Some(&Rollout::Unknown);
         self.chosen_limit()

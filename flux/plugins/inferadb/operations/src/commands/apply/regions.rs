@@ -15,7 +15,7 @@ use crate::progress::Step;
 use crate::recovery::check_role;
 use crate::terraform::Disruption;
 
-/// An approved plan on its way through the regions.
+/// Applies an approved plan, one region at a time.
 pub(super) struct Progression<'a> {
     pub(super) health: Health<'a>,
     pub(super) preview: &'a Preview,
@@ -30,7 +30,8 @@ pub(super) enum Verdict {
     Worse(Error),
 }
 
-/// Fails unless all clusters exist and stay. A new one also needs secrets, quotas and Flux.
+/// Fails unless all clusters exist and the plan keeps them. A new cluster also needs secrets,
+/// quotas and Flux, which only `bootstrap` provides.
 pub(super) fn existing(plans: Vec<(&Cluster, RegionPlan)>) -> Result<Vec<(&Cluster, Planned)>> {
     let mut regions = Vec::new();
     for (cluster, plan) in plans {
@@ -59,8 +60,9 @@ pub(super) fn existing(plans: Vec<(&Cluster, RegionPlan)>) -> Result<Vec<(&Clust
     Ok(regions)
 }
 
-/// Reads what earlier runs have left. Fails if another region would change while one may be broken:
-/// its baseline would take that for normal, and it may be the last one that works.
+/// Returns the baselines that unfinished runs have left. Fails if another region would change while
+/// one may still be broken. The new baseline would treat that damage as normal, and the other
+/// region may be the last one that works.
 pub(super) async fn unfinished(
     clusters: &[&Cluster],
     preview: &Preview,
@@ -103,7 +105,8 @@ impl Progression<'_> {
     ) -> Result<Verdict> {
         let unfinished = self.unfinished.remove(&cluster.name);
         if unfinished.is_none() && !changes.has_changes() {
-            // Outputs can change by themselves.
+            // Terraform's outputs can change although no resource does, so the plan is still
+            // applied.
             planned.apply(&cluster.name, limit).await?;
             return Ok(Verdict::Unchanged);
         }
@@ -127,7 +130,8 @@ impl Progression<'_> {
         })
     }
 
-    /// A region can take hours. A revert or a failover during that time ends the approval.
+    /// Fails if the branch no longer has the approved files. A region can take hours, and a revert
+    /// or a failover during that time ends the approval.
     async fn check_unchanged(&self, files: &Draft) -> Result<()> {
         let Preview {
             environment,

@@ -1,5 +1,5 @@
-//! The phase `backup`. FoundationDB is only known to work with S3, so other object stores must
-//! prove it before anybody relies on them.
+//! The phase `backup`. FoundationDB is only known to work with S3, so on other object stores, a
+//! backup must succeed before anybody relies on it.
 
 use inferadb_environment::Home;
 use inferadb_terminal::error::{Error, Result};

@@ -27,7 +27,8 @@ pub(super) struct Checked {
 }
 
 impl Checked {
-    /// A Kustomization cannot become ready without what the user has left out.
+    /// Returns what to wait for. It excuses the Kustomizations that cannot become ready without
+    /// something that the user has left out.
     pub(super) fn expected(&self, timeout: Duration) -> Expected<'_> {
         let mut excused = BTreeMap::new();
         let mut excuse = |name: &str, missing: &str| {
@@ -128,7 +129,8 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     })
 }
 
-/// Only `apply` keeps Terraform and Flux on one release, and tries it in the standbys first.
+/// Fails if a running cluster has a pending release. Only `apply` moves Terraform and Flux to a
+/// release together, and tries it in the standbys first.
 async fn check_release(run: &Run<'_>, cluster: &Cluster) -> Result<()> {
     match run.deployment.pending_release(cluster)? {
         Some((from, to)) if has_flux(run, cluster).await? => Err(Error::new(format!(
@@ -194,7 +196,8 @@ async fn tools(run: &Run<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Terraform would only report it after the user has delegated the DNS zone.
+/// Fails if the token for DigitalOcean's controllers is missing. Terraform would only report that
+/// after the user has delegated the DNS zone.
 fn controller_token(run: &Run<'_>) -> Result<()> {
     const VARIABLE: &str = "TF_VAR_digitalocean_controller_token";
     let is_needed = run

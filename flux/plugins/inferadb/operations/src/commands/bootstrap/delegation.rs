@@ -90,7 +90,7 @@ async fn resolver(run: &Run<'_>) -> Result<SocketAddr> {
     resolver.ok_or_else(|| Error::new("this machine has no DNS server").next("Pass `--resolver`."))
 }
 
-/// The standard library can only look up addresses.
+/// Looks up the NS records of a domain. The standard library can only look up addresses.
 async fn name_servers(resolver: SocketAddr, domain: &str) -> Result<BTreeSet<String>> {
     let invalid = |error| Error::new(format!("cannot look up `{domain}`: {error}"));
     let mut query = Packet::new_query(rand::random());

@@ -99,10 +99,10 @@ pub(super) async fn install(
         install_operator(run, cluster, kubernetes, operator).await?;
     }
 
-    // Existing Secrets only change if this phase was requested by itself.
+    // Existing Secrets are only replaced with `--only`.
     let replaces = run.args.only.is_some();
-    // Flux needs this Secret even if nothing is encrypted. Files may be encrypted for the key that
-    // it has.
+    // Flux needs this Secret even if nothing is encrypted. An existing key stays by default,
+    // because files may be encrypted for it.
     let age = get(kinds::SECRET, "sops-age").await?;
     match (age_key(run).await?, age) {
         (Some(key), age)
@@ -187,7 +187,7 @@ async fn install_operator(
             .delete(kinds::DEPLOYMENT, Some(NAMESPACE), OPERATOR)
             .await?;
     }
-    // A killed Helm leaves its release pending, and refuses to touch it again.
+    // A killed Helm leaves its release pending, and later runs of Helm refuse to change it.
     for release in kubernetes.list(kinds::SECRET, Some(NAMESPACE)).await? {
         let is_pending = release
             .label("status")
@@ -234,7 +234,7 @@ async fn install_operator(
         ])
         .arg(kubeconfig.path())
         .args(["--", source.required("/spec/url")?]);
-    // These would send Helm to another cluster.
+    // These variables would point Helm to another cluster.
     let variables = std::env::vars_os().map(|(name, _)| name);
     for variable in variables
         .filter(|name| name == "HELM_DRIVER" || name.to_string_lossy().starts_with("HELM_KUBE"))
@@ -260,7 +260,7 @@ async fn apply_secret(kubernetes: &Kubernetes, name: &str, values: &[(&str, &str
         .map(drop)
 }
 
-/// Gives Flux the key for the secrets in Git. It changes when a person is removed.
+/// Gives Flux the key for the secrets in Git. That key changes when a person loses access.
 async fn apply_store_key(run: &Run<'_>, kubernetes: &Kubernetes) -> Result<()> {
     let deployment = run.deployment;
     if deployment.environment.secrets_folder().is_none() {
@@ -279,7 +279,8 @@ async fn apply_store_key(run: &Run<'_>, kubernetes: &Kubernetes) -> Result<()> {
     .await
 }
 
-/// Without a domain, the public name is that of the load balancer. Only Terraform knows it.
+/// Gives the cluster its public name if the environment has no domain. That name is then the load
+/// balancer's, which only Terraform knows.
 async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes) -> Result<()> {
     let deployment = run.deployment;
     if deployment.is_on_docker() || deployment.domain().is_some() {

@@ -45,8 +45,8 @@ async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Re
         let authorization = authorization.clone();
         let architectures =
             blocking(move || inspect(&image, &environment, authorization, needs_signature)).await?;
-        // Docker builds for the user's own processor. It is no error, because AWS has machine types
-        // with ARM too.
+        // Docker builds for the user's own processor by default. This is only a warning, because
+        // AWS also has machine types with ARM.
         if !(deployment.is_on_docker()
             || architectures.is_empty()
             || architectures.iter().any(|it| it == "amd64"))
@@ -88,7 +88,7 @@ fn inspect(
             "Push it as docs/images.md describes, or run `{init} --image-tag {service}=TAG`."
         ))
     })?;
-    // Only Kyverno verifies who has signed it.
+    // This only checks that a signature exists. Kyverno verifies the signer.
     if needs_signature && !repository.has_referrers(&manifest)? {
         return Err(Error::new(format!(
             "the image {name}:{tag} has no signature, so {environment} would refuse it"

@@ -72,7 +72,8 @@ pub(super) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -
     deployment.create_dns_record().await
 }
 
-/// The user has approved a new region, and nothing else.
+/// Plans a new region. Fails if the plan does more than create, because the user has approved
+/// nothing else.
 async fn plan_creation(run: &Run<'_>, cluster: &Cluster) -> Result<Planned> {
     let step = Step::start(format!("Planning {}", cluster.name));
     let terraform = run.deployment.region_root(cluster)?;

@@ -16,7 +16,8 @@ fn applied_on<'a>(run: &Run<'a>, cloud: ProviderType) -> Option<&'a Cluster> {
         .filter(|_| run.includes(Phase::Infrastructure))
 }
 
-/// The provider would only report it after it has created the region.
+/// Fails if a cluster on DigitalOcean has no encryption key. The provider would only report that
+/// after it has created the region.
 pub(super) fn check_encryption_key(run: &Run<'_>) -> Result<()> {
     if applied_on(run, ProviderType::DigitalOcean).is_none() {
         return Ok(());

@@ -158,7 +158,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     };
     let mut checked = Box::pin(checks::run(&run)).await?;
     if !checked.has_images && stand_in::offer(&run).await? {
-        // It has the old files, and locks the checkout.
+        // Start again with the new files. `deployment` has the old ones, and locks the checkout.
         drop(deployment);
         return Box::pin(self::run(args)).await;
     }

@@ -83,8 +83,8 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     })
 }
 
-/// Fails if a cluster has a master key that the store has lost. external-secrets would overwrite
-/// that last copy with a new one. Also fails if kept backups need that key.
+/// Fails if a cluster has a master key that the store has lost, because external-secrets would
+/// overwrite that last copy with a new key. Also fails if kept backups need the lost key.
 async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
     const SECRET: &str = "control-master-key";
     let deployment = run.deployment;
@@ -249,8 +249,8 @@ impl Secrets {
         let step = Step::start("Storing the secrets");
         // If another run was faster, its value stays.
         let created = store.create(&self.new).await?;
-        // Also the existing ones: a run may have ended here, or the environment may have a new
-        // region or recipient.
+        // Existing keys are distributed too. An earlier run may have stopped here, or the
+        // environment may have a new region or recipient.
         store
             .distribute(&[self.existing.clone(), self.new_keys()].concat())
             .await?;

@@ -29,7 +29,7 @@ pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
         "a stand-in can serve requests until you have the images. {CAUTION} To use it, run `flux \
          inferadb init {name} --image-repository {repository} --image-tag {tag}`."
     ));
-    // `--yes` approves a plan, not other images.
+    // `--yes` approves the plan. It does not approve replacing the user's images.
     if run.args.yes || run.args.dry_run || !std::io::stdin().is_terminal() {
         return Ok(false);
     }

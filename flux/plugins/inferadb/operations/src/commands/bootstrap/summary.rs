@@ -122,7 +122,8 @@ impl Summary {
     }
 
     pub(super) fn check_rollouts(&self, limit: Option<Disruption>) -> Result<()> {
-        // This command starts with the active region, and checks nothing in between.
+        // `bootstrap` starts with the active region, and checks nothing between regions, so a bad
+        // change would break all of them.
         if self
             .changes
             .iter()

@@ -1,6 +1,8 @@
-//! The faults. One of the network is a policy that a Job owns. The Job has no pod, fails at its
-//! deadline and is deleted at once, and Kubernetes then deletes the policy. So the undo needs
-//! neither this process nor a node, an image or a permission.
+//! The faults that `chaos` injects.
+//!
+//! A network fault is a policy that a Job owns. The Job has no pod. It fails at its deadline and is
+//! deleted at once, and Kubernetes then deletes the policy. So the fault ends without this process,
+//! and without a node, an image or a permission.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -98,7 +100,7 @@ impl Fault {
             Error::new("unknown zone")
                 .next(format!("Available: {}.", Vec::from_iter(zones).join(", ")))
         })?;
-        // This command watches from `fdb-status`.
+        // `fdb-status` stays connected, because this command watches the database from there.
         let isolated = pods.iter().filter(|pod| {
             zone_of(pod) == Some(name) && pod.label(NAME_LABEL) != Some(STATUS.label.1)
         });
@@ -212,7 +214,8 @@ impl Fault {
     }
 }
 
-/// The template never runs, but must pass the admission policies.
+/// Returns the Job whose deadline ends the fault. Its pod template never runs, but must pass the
+/// admission policies.
 fn timer(image: &str, duration: Duration) -> Json {
     let security = json!({
         "runAsNonRoot": true, "allowPrivilegeEscalation": false, "capabilities": { "drop": ["ALL"] },

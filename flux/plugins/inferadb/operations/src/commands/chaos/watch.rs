@@ -99,7 +99,8 @@ impl<'a> Watch<'a> {
         })
     }
 
-    /// The outer error is one of the command, and the inner one is a result.
+    /// The outer error means that the command has failed. The inner one means that the cluster has
+    /// not recovered, which is a result to report.
     async fn inject_and_recover(
         &self,
         fault: &Fault,
@@ -175,7 +176,7 @@ impl<'a> Watch<'a> {
     }
 }
 
-/// Counts those that have answered.
+/// Counts the database's processes that have answered.
 fn processes(status: &Json) -> usize {
     status["cluster"]["processes"]
         .as_object()

@@ -95,8 +95,8 @@ fn protected(cluster: &Cluster) -> Error {
     ))
 }
 
-/// Terraform only deletes volumes and the content of buckets if the state allows it. Returns the
-/// options that do.
+/// Stores in the state that volumes and the content of buckets may be deleted, which Terraform
+/// otherwise refuses. Returns the options that keep it that way.
 async fn allow_deleting_data(
     deployment: &Deployment,
     terraform: &Terraform,
@@ -105,7 +105,8 @@ async fn allow_deleting_data(
 ) -> Result<Vec<String>> {
     let mut options = vec!["-var=force_destroy=true".to_owned()];
     if deployment.environment.has_backups() {
-        // Also with `--delete-backups`, so that an interrupted run leaves no state that deletes them.
+        // This also applies with `--delete-backups`. Otherwise, an interrupted run would leave a
+        // state with which any later destroy deletes the backups.
         options.push("-var=keep_backups=true".to_owned());
     }
     let mut targets: Vec<&String> = resources
@@ -113,8 +114,8 @@ async fn allow_deleting_data(
         .filter(|(_, kind)| holds_data(kind))
         .map(|(address, _)| address)
         .collect();
-    // The second attempt leaves out what an interrupted run has not completed, because the apply
-    // would complete it.
+    // The second attempt leaves out resources whose creation was interrupted, because the apply
+    // would finish creating them.
     for _ in 0..2 {
         if targets.is_empty() {
             break;

@@ -13,7 +13,7 @@ const MASTER_KEY: &str = "master_key";
 
 /// Returns the key with this name.
 pub(super) fn entry(key: &str) -> Result<&'static Entry> {
-    // People know it by several names, such as that of its Secret.
+    // People know the master key by several names, such as that of its Secret.
     if key.to_lowercase().contains("master") {
         return Err(refuse_master_key());
     }
@@ -27,8 +27,8 @@ pub(super) fn entry(key: &str) -> Result<&'static Entry> {
         })
 }
 
-/// Returns the new values of the properties that change. The CA has none, because each phase has
-/// its own.
+/// Returns the new values of the properties that change. Returns `None` for the database's CA,
+/// which has other values in each phase of its rotation.
 pub(super) async fn new_values(entry: &Entry, file: Option<&Path>) -> Result<Option<Properties>> {
     let Some(file) = file else {
         let mut generated = catalog::generate(entry.key)?;

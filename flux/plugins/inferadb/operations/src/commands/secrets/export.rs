@@ -20,7 +20,7 @@ use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;
 use crate::secret_store::{Properties, SecretStore, expose};
 
-/// It names a bucket of the account, so `bootstrap` derives it again.
+/// This key names a bucket of the account, so `bootstrap` derives it again in a new account.
 const NOT_EXPORTED: &str = "etcd-snapshots";
 
 /// Write the secrets of an environment to a file that only the recipients can decrypt.
@@ -66,7 +66,7 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
     let mut secrets = BTreeMap::new();
     for entry in SECRETS.iter().filter(|entry| entry.key != NOT_EXPORTED) {
         let properties = store.get(entry.key).await?.unwrap_or_default();
-        // Nobody would notice the gap before the account is lost.
+        // Nobody would notice an incomplete export until the account is lost.
         if let Some(missing) = entry
             .generated
             .iter()

@@ -53,7 +53,7 @@ struct List {
 struct Entry {
     environment: String,
     key: String,
-    /// `false` if only a cluster asks for it.
+    /// `false` if a cluster reads the key, but the store does not have it.
     is_stored: bool,
     changed: Option<String>,
     /// The Kubernetes Secrets with a copy.

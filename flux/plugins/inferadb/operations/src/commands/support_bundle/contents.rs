@@ -167,7 +167,8 @@ impl<'a> Collector<'a> {
         let api = self.api;
         let deadline = self.deadline;
         let read = async |(name, path): (String, String)| {
-            // Without timestamps, which would split a secret of several lines.
+            // The log is read without timestamps. They would split a secret of several lines, and
+            // the redactor would miss it.
             let log = before(
                 deadline,
                 api.read(&format!(
@@ -183,7 +184,8 @@ impl<'a> Collector<'a> {
         while let Some((name, log)) = logs.next().await {
             match log {
                 Ok(Some(log)) => {
-                    // The limit can cut a secret, which then would not be found.
+                    // The size limit can cut a secret in two, and the redactor would miss the
+                    // remaining part.
                     let whole = if log.len() < MAX_LOG_BYTES {
                         &log
                     } else {

@@ -113,7 +113,8 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
     let deadline = Instant::now() + args.timeout;
     let connect = async {
         let api = Kubernetes::connect(cluster).await?;
-        // Without the Secrets, their values could not be removed.
+        // This must succeed, because the redactor needs the Secrets' values to remove them from
+        // logs.
         let secrets = read_secrets(&api).await?;
         Ok((api, secrets))
     };

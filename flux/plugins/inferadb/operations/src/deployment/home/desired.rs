@@ -13,7 +13,7 @@ use crate::secret_store::Properties;
 /// The same as the defaults of the modules for AWS.
 const STATE_VERSION_DAYS: u32 = 90;
 const INCOMPLETE_UPLOAD_DAYS: u32 = 7;
-/// A bucket deletes telemetry this much later than its program does.
+/// How many days a bucket keeps telemetry beyond the retention of the program that writes it.
 const MARGIN_DAYS: u32 = 14;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub(super) struct Key {
     /// Its key in the secret store.
     pub(super) store_key: String,
     pub(super) grants: Grants,
-    /// The hosts for which FoundationDB uses it. Other programs get it as two properties.
+    /// The hosts for which FoundationDB uses the key. Other programs get the key as two properties.
     hosts: BTreeSet<String>,
 }
 

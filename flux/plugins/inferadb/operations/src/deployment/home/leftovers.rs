@@ -11,7 +11,8 @@ use crate::dns_record::{DnsRecord, Target};
 use crate::fleet::Cluster;
 use crate::progress::Step;
 
-/// It is empty if Terraform manages the home.
+/// What the plugin has created in the home for some regions. It is empty if Terraform manages the
+/// home.
 #[derive(Default)]
 pub(crate) struct Leftovers<'a> {
     /// The record, if it points to one of the regions.
@@ -91,7 +92,8 @@ impl<'a> Leftovers<'a> {
             .filter(move |it| it.content == content)
     }
 
-    /// Call it before the regions are deleted. Another team can get their addresses.
+    /// Call this before the regions are deleted. Afterwards, another team can get their IP
+    /// addresses, and with them the clients.
     pub(crate) async fn delete_record(&self, deployment: &Deployment) -> Result<()> {
         match &self.record {
             Some(record) => record.delete(&deployment.provider).await,

@@ -26,7 +26,7 @@ const PRIVATE_KEY: &str = "key";
 pub(super) struct Files {
     folder: String,
     people: BTreeSet<String>,
-    /// Its note is the public key.
+    /// The clusters' age key. The file's note has the public key.
     cluster_key: Option<Encrypted>,
     pub(super) secrets: BTreeMap<String, Encrypted>,
 }
@@ -132,7 +132,8 @@ impl Files {
         self.check_people()?;
         if let Some(file) = self.cluster_key.take() {
             let earlier = file.recipients();
-            // Otherwise it is replaced. Who was removed can still decrypt it in Git's history.
+            // If a person was removed, the key is replaced, because they can still decrypt it from
+            // Git's history.
             if earlier == self.people {
                 self.cluster_key = Some(file);
             } else if earlier.is_subset(&self.people) {

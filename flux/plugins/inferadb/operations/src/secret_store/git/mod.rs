@@ -125,8 +125,9 @@ impl GitStore {
         self.change(&message, true, set).await.map(drop)
     }
 
-    /// It proposes nothing on a protected branch: after the merge, the command would generate
-    /// another value, and never reach the restarts.
+    /// Replaces a version of a key. On a protected branch, it fails instead of proposing the
+    /// commit. After a merge, the next run would generate another value, and never reach the
+    /// restarts.
     pub(super) async fn put(
         &self,
         key: &str,

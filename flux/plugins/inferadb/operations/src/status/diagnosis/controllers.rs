@@ -5,7 +5,7 @@ use crate::kubernetes::{Kind, Object, kinds};
 use crate::status::model::ClusterStatus;
 use crate::status::snapshot::Snapshot;
 
-/// What workloads are made from.
+/// The kinds that provide the manifests and secrets of workloads.
 const INPUTS: &[Kind] = &[
     kinds::FLUX_INSTANCE,
     kinds::GIT_REPOSITORY,
@@ -44,7 +44,7 @@ pub(super) fn diagnose_inputs(snapshot: &Snapshot, status: &mut ClusterStatus) {
     }
 }
 
-/// Diagnoses what fails because a workload does.
+/// Diagnoses the objects that fail when one of their workloads fails.
 pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus) {
     for canary in snapshot
         .objects(kinds::CANARY)

@@ -109,7 +109,8 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
     database.epoch = sample.whole_number("fdb_epoch");
     database.fenced = sample.whole_number("fdb_fenced").map(|flag| flag > 0);
     if database.fenced == Some(true) {
-        // `copies` reports it. Its lock, and the end of its backup and replication, are intended.
+        // `copies` reports a fenced database. Its lock and its stopped backup and replication are
+        // intended, and no further problems.
         return;
     }
 

@@ -93,7 +93,8 @@ fn diagnose_api(checks: &str, health: &Result<Health>, status: &mut ClusterStatu
 /// Reports what the cloud and Talos know, and Kubernetes does not.
 pub(in crate::status) fn report_machines(health: &Health, status: &mut ClusterStatus) {
     if let Some(cause) = health.problem("EtcdHealthy") {
-        // etcd works, so this machine only cannot reach the Talos API.
+        // If etcd has a quorum, the only problem is that the user's machine cannot reach the Talos
+        // API.
         if health.etcd_members().is_none()
             && status.etcd.as_ref().is_some_and(|etcd| etcd.has_quorum)
         {

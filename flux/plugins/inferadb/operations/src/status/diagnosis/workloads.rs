@@ -11,7 +11,7 @@ use crate::kubernetes::{Object, kinds};
 use crate::status::model::ClusterStatus;
 use crate::status::snapshot::Snapshot;
 
-/// A pod that is not ready without a stated reason is only starting for this long.
+/// How long a pod that is not ready, and gives no reason, still counts as starting.
 const STARTUP: Duration = Duration::from_mins(2);
 
 pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {

@@ -13,7 +13,7 @@ pub(crate) enum Credentials {
     DeployKey(DeployKey),
 }
 
-/// CI systems pass a missing secret as an empty variable.
+/// Treats an empty variable as missing, because that is how CI systems pass a missing secret.
 fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }

@@ -9,7 +9,8 @@ use crate::process::Program;
 use crate::remote::{GitAccess, advertised_commit};
 use crate::secret::Secret;
 
-/// Flux has neither the user's configuration, nor their agent, nor their known hosts.
+/// Makes `ssh` ignore the user's configuration, agent and known hosts, because Flux has none of
+/// them.
 const OPTIONS: [&str; 11] = [
     "-Fnone",
     "-oBatchMode=yes",

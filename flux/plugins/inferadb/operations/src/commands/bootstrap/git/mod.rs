@@ -16,7 +16,7 @@ use credentials::Credentials;
 /// What Flux needs and will find.
 #[derive(Default)]
 pub(super) struct Git {
-    /// Clusters that have theirs need none.
+    /// `None` if all clusters already have their credentials.
     pub(super) credentials: Option<Credentials>,
     /// The commit of the branch that the clusters sync.
     pub(super) commit: Option<String>,
@@ -88,7 +88,7 @@ async fn compare(run: &Run<'_>, url: &str, commit: Option<&str>) -> Result<Optio
     run.deployment.check_origin().await?;
     checkout.check_can_push(commit).await?;
     let own = run.deployment.paths().await?;
-    // A change of another environment must not reach its clusters unseen.
+    // The push must not also deploy changes of another environment, which this plan does not show.
     if let Some(commit) = commit {
         checkout.check_pushed(commit, &own).await?;
     }
