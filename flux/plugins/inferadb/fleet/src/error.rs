@@ -63,7 +63,8 @@ pub enum Error {
         synced: String,
         folder: String,
     },
-    /// The same, if the path exists from a folder that may be a repository of its own.
+    /// A cluster syncs a path that only exists below a folder, which may be a repository of its
+    /// own.
     #[error(
         "{path}:{line}: the cluster syncs `{synced}`, which exists only in `{root}`. If that folder \
          is the root of the repository that Flux syncs, pass `--repo {root}`. Otherwise, put \
@@ -75,7 +76,7 @@ pub enum Error {
         synced: String,
         root: String,
     },
-    /// The same, if it is not known which folder is the cluster's own.
+    /// A cluster syncs a path that does not exist, and its own folder is unknown.
     #[error(
         "{path}:{line}: the cluster syncs `{synced}`, which does not exist in the repository. \
          Correct the path."
@@ -164,7 +165,7 @@ pub enum Error {
         object: Box<ObjectId>,
         source: EnvsubstError,
     },
-    /// `variable` is the one that causes it, if it can be found.
+    /// Substitution has produced invalid YAML. `variable` is the cause, if that can be found.
     #[error("post build failed for `{object}`: invalid YAML after substitution: {source}. {advice}", advice = quote_advice(.variable.as_deref()))]
     Substituted {
         object: Box<ObjectId>,
@@ -197,7 +198,7 @@ pub enum Error {
         kind: String,
         namespace: String,
         name: String,
-        /// Those that the Kustomization uses, and that nothing else defines.
+        /// The variables that the Kustomization uses, and that nothing else defines.
         variables: Vec<String>,
     },
     #[error("`{0}` is encrypted with SOPS, but its Kustomization has no `spec.decryption`")]

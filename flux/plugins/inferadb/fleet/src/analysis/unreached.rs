@@ -63,7 +63,7 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
             object,
         }));
     }
-    // Another source can have a copy of a file of the repository.
+    // A Kustomization is not forgotten if a cluster builds a copy of it from another source.
     let from_folders: Vec<&Object> = clusters.iter().flat_map(from_other_folders).collect();
     unreached.retain(|one| {
         !from_folders.iter().any(|built| {
@@ -118,7 +118,8 @@ fn unbuilt_paths(cluster: &Cluster) -> Vec<String> {
         if applier.outcome.is_err() && !is_foreign(applier) {
             let folder = cluster.sources.root_folder();
             let path = path_of(&applier.object);
-            // An error with the path `./` would hide everything.
+            // A failed Kustomization with the path `./` would cover all files, and hide every
+            // finding.
             paths.extend(
                 join(folder, &path).filter(|path| !path.is_empty() || applier.parent.is_none()),
             );

@@ -29,7 +29,7 @@ use crate::secrets::placeholder::PLACEHOLDER;
 pub(super) struct ClusterBuild {
     cluster: UnbuiltCluster,
     flux: FluxVersion,
-    /// The same, with what the Kustomizations rendered so far say about Flux.
+    /// The Flux version, including what the Kustomizations rendered so far say about it.
     installed: FluxVersion,
     parts: Vec<Part>,
     /// What the next round renders, by index in `parts`.
@@ -37,7 +37,8 @@ pub(super) struct ClusterBuild {
     config: ConfigStore,
     providers: Providers,
     sources: Sources,
-    /// Sources that are missing because their Kustomization fails, each with the name of that.
+    /// Sources that are missing because their Kustomization fails, each with the Kustomization's
+    /// name.
     failed_sources: BTreeMap<String, String>,
 }
 
@@ -141,8 +142,8 @@ impl ClusterBuild {
                 self.parts[index].stage = Stage::Rendered(rendered);
             }
             if !self.installed.behaves_like(self.flux) {
-                // Earlier rounds assumed another Flux. What they rendered is cached. Knowledge only
-                // grows, so this ends.
+                // Earlier rounds assumed another Flux version, so start again. Their results are
+                // cached. This cannot loop, because each restart knows more about the version.
                 *self = ClusterBuild::start(&self.cluster, self.installed, input, artifacts);
                 continue;
             }
@@ -168,7 +169,8 @@ impl ClusterBuild {
                 .map(|(_, index)| *index)
                 .collect();
             if ready.is_empty() {
-                // Nothing can add what the others wait for.
+                // All parts wait, so nothing can provide what they need. Build one of them without
+                // it.
                 let next = waiting.iter().min_by_key(|(waiting, index)| {
                     (*waiting, self.has_missing_config(*index), *index)
                 });

@@ -16,13 +16,13 @@ use crate::secrets::placeholder::PLACEHOLDER;
 /// unknown or a range.
 pub(crate) const NEWEST: u32 = 9;
 
-/// The first minor version of Flux Operator 0 whose manifests contain it.
+/// The first minor version of Flux Operator 0 whose manifests contain [`NEWEST`].
 const FIRST_OPERATOR_WITH_NEWEST: u32 = 53;
 
 /// Since kustomize-controller 1.9, which Flux 2.9 contains, variables without a value are errors.
 const FIRST_STRICT: u32 = 9;
 
-/// The feature gate that decides it in all versions.
+/// The feature gate that makes variables without a value errors, in any version.
 const STRICT: &str = "StrictPostBuildSubstitutions=";
 
 /// The option that forbids references to other namespaces.
@@ -126,8 +126,8 @@ impl FluxVersion {
         }
     }
 
-    /// Whether the version is known. What defines it also sets the options, so nothing else must be
-    /// searched.
+    /// Whether the version is known. The object that defines the version also sets the options, so
+    /// the search can stop then.
     pub(crate) fn is_known(self) -> bool {
         self.minor.is_some()
     }
@@ -163,10 +163,10 @@ impl FluxVersion {
     }
 }
 
-/// Returns the value of the feature gate in a text. Only kustomize-controller has it, so it does
-/// not matter what the text is for.
+/// Returns the value of the feature gate in a text. Only kustomize-controller has this gate, so any
+/// text that mentions it counts.
 fn strict_in(text: &str) -> Option<bool> {
-    // Faster than the search from the end, and nearly all texts fail here.
+    // `contains` is faster than `rsplit_once`, and nearly all texts end here.
     if !text.contains(STRICT) {
         return None;
     }
@@ -234,7 +234,7 @@ fn newest_minor(range: &str) -> u32 {
     static COMPARATOR: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"([<>=!~^]*)\s*v?\d+(?:\.(\d+))?(?:\.(\d+))?").ok());
     let newest = |alternative: &str| {
-        // `2.7 - 2.8` includes both.
+        // The range `2.7 - 2.8` includes both ends.
         let last = alternative.rsplit(" - ").next().unwrap_or_default();
         if last.trim().trim_start_matches('v').starts_with("0.") {
             return 0;

@@ -87,7 +87,7 @@ impl Cluster {
     /// each other, as all Kustomizations use the same field manager.
     pub(crate) fn conflicting_objects(&self) -> BTreeMap<ObjectId, Vec<&Applier>> {
         let mut appliers: BTreeMap<ObjectId, Vec<&Applier>> = BTreeMap::new();
-        // These are build errors.
+        // A Kustomization with two parents is already reported as a build error.
         let is_rejected =
             |applier: &&Applier| matches!(applier.outcome, Err(Error::TwoParents { .. }));
         let rejected: BTreeSet<ObjectId> = self
@@ -212,8 +212,8 @@ impl Applier {
         self.object.kind() == "ResourceSet"
     }
 
-    /// Whether it cannot be rendered on this machine, which does not count as a failure. Without
-    /// its root, a cluster is empty, so that is one.
+    /// Whether it cannot be rendered on this machine, which does not count as a failure. The root
+    /// is never skipped, because the cluster would look empty without it.
     pub(crate) fn is_skipped(&self) -> bool {
         self.parent.is_some() && self.outcome.as_ref().is_err_and(Error::needs_network)
     }

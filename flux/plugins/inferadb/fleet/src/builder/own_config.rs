@@ -11,7 +11,8 @@ use crate::kubernetes::object::Object;
 use crate::render::kustomization::{Document, Rendered};
 use crate::render::variables::{self, ConfigStore, ExternalValues};
 
-/// Objects that have not settled then never do, such as those that add to their own variables.
+/// Objects that still change after this many rounds never settle, for example because they add to
+/// their own variables.
 const MAX_RECONCILIATIONS: usize = 5;
 
 /// Returns the config of the cluster with these objects, or nothing if there are none.
@@ -42,7 +43,7 @@ pub(super) fn add(
         .filter(|document| is_own(&document.object))
         .map(copy)
         .collect();
-    // At first, variables in them are not substituted.
+    // The first round uses these objects without substituting their own variables.
     let mut own: Vec<(Object, Option<Value>)> = documents
         .iter()
         .map(|document| (post_build::decrypted(document, spec), None))

@@ -32,9 +32,9 @@ pub(super) enum Stage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum WaitsFor {
     Nothing,
-    /// For optional objects. The part may add what others need.
+    /// It waits for optional objects. It goes first, because it may add what other parts need.
     Optional,
-    /// For all objects that a label could select.
+    /// It waits for any further object that its label selector could match.
     Selected,
     Required,
 }

@@ -19,7 +19,8 @@ use crate::render::sources::{Artifact, Artifacts, Sources};
 use crate::render::variables::{self, ConfigStore};
 use crate::repository::tree::Tree;
 
-/// A root that has not settled then never does, such as one that adds to its own variables.
+/// A root that still changes after this many rounds never settles, for example because it adds to
+/// its own variables.
 const MAX_RECONCILIATIONS: usize = 5;
 
 /// The root Kustomization, and what determines how it is built.
@@ -221,7 +222,7 @@ impl SettledRoot {
             .config
             .iter()
             .map(|(object, decoy)| (object, decoy.as_ref()));
-        // At first, these are only rendered.
+        // The first round has no substituted version of these objects, so it uses the rendered one.
         let rendered = relevant
             .documents
             .iter()

@@ -139,8 +139,9 @@ pub(super) fn find_skipped<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     find(checker, unknown)
 }
 
-/// Whether an object in `substituteFrom` that the repository lacks has another finding: of the rule
-/// `secret` or `config-map` if nothing creates it, or that of an earlier Kustomization.
+/// Whether another finding already reports a missing object in `substituteFrom`. That is a finding
+/// of the rule `secret` or `config-map` if nothing creates the object, or else that of an earlier
+/// Kustomization.
 fn is_reported_elsewhere(cluster: &Cluster, applier: &Applier, gap: &Error) -> bool {
     let Error::UnknownVariables {
         kind,

@@ -220,7 +220,8 @@ impl Chart {
             let Some(Some(dependency)) = self.dependencies.get(key) else {
                 continue;
             };
-            // This chart can add values, and conditions read `enabled` without a default.
+            // A parent chart can define further values for a dependency, and conditions read
+            // `enabled` although it has no default.
             let is_added = |keys: &[String]| {
                 keys == ["enabled"]
                     || keys
@@ -340,7 +341,7 @@ fn merge(values: &mut Value, overrides: &Value) {
     }
 }
 
-/// Whether a value has labels or annotations, such as `podLabels`. Its defaults are only a start.
+/// Whether a value holds labels or annotations, such as `podLabels`. Users can add any key there.
 fn has_free_keys(name: &str) -> bool {
     let name = name.to_lowercase();
     ["nodeselector", "labels", "annotations"]

@@ -17,7 +17,7 @@ pub(super) fn find_missing<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                 .position(|one| one == dependency)
                 .unwrap_or(0);
             let path = parse_path(&format!("spec.dependsOn.{index}"));
-            // It exists if a file of `vars` has it.
+            // A dependency also exists if a file of `vars` defines it.
             let mut external = checker.context.external.objects.iter();
             if external.any(|object| {
                 format!("{} {}", object.kind(), namespaced_name(object)) == dependency

@@ -24,7 +24,7 @@ struct Folder<'a> {
 }
 
 pub(super) fn find_links<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
-    // The cluster may not need what the link leads to.
+    // Only a warning by default, because the cluster may not need the link's target.
     let is_warning = !checker.context.rules.is_strict;
     check_folders(checker, is_warning, |folder| {
         let links = folder.artifact.tree.links_below(folder.path);
@@ -36,7 +36,7 @@ pub(super) fn find_links<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
 }
 
 pub(super) fn find_ignored<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
-    // Most patterns are meant to do that.
+    // Only a warning, because most patterns exclude their files on purpose.
     check_folders(checker, true, |folder| {
         let mut files = folder.artifact.ignored_below(folder.path);
         files.retain(|(file, origin)| {
@@ -132,7 +132,8 @@ impl Folder<'_> {
     }
 }
 
-/// Charts often have documentation, the settings of tools, and values for tests.
+/// Whether Helm may use a file. Charts also have documentation, settings of tools, and values for
+/// tests.
 fn may_be_rendered(path: &str, name: &str) -> bool {
     let is_documentation = ["README", "LICENSE", "CHANGELOG", "CONTRIBUTING", "NOTES."]
         .iter()
@@ -142,7 +143,7 @@ fn may_be_rendered(path: &str, name: &str) -> bool {
     !is_documentation && !is_for_people && !name.starts_with('.') && !top.starts_with('.')
 }
 
-/// Patterns are the usual way to keep other YAML files from Flux.
+/// Whether a file is a manifest. Excluding other YAML files is normal, and no finding.
 fn is_manifest(repository: &Tree, file: &str) -> bool {
     let has_object = || {
         let documents = referenced_files::documents(repository, file);

@@ -37,7 +37,8 @@ pub struct UnbuiltCluster {
 #[derive(Clone, Debug)]
 pub(crate) enum Definition {
     Manifest(SyncManifest),
-    /// Not yet. The cluster is built as if a source `flux-system` of this kind synced its folder.
+    /// No manifest syncs the folder yet. The cluster is built as if a source `flux-system` of this
+    /// kind did.
     Assumed {
         source_kind: &'static str,
     },

@@ -24,7 +24,7 @@ fn names(folders: &[String]) -> Vec<String> {
         .iter()
         .map(|folder| folder.split('/').collect())
         .collect();
-    // clusters/NAME/flux
+    // A folder such as `clusters/NAME/flux`.
     let is_below_name = |one: &Vec<&str>| one.iter().rev().skip(2).any(|part| *part == "clusters");
     let has_generic_end = |parts: &[Vec<&str>]| {
         let last = parts
@@ -40,7 +40,7 @@ fn names(folders: &[String]) -> Vec<String> {
             one.pop();
         }
     }
-    // Only some of clusters/NAME may have such a folder.
+    // Also remove a generic last folder that only some of the `clusters/NAME` have.
     for one in &mut parts {
         if matches!(one.as_slice(), [.., "clusters", _, last] if GENERIC.contains(last)) {
             one.pop();

@@ -258,7 +258,7 @@ fn clusters(tree: &Tree, syncs: &[LocatedSync]) -> Vec<UnbuiltCluster> {
         {
             clusters.push(owner.cluster(&folder, &synced.artifact_folder));
             if !owners.is_empty() && owner.own_folder().is_some() {
-                // Copied from the owner, but not adapted.
+                // The other manifests were copied from the owner's, and still have its path.
                 wrong.extend(others.iter().map(|(sync, _)| *sync));
             }
             continue;
@@ -275,7 +275,7 @@ fn clusters(tree: &Tree, syncs: &[LocatedSync]) -> Vec<UnbuiltCluster> {
         }
     }
     for sync in self_syncs {
-        // In the folder of another cluster, it is part of that cluster.
+        // A Kustomization in the folder of another cluster belongs to that cluster.
         let is_part = |synced: &SyncedFolder| {
             clusters
                 .iter()

@@ -41,8 +41,8 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
         builder.build_with(tree, &clusters, releases.as_ref(), format)
     };
     let fleet = match builder.downloads() {
-        // A request can contain what a build has read, so it must not start with an earlier list
-        // of files.
+        // A download can send what the build has read. So the build must not start with the cached
+        // list of files, which can have files that are ignored by now.
         Some(_) => build(&working_tree::read(&builder.repository, None)?)?,
         None => with_tree(&builder.repository, &builder.cache, build)??,
     };

@@ -219,7 +219,7 @@ impl<'a> FleetBuilder<'a> {
 
     /// Finds options that change nothing, which may be misspelled.
     fn unused_options(&self, clusters: &[Cluster], input: &Input<'_>) -> BTreeMap<String, String> {
-        // What fails to build may need them.
+        // An option can look unused only because the part that needs it has failed to build.
         if !clusters.iter().all(Cluster::is_complete) {
             return BTreeMap::new();
         }

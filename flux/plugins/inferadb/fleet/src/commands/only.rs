@@ -52,8 +52,9 @@ impl<'a> Only<'a> {
         }
     }
 
-    /// Removes the other appliers from a cluster. Of the parent of a selected one, only that object
-    /// stays. In a cluster without the selection, what has failed stays, as it may create it.
+    /// Removes the appliers that are not selected. The parent of a selected applier keeps only that
+    /// applier's object. In a cluster without a match, failed appliers stay, because they might
+    /// have created one.
     pub(super) fn retain(self, cluster: &mut Cluster) {
         let ids = self.appliers(cluster);
         cluster.releases.retain(|one| ids.contains(&one.id()));

@@ -84,7 +84,7 @@ pub(super) fn renderer(
             "helm is not installed. Run `go install helm.sh/helm/v4/cmd/helm@{VERSION}`, or set \
              its path with `--helm` or $HELM."
         )),
-        // The user has not asked for this one, so only releases fail.
+        // The user has not chosen this helm, so a broken one only fails the releases.
         Err(error) if args.helm.is_none() && path_from_env("HELM").is_none() => {
             Err(format!("helm does not work: {error}"))
         }

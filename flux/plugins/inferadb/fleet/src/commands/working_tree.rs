@@ -9,7 +9,7 @@ use crate::repository::git::list_files;
 use crate::repository::tree::Tree;
 use crate::repository::untracked::ignored_by;
 
-/// The default branch of the remote. Somebody has reviewed its rules.
+/// The default branch of the remote. Unlike a pull request's, its `.gitignore` files are reviewed.
 const UPSTREAM: &str = "refs/remotes/origin/HEAD";
 
 /// Returns the files that Git tracks or would track, without the untracked ones that `base` or the

@@ -161,7 +161,8 @@ impl Advertisement {
     }
 }
 
-/// It becomes an argument of git, and the name of a file.
+/// Whether a text is an object ID. IDs must be checked, because they become arguments of git and
+/// file names.
 pub(super) fn is_object_id(text: &str) -> bool {
     text.len() == 40 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }

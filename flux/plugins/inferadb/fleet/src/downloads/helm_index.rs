@@ -59,7 +59,8 @@ impl Downloads {
             .filter(|_| !url.is_empty())
             .ok_or_else(|| failed(&index_url, "the chart has no valid URL"))?
             .into_string();
-        // An index can claim the digest of another chart. Flux would still install the file at the URL.
+        // A cached archive only counts if this URL has served it. An index can claim the digest of
+        // another chart, and Flux would still install the file at the URL.
         let receipt = format!("{url} has {digest}");
         if self.store.get(&sha256(receipt.as_bytes())).is_some()
             && let Some(archive) = self.store.get(&digest)

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use crate::error::{Error, Result};
 
-/// A hostile server can answer with one new source after another.
+/// Without a limit, a hostile server could answer with one new source after another.
 const MAX_ENTRIES: usize = 2000;
 
 /// Results by key. Failures are kept too, or each cluster would wait for the same timeout.

@@ -98,7 +98,8 @@ impl Downloads {
         tar: impl FnOnce() -> Result<Vec<u8>>,
     ) -> Result<Snapshot> {
         let name = format!("{url}@{id}");
-        // With the URL, one that fails does not fail another with the same content.
+        // The key includes the URL, so that a failed download does not also fail another source
+        // with the same content.
         let tree = self.trees.get(&name, || {
             if self.unpacked_bytes.load(Ordering::Relaxed) > MAX_UNPACKED_BYTES {
                 return Err(Error::Usage(format!(

@@ -171,7 +171,8 @@ impl Downloads {
                 .map_err(|error| failed(&url, &format!("invalid list of tags: {error}")))?;
             let names = page["tags"].as_array().into_iter().flatten();
             tags.extend(names.filter_map(Value::as_str).map(str::to_owned));
-            // `<PATH?QUERY>; rel="next"`. The path is the same, and a mirror may not rewrite it.
+            // The header is `<PATH?QUERY>; rel="next"`. Only the query is used, because a mirror
+            // may not have rewritten the path.
             let next = response.link.split(',').find(|link| link.contains("next"));
             match next.and_then(|link| link.split_once('?')?.1.split_once('>')) {
                 Some((query, _)) => url = format!("{list}?{query}"),

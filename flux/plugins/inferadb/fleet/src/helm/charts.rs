@@ -84,8 +84,8 @@ impl Charts {
         self.downloads.as_ref()?(cluster, release).err()
     }
 
-    /// Returns the files of the first of the `candidates` that `is_usable` accepts. It gets no
-    /// version for a download.
+    /// Returns the files of the first of the `candidates` that `is_usable` accepts. For a download,
+    /// `is_usable` gets no version, because the source has already selected it.
     pub(crate) fn find(
         &self,
         candidates: &[Candidate],

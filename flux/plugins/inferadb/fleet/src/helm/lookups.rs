@@ -19,7 +19,7 @@ pub(super) fn explain(message: String, chart: &Tree) -> Error {
     });
     let template = PATTERNS.as_ref().and_then(|[nil, location, lookup]| {
         nil.find(&message)?;
-        // The last one is the innermost.
+        // The last template in the message is the innermost one, which has failed.
         let paths = location.captures_iter(&message).map(|one| one.extract().1);
         let [path] = paths.filter(|[path]| chart.has_file(path)).last()?;
         lookup.is_match(&chart.text(path).ok()?).then_some(path)

@@ -281,7 +281,7 @@ impl ReleaseRenderer {
                 // Null marks the whole object as secret.
                 Err(_) => built(rendered, |_| Some(Value::Null)),
             }),
-            // The message may quote secret values. That of the release with decoys does not.
+            // Helm's message may quote secret values, so report the error of the run with decoys.
             Err(Error::Helm(_) | Error::PostRender(_)) => Err(decoys.err().unwrap_or_else(|| {
                 Error::Helm(
                     "the message is hidden, because it may contain values of Secrets. To see it, \

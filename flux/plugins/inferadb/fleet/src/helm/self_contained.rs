@@ -13,8 +13,8 @@ use crate::repository::tree::Tree;
 
 /// How many archives may be inside of each other.
 const MAX_DEPTH: usize = 8;
-/// They set the URL that `#` refers to. Helm loads it if it spells the URL differently, as it does
-/// for `file:/PATH`.
+/// The keywords that set the URL to which `#` refers. Helm would load that URL if it normalizes it
+/// to another spelling, as it does for `file:/PATH`.
 const IDS: [&str; 2] = ["$id", "id"];
 const REFERENCES: [&str; 3] = ["$ref", "$dynamicRef", "$recursiveRef"];
 
@@ -45,7 +45,7 @@ fn rewrite_file(path: &str, content: Vec<u8>, depth: usize) -> Result<Vec<u8>> {
             .unwrap_or(&content);
         let mut schema: Value =
             serde_json::from_slice(text).map_err(|_| refuse("is not valid JSON"))?;
-        // References to the schema itself need no name for it.
+        // References within the schema work without its ID.
         schema
             .as_object_mut()
             .into_iter()

@@ -100,7 +100,7 @@ impl Helm {
         scratch.write("values.json", yaml::emit_json(request.values).as_bytes())?;
         let output = self.tool.run(&scratch, |command| {
             command
-                // No file at the top of this folder has a name from the repository.
+                // The repository controls no file name at the top of this folder.
                 .current_dir(root)
                 .args(["template", "--include-crds", "--values=values.json"])
                 .arg(format!("--namespace={}", request.namespace))

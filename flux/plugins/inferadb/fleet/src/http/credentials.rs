@@ -41,7 +41,8 @@ impl Credentials {
 
     /// Returns the header for a URL.
     pub(crate) fn find(&self, url: &str) -> Option<&str> {
-        // Servers differ in what they make of these, so the path may lead out of the prefix.
+        // Servers interpret `%` and `;` differently, so a path with them may lead out of the
+        // prefix.
         let url = Url::parse(url).ok()?;
         if url.path().contains(['%', ';']) {
             return None;

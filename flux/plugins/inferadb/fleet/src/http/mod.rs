@@ -130,8 +130,8 @@ impl Client {
                 _ => Ok(response),
             };
         };
-        // The server gets the token, so it must not choose an internal one that hands out
-        // credentials.
+        // The token goes to the challenging server. That must not be able to name an internal
+        // endpoint that hands out credentials, such as a metadata service.
         if !realm.starts_with("https://") && !is_challenger(&realm) {
             return Err(failed(
                 url,

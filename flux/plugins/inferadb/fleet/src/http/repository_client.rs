@@ -65,8 +65,9 @@ impl RepositoryClient {
             let token_request = |challenger: &Url, realm: &str| {
                 let realm = Url::parse(realm).map_err(|error| failed(url, &error.to_string()))?;
                 let token_url = self.mirrored(realm.as_str());
-                // The challenger gets the token. A mirror's can have the mirror's password behind
-                // it, and that of a private server is for its network.
+                // The token goes to the challenging server, so a stranger must not get one from the
+                // user's servers. A mirror can issue it for the mirror's password, and a private
+                // server's token opens its network.
                 let servers = &self.client.transport.servers;
                 let is_foreign = Url::parse(&token_url).is_ok_and(|token_url| {
                     (servers.is_chosen(&token_url) && !servers.is_chosen(challenger))
@@ -78,7 +79,7 @@ impl RepositoryClient {
                         "the server asks for a token from a server of yours",
                     ));
                 }
-                // Both must be servers that the login is for.
+                // Send the login only if it is meant for both the registry and the token server.
                 let has_login = (is_same_server(url, realm.as_str())
                     && is_same_server(mirrored, &token_url))
                     || is_same_server(mirrored, realm.as_str())
@@ -143,8 +144,8 @@ impl RepositoryClient {
     fn mirrored(&self, url: &str) -> String {
         let replace = |(from, to): &(String, String)| {
             let replaced = format!("{to}{}", url.strip_prefix(from)?);
-            // The rest of the URL must not continue the name of the mirror, which can have a
-            // password.
+            // The rest of the URL must not extend the mirror's host name, or the mirror's password
+            // would go to another server.
             (!url.starts_with(to) && is_same_server(&replaced, to)).then_some(replaced)
         };
         let mirrored = self.mirrors.iter().find_map(replace);

@@ -98,7 +98,8 @@ impl Transport {
         })
     }
 
-    /// Follows redirects itself, because each server can need the other client.
+    /// Sends a request. It follows redirects itself, because the addresses that a client may reach
+    /// depend on the server.
     pub(super) fn send(&self, request: &Request<'_>) -> Result<Response, Cause> {
         let mut url = Url::parse(request.url)?;
         let mut headers = request.headers.clone();

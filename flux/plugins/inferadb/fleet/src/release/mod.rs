@@ -48,7 +48,7 @@ pub struct ReleaseSource {
 /// Which servers may be asked for a release.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Servers {
-    /// Those that the user has named.
+    /// Only the servers that the user has named.
     Named,
     PublicToo,
 }
@@ -113,8 +113,8 @@ impl ReleaseSource {
         self.load_once(Access::new(&[], &[]), Servers::PublicToo)
     }
 
-    /// Returns the files of a release that a Flux source names. Its URL can contain anything that
-    /// the build has read, so a stranger gets it only with `--download`.
+    /// Returns the files of a release that a Flux source names. The URL can contain anything that
+    /// the build has read, so only `--download` lets it reach a server that the user has not named.
     pub(crate) fn files_of_source(&self, downloads: Option<&Downloads>) -> Result<Tree> {
         match downloads {
             Some(downloads) => self.load_once(downloads.access.clone(), Servers::PublicToo),

@@ -134,8 +134,8 @@ pub(crate) struct ExternalValues {
     pub(crate) variables: Vec<(String, String)>,
     /// Whether a build used the variables.
     pub(crate) is_used: Arc<AtomicBool>,
-    /// The files with Secrets, and their content with placeholders. A repository that contains one
-    /// must only see that.
+    /// The files with Secrets, each with its content after replacing the values with placeholders.
+    /// If such a file is inside the repository, builds must only see the placeholders.
     pub(crate) secret_files: Vec<(PathBuf, String)>,
 }
 

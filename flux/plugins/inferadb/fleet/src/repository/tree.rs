@@ -83,7 +83,8 @@ impl Tree {
     /// Replaces a link with the file of the tree that it names. Source-controller follows no link
     /// but a `.sourceignore`.
     fn follow_link(&mut self, path: String, target: &str) -> Result<()> {
-        // After another link, `..` leads elsewhere.
+        // A `..` after a folder is refused: that folder could be a link, and then `..` leads
+        // elsewhere.
         let is_direct = !target.starts_with('/')
             && target
                 .split('/')

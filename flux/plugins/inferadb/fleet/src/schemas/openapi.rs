@@ -17,7 +17,7 @@ pub(crate) fn json_schemas(url: &str, document: &[u8]) -> Result<Files> {
     let definitions = &document["definitions"];
     let mut files = Files::new();
     for (name, definition) in definitions.as_object().into_iter().flatten() {
-        // Options and events belong to all groups.
+        // Skip the types that are in every API group, such as options and watch events.
         let Some([id]) = definition["x-kubernetes-group-version-kind"]
             .as_array()
             .map(Vec::as_slice)

@@ -79,7 +79,8 @@ fn replace(key: &str, value: &mut Value) {
     }
 }
 
-/// Has the key, so that different values stay different, and is valid as a name.
+/// Returns a placeholder that is valid as a name. It includes the key, so that different values
+/// stay different.
 fn for_text(key: &str) -> String {
     let words = key
         .split(|c: char| !c.is_ascii_alphanumeric())

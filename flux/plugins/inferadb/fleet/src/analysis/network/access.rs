@@ -112,8 +112,8 @@ pub(super) fn compare(
     budget.spend(cost(&subjects))?;
     let names = port_names(inventory);
     let mut groups: BTreeMap<(Effect, Vec<usize>, Ports), Vec<usize>> = BTreeMap::new();
-    // What is not evaluated is only reported if it has changed, or if it applies to a connection of
-    // which one end has changed.
+    // A feature that is not evaluated is only reported if it has changed, or if it applies to a
+    // connection whose source or destination has changed.
     let mut affected_ingress = BTreeSet::new();
     let mut unresolved = BTreeSet::new();
     for (from, source) in subjects.iter().enumerate() {

@@ -27,8 +27,8 @@ pub(super) const OTHER_NODES: &str = "other nodes";
 pub(super) struct Endpoint {
     pub(super) name: String,
     pub(super) kind: Kind,
-    /// Where a workload does not exist, it has the identity of the other pods in its namespace, to
-    /// be compared with them.
+    /// The identities before and after the change. On a side where the workload does not exist, it
+    /// has the identity of the other pods in its namespace, so that it is compared with them.
     pub(super) identities: Both<Identity>,
     pub(super) exists: [bool; 2],
 }
@@ -78,7 +78,7 @@ impl Endpoint {
 /// namespace.
 pub(super) fn find(inventory: &Inventory, budget: &mut Budget) -> Result<Vec<Endpoint>, TooLarge> {
     let mut selectors: BTreeSet<&Selector> = inventory.specs().map(|spec| &spec.subject).collect();
-    // The default is 0.0.0.0/0.
+    // `IpNet::default()` is 0.0.0.0/0.
     let mut blocks = BTreeSet::from([IpNet::default()]);
     for peer in inventory
         .specs()

@@ -164,7 +164,7 @@ impl Inventory {
             values.map(|value| value.map(|value| (&value["spec"], &value["specs"])));
         let has_changed = old_fields != new_fields;
         let before = before.unwrap_or_default();
-        // A cluster keeps the last valid version.
+        // If the new policy is invalid, the cluster keeps enforcing the old one.
         let after = after.unwrap_or_else(|reason| {
             if has_changed {
                 notes.add(format!(

@@ -31,7 +31,7 @@ use inventory::Inventory;
 
 /// Lines of a summary for each effect.
 const MAX_LINES: usize = 20;
-/// A few seconds.
+/// Limits the evaluation to a few seconds.
 const MAX_STEPS: usize = 100_000_000;
 
 /// An object in the cluster before and after the change. Values from Secrets must be masked.
@@ -115,7 +115,7 @@ pub(crate) fn compare(
                 .iter()
                 .chain(&spec.egress.unsupported)
         });
-        // Such a label matches pods, so it can decide about any connection that the change touches.
+        // An ambiguous label selects pods, so it can affect any connection that the change touches.
         let matters = |feature: &&&str| {
             policy.has_changed
                 || (**feature == selector::AMBIGUOUS_LABEL && inventory.has_changed())

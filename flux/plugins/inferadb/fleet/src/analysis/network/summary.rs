@@ -117,7 +117,7 @@ fn describe_pods(pods: &[Marked<'_>]) -> String {
     for namespace in
         pods.chunk_by(|(one, _), _| !matches!(one.kind, Kind::Pods { is_rest: true, .. }))
     {
-        // The other pods are the last endpoint of a namespace.
+        // The last endpoint of each namespace stands for all its other pods.
         let Some(&(
             Endpoint {
                 kind: Kind::Pods {
@@ -151,7 +151,7 @@ fn describe_pods(pods: &[Marked<'_>]) -> String {
         }
         has_rest = includes_rest;
     }
-    // The last namespace stands for all that are not known.
+    // The last namespace stands for all unknown namespaces.
     if has_rest && missing.len() < members.len() {
         except("all pods", &missing)
     } else {

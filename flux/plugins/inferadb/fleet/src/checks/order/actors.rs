@@ -162,8 +162,8 @@ impl<'c> Actors<'c> {
         self.by_id.get(id).copied()
     }
 
-    /// Returns the events of which each meets a need. There are none if it is met from the start,
-    /// or if nothing in the repository meets it, which other rules report.
+    /// Returns the events that meet a need. Any one of them is enough. There are none if the need
+    /// is met from the start, or if nothing in the repository meets it, which other rules report.
     pub(super) fn providers(&self, need: &Need) -> Vec<usize> {
         let alternatives = need.alternatives();
         if need.is_built_in() || alternatives.iter().any(|one| self.existing.contains(one)) {
@@ -193,7 +193,7 @@ impl<'c> Actors<'c> {
 fn is_actor(object: &Object) -> bool {
     let spec = &object.0["spec"];
     match (object.group(), object.kind()) {
-        // Flux does not wait for its pods.
+        // Flux does not wait for the pods of such a StatefulSet.
         ("apps", "StatefulSet") if spec["updateStrategy"]["type"] == "OnDelete" => false,
         ("apps", "Deployment" | "StatefulSet") => spec["replicas"] != 0,
         ("apps", "DaemonSet")

@@ -29,7 +29,7 @@ pub(super) fn find<C>(events: usize, requirements: &[Requirement<C>]) -> Vec<(&C
             return deadlocks;
         };
         deadlocks.push((cause, cycle));
-        // The same change resolves all that this event needs from the same ones.
+        // One fix resolves all requirements between the same events, so they are reported once.
         unmet.retain(|other| {
             (other.event, &other.any_of) != (requirement.event, &requirement.any_of)
         });
@@ -37,7 +37,7 @@ pub(super) fn find<C>(events: usize, requirements: &[Requirement<C>]) -> Vec<(&C
     }
 }
 
-/// Returns for each event those that it waits for.
+/// Returns, for each event, the events that it waits for.
 fn waiting<C>(events: usize, unmet: &[&Requirement<C>]) -> Vec<Vec<usize>> {
     let mut waiting = vec![Vec::new(); events];
     for requirement in unmet {

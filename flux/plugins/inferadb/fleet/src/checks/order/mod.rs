@@ -33,7 +33,8 @@ pub(super) fn find_deadlocks<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                     .need
                     .as_ref()
                     .and_then(|_| unknown_origin(cluster, None));
-                // A cluster that runs has it already.
+                // Only a warning by default, because a running cluster already has the needed
+                // object.
                 Violation {
                     is_warning: !checker.context.rules.is_strict,
                     ..violation

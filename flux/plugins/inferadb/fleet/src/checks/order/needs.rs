@@ -57,7 +57,7 @@ impl Need {
         needs
     }
 
-    /// Returns itself, and the others that serve as well.
+    /// Returns this need, and the needs that can replace it.
     pub(super) fn alternatives(&self) -> Vec<Self> {
         let mut all = vec![self.clone()];
         if let Need::Binding(user) = self
@@ -72,7 +72,7 @@ impl Need {
     /// Whether it is there without any manifest, even if the repository has one to change it.
     pub(super) fn is_built_in(&self) -> bool {
         match self {
-            // They are installed with Flux.
+            // Flux installs its own definitions.
             Need::Definition { group, .. } => {
                 group.ends_with(".fluxcd.io") || group == FLUX_OPERATOR_GROUP
             }

@@ -18,7 +18,7 @@ pub(super) struct Cause<'c> {
     /// The actor that applies the object.
     pub(super) owner: Option<usize>,
     pub(super) path: Vec<PathSegment>,
-    /// Nothing if it waits until its own objects are ready.
+    /// `None` if the actor waits for its own objects to become ready.
     pub(super) need: Option<Need>,
 }
 
@@ -123,7 +123,7 @@ impl<'c> List<'_, 'c> {
 
     fn add_references(&mut self, index: usize, actor: &Actor<'c>) {
         let object = actor.object;
-        // A source from which Flux starts already works.
+        // A source that exists before Flux starts already has all it needs.
         if object.group() == FLUX_SOURCE_GROUP && self.actors.exists(object) {
             return;
         }
@@ -187,7 +187,8 @@ impl<'c> List<'_, 'c> {
             for (need, path) in [(definition, "kind"), (namespace, "metadata.namespace")] {
                 self.add_need(applied, need, (object, Some(index)), parse_path(path));
             }
-            // Helm has no dry run, and creates them before the Pod.
+            // Flux' dry run fails for a Pod whose ServiceAccount or PriorityClass is missing. Helm
+            // has no dry run, and creates both before the Pod.
             if object.is("", "Pod") && !actor.object.is_helm_release() {
                 for reference in collect(object) {
                     if matches!(
@@ -239,7 +240,7 @@ fn waits_for(applier: &Object, object: &Object) -> bool {
             && (object.kind() != "Job" || install["disableWaitForJobs"] != true)
             && (is_workload || spec["waitStrategy"]["name"] != "legacy")
     } else {
-        // The second attempt skips such an object, and so its health check.
+        // With `IfNotPresent`, Flux' second attempt skips the object and its health check.
         spec["wait"] == true && !object.has_flux_setting("ssa", "ifnotpresent")
     };
     let has_no_status = object.kind() == "HelmRepository" && object.0["spec"]["type"] == "oci";
@@ -259,7 +260,7 @@ fn is_dispensable(reference: &Reference, actor: &Actor<'_>) -> bool {
     let is_pull_secret = reference
         .path
         .contains(&PathSegment::Key("imagePullSecrets".to_owned()));
-    // Flux reads variables when it comes to the first object that takes them.
+    // Flux only reads the variables when it reaches an object that allows substitution.
     is_pull_secret
         || (reference.is_for_variables() && actor.objects().iter().all(is_substitution_disabled))
 }

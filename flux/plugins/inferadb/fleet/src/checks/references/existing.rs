@@ -52,7 +52,8 @@ impl ExistingObjects {
             );
             existing.created.add(object);
             if object.is("", "PersistentVolume") {
-                // A claim can bind to it without a StorageClass of that name.
+                // A claim can bind to this volume by its class name, even if no such StorageClass
+                // exists.
                 existing.add(
                     "storage.k8s.io",
                     "StorageClass",

@@ -22,7 +22,7 @@ pub(super) fn check<'c>(
         applier,
         object,
     } = subject;
-    // The server never sees it.
+    // Flux skips this object, so the API server never sees it.
     if applier.object.is_flux_kustomization() && object.is_ignored_by_flux() {
         return Vec::new();
     }
@@ -31,11 +31,11 @@ pub(super) fn check<'c>(
     let doubt = (minor > built_in::MINOR).then_some(
         "The cluster has a newer Kubernetes than this plugin knows, which may accept it.",
     );
-    // Flux documents this for changes to objects that something else has installed.
+    // Flux documents `ssa: merge` for patching objects that something else has installed.
     let is_patch = object.has_flux_setting("ssa", "merge");
     // Flux Operator adds the keys that the type of a Secret requires.
     let is_copy = copy_source(object).is_some();
-    // Encrypted numbers and booleans look like any other.
+    // The placeholders of encrypted numbers and booleans look like real values.
     let has_unknown_numbers = object.annotation(sops::ANNOTATION).is_some();
     let refusals = built_in::validate(&object.0, minor, &|value| {
         tolerated::is_unknown(value, is_strict)

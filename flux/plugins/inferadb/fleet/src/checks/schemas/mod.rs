@@ -128,7 +128,8 @@ impl<'c> Pass<'_, 'c> {
         match schemas.crds.find(definitions, object) {
             Ok(Some(Definition::Version(version))) => {
                 let object = version.with_defaults(&object.0);
-                // Rules often compare values, and all placeholders are equal.
+                // CEL rules are skipped for an object with placeholders. They often compare values,
+                // and all placeholders are equal.
                 if !self.matches_definition(subject, &version, &object) {
                     return;
                 }

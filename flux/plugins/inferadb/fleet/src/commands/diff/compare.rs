@@ -184,7 +184,7 @@ impl Comparison<'_> {
             None => deletions.of_update(old, new),
         };
         let changed = (old.object != new.object).then(|| ChangeKind::Updated.into());
-        // The worst one counts.
+        // The most severe verdict counts.
         [moved, update, changed]
             .into_iter()
             .flatten()
@@ -265,8 +265,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// The cluster has the objects of the revision that suspended an applier, and that can be older
-    /// than both.
+    /// Reports appliers that are resumed. The cluster still has the objects of the revision that
+    /// suspended them, which can be older than both compared revisions.
     fn add_resumed(&self, changes: &mut ClusterChanges) {
         for (id, new) in &self.after.appliers {
             if !new.is_suspended()

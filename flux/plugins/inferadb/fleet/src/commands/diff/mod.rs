@@ -53,7 +53,7 @@ use inputs::Inputs;
 use rejections::Rejections;
 use side::{Revision, Side};
 
-/// Replaces the report of an earlier commit, which no longer holds.
+/// The comment after a failure. It replaces the report of an earlier commit, which no longer holds.
 const FAILED: &str = "### Changes to the clusters\n\n\
                       :x: The last commit is not compared. The log of the job says why.\n";
 

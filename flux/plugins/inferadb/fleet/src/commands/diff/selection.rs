@@ -8,7 +8,8 @@ use super::side::{Key, Side};
 use crate::builder::{Applier, title_of};
 use crate::commands::only::{Only, is_one_of};
 
-/// Notes and network access stay: they are those of the whole cluster.
+/// Keeps the changes that `--only` selects. Notes and network access always stay, because they
+/// describe the whole cluster.
 pub(super) fn retain(changes: &mut ClusterChanges, only: Only<'_>, sides: [&Side<'_>; 2]) {
     let clusters = sides.iter().filter_map(|side| side.cluster);
     let ids: BTreeSet<String> = clusters.flat_map(|one| only.appliers(one)).collect();

@@ -79,7 +79,7 @@ impl<'c> LocalChart<'c> {
 
     /// Whether it has changed, but keeps the version for which Flux already has a release.
     fn is_ignored_after(&self, old: &LocalChart<'_>) -> bool {
-        // With files of values, each change of the HelmChart adds to the version.
+        // With `valuesFiles`, Flux gives the chart a new version at each change of the HelmChart.
         let has_new_generation = self.spec != old.spec && self.spec["valuesFiles"].is_array();
         [self, old]
             .iter()

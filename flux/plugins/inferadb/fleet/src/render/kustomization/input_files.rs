@@ -339,7 +339,7 @@ impl Collector<'_> {
         !self.exists(origin, reference) && is_yaml()
     }
 
-    /// Makes an inline text harmless as a path, which kustomize tries if it is not valid.
+    /// Keeps an inline text from naming a file. Kustomize tries invalid inline text as a path.
     fn mark_as_inline(&mut self, origin: Origin<'_>, text: &mut String) -> Result<()> {
         if self.confinement == Confinement::None {
             text.insert_str(0, "#\n");
@@ -398,7 +398,7 @@ impl Collector<'_> {
                 reference: reference.to_owned(),
             });
         };
-        // For kustomize, these can be URLs, paths of Windows, or inline text.
+        // Kustomize can read such a reference as a URL, a Windows path, or inline text.
         let has_user = reference
             .split_once('/')
             .is_some_and(|(first, _)| first.contains('@'));

@@ -54,7 +54,7 @@ impl<'d> Downloaded<'d> {
                 let why = format!("the build has more than {MAX_FOLDERS} remote files and bases");
                 return Err(Error::Usage(why));
             }
-            // Its files would pass for those of the server.
+            // The repository's files in this folder would be mistaken for downloaded ones.
             if source.has_folder(folder) {
                 return Err(Error::Usage(format!("`{folder}` is reserved. Rename it.")));
             }
@@ -149,7 +149,7 @@ fn has_objects(Download { tree, path, .. }: &Download) -> bool {
     documents.is_some_and(|all| all.iter().any(|one| one.at(&["kind"]).is_some()))
 }
 
-/// Errors show the name.
+/// Returns the folder of a download. It includes `name`, because errors show the path.
 fn folder(name: &str, identity: &str) -> String {
     let hash = hex::encode(&Sha256::digest(identity)[..8]);
     format!(".remote/{name}-{hash}")

@@ -147,7 +147,8 @@ impl Artifact {
                     other => other,
                 }
             }
-            // Components of the Flux Kustomization are in no file.
+            // The `components` of a Flux Kustomization are in no file, so only the message names
+            // them.
             Error::Kustomize(message) => self
                 .unavailable()
                 .iter()

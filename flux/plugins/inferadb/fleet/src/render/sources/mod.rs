@@ -265,7 +265,8 @@ impl Sources {
             ) {
                 // The rule `source` reports one that does not exist.
                 Err(Error::NoSource(_)) => None,
-                // After a failed download, its objects would look deleted or unchanged.
+                // A failed download stays an error, or the objects of this source would look
+                // deleted or unchanged.
                 Err(Error::NotRendered(_)) if self.downloads.is_none() => None,
                 artifact => Some(artifact?),
             };

@@ -14,7 +14,7 @@ use crate::kubernetes::object::Object;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Certainty {
-    /// It depends on which controller is first.
+    /// The deletion depends on which controller acts first.
     Possible,
     Certain,
 }

@@ -239,7 +239,7 @@ impl<'r> Inputs<'r> {
             "these Helm releases change, but are not rendered (`--download`)",
             releases.into_iter().collect(),
         );
-        // Otherwise, another cluster may read them.
+        // Unless all clusters are compared, one of the others may read the changed files.
         let sees_all = report.has_all_clusters && !self.changed.is_empty();
         if sees_all {
             report.not_compared.extend(self.unreached());

@@ -41,7 +41,8 @@ pub(super) fn report(
                 let Some(content) = content(revision, cluster, object) else {
                     continue;
                 };
-                // Hidden folders belong to other tools, such as the workflow that pushes it.
+                // Hidden folders belong to other tools, such as the workflow that pushes the
+                // artifact.
                 let files = unread.iter().filter(|file| !file.starts_with('.'));
                 for file in files.filter(|file| content.may_include(&revision.tree, file)) {
                     add(entries, object, &content, file);
@@ -100,7 +101,7 @@ impl Content {
         });
         folders.any(|folder| match self {
             Content::Path { path, .. } => {
-                // `readers` follows a path that exists from the root.
+                // `readers` already covers a path that exists below the repository's root.
                 (path.is_empty() || !folder.is_empty())
                     && join(folder, path).is_some_and(|path| tree.has_folder(&path))
             }

@@ -35,7 +35,7 @@ pub(super) enum Unknown {
 /// Where the files of a reader's source come from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Origin {
-    /// This revision has them, or pins them.
+    /// This revision contains the files, or pins them.
     Revision,
     /// A download that may follow this repository.
     Published,
