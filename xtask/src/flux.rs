@@ -52,7 +52,7 @@ pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
 
 /// Fails if a chart is not in `schemas`, or does not render with the values of a cluster.
 fn render(sh: &Shell, plugin: &Path, schemas: &Path) -> Result<()> {
-    // This chart is only in Git.
+    // The FoundationDB operator's chart is only published in Git.
     let url = "https://github.com/FoundationDB/fdb-kubernetes-operator";
     let tag = preferred(sh, "fdb_operator")?;
     let clone = sh.create_temp_dir()?;
@@ -106,8 +106,9 @@ pub(crate) fn schemas(sh: &Shell, plugin: &Path) -> Result<PathBuf> {
 
 /// Downloads the schemas of all clusters that [`validate`] checks, and returns `folder`.
 fn download(sh: &Shell, plugin: &Path, folder: PathBuf) -> Result<PathBuf> {
-    // On other clouds, releases have other values. The plugin keeps definitions for each path that
-    // it runs in, so with a temporary path the folder would grow in every run.
+    // Releases have other values on other clouds, so this also downloads for a copy with those. The
+    // copy has a fixed path, because the plugin keeps definitions for each path that it runs in.
+    // With a temporary one, the folder would grow in every run.
     let copy = sh.current_dir().join(".build/other-clouds");
     sh.remove_path(&copy)?;
     cmd!(sh, "cp -R")

@@ -124,7 +124,7 @@ fn shell(sh: &Shell) -> Result<()> {
     shellcheck.quiet().run().ok().context("shellcheck failed")
 }
 
-/// The workflow Scan checks for advisories, which change from day to day.
+/// Leaves advisories to the workflow Scan, because they change from day to day.
 fn dependencies(sh: &Shell) -> Result<()> {
     let deny = cmd!(sh, "cargo-deny --locked check --hide-inclusion-graph");
     Ok(deny.args(["bans", "licenses", "sources"]).quiet().run()?)

@@ -12,7 +12,8 @@ use xshell::{Shell, cmd};
 use super::archive::{self, Entry};
 use super::names::{self, RELEASE_FOLDER, REPOSITORY, TAG};
 
-/// The files keep their paths, so that a Git revision of this repository can take its place.
+/// The files of the artifact. They keep their paths, so that a Git revision of this repository can
+/// replace the artifact.
 const CONTENT: [&str; 11] = [
     "LICENSE",
     "flux",
@@ -83,7 +84,7 @@ fn push(shell: &Shell, layout: &Path, repository: &str, digest: &str) -> Result<
     Ok(())
 }
 
-/// Only what Git tracks: a state or a key in the working tree must not be published.
+/// Packs only files that Git tracks, so that no state or key in the working tree is published.
 fn content(shell: &Shell) -> Result<Vec<u8>> {
     let names = cmd!(shell, "git ls-files -z -- {CONTENT...}").read()?;
     let mut files = Vec::new();

@@ -82,7 +82,7 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
         content: &license,
     };
 
-    // Nothing is written until both are complete.
+    // Nothing is written until the files of both the provider and the plugin are complete.
     let provider = provider(shell, args, &platforms, license)?;
     let plugin = plugin(
         shell,

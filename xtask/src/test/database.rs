@@ -15,7 +15,7 @@ pub(super) fn run(sh: &Shell, patterns: &[String]) -> Result<()> {
     };
     let test = cmd!(sh, "cargo test --test=operations")
         .args(Build::WithoutSdks.options())
-        // Each needs most of a core. With less, its replication falls behind.
+        // Each test needs most of a core. With less, its replication falls behind.
         .args(["--", "--ignored", "--test-threads=2"])
         .args(
             patterns

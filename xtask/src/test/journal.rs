@@ -27,7 +27,8 @@ impl Journal {
         let header = format!("{}\n", tree_checksum(sh)?);
         let text = sh.read_file(FILE).unwrap_or_default();
         let lines = text.strip_prefix(&header).unwrap_or_default();
-        // A line that was cut off could be the name of another test.
+        // Drop a last line that a kill has cut off, because it could match the name of another
+        // test.
         let lines = lines.trim_end_matches(|character| character != '\n');
         sh.write_file(FILE, format!("{header}{lines}"))?;
         Ok(Self {
@@ -60,7 +61,7 @@ impl Journal {
 
 fn tree_checksum(sh: &Shell) -> Result<String> {
     let mut paths = files(sh, &[])?;
-    // Git lists new files first, until they are committed.
+    // Git lists untracked files first, so without sorting, a commit would change the checksum.
     paths.sort();
     let mut hasher = Sha256::new();
     for path in paths {

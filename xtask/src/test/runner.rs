@@ -159,7 +159,8 @@ impl<'a> Runner<'a> {
         suites.dedup();
         self.report
             .step(&title(&suites.join(", "), tests.len()), || {
-                // Both builds put their provider at the same path.
+                // Compile again, because the other build may have replaced the provider at the same
+                // path.
                 build.compile(self.sh, &["--bins", "--quiet"])?;
                 let services = Services::start(self.sh, &needs_of_tests(tests))?;
                 nextest::run(self.sh, build, tests, &services.env, |id| {

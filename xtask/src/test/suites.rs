@@ -28,7 +28,7 @@ pub(super) struct Suite {
 }
 
 pub(super) enum Content {
-    /// Those that [`suite_of`] assigns to it.
+    /// The Rust tests that [`suite_of`] assigns to the suite.
     RustTests,
     Check {
         needs: &'static [&'static str],
@@ -36,7 +36,7 @@ pub(super) enum Content {
     },
 }
 
-/// They run in this order.
+/// All suites, in the order in which they run.
 pub(super) const SUITES: &[Suite] = &[
     Suite {
         name: "main",

@@ -15,7 +15,7 @@ pub(super) struct Component {
     pub(super) steps: &'static [&'static str],
 }
 
-/// It has no preferred version, but one for each minor version of Kubernetes.
+/// This component has one version for each minor version of Kubernetes, instead of a preferred one.
 pub(super) const CLOUD_CONTROLLER_MANAGER: &str = "aws_cloud_controller_manager";
 
 const SOURCE_TAG: &str = "spec/ref/tag";

@@ -12,8 +12,8 @@ use crate::workspace;
 
 const VERSION: &str = r"v?\d+\.\d+\.\d+(?:-[0-9A-Za-z.-]+)?";
 
-/// The first field of a variant selects files, as a glob of Git. What is around a version
-/// identifies it, never its number.
+/// A place with a version. The first field of a variant selects files, as a glob of Git. The text
+/// around the version identifies the place, never the version's number.
 pub(super) enum Place<'a> {
     /// The value at a path of keys in YAML files, such as `spec/ref/tag`.
     Key(&'a str, &'a str),

@@ -53,7 +53,7 @@ impl Estimate {
     fn add(&mut self, name: String, price: f64, is_hourly: bool, quantity: f64) {
         match self.items.iter_mut().find(|item| item.name == name) {
             Some(item) => item.quantity += quantity,
-            // The sum of no numbers is -0.
+            // `abs`, because an empty sum of floats is -0, which would be printed with its sign.
             None => self.items.push(CostItem {
                 name,
                 price,
@@ -436,7 +436,7 @@ impl Environment {
                 ),
                 ("public load balancer", "hour", "load_balancer", 1.0),
                 ("public IPv4 address", "hour", "public_address", instances),
-                // One for each port of the two load balancers, with one rule.
+                // One policy with one rule for each port of the two load balancers.
                 ("Cloud Armor policy", "month", "security_policy", 4.0),
                 ("GB to the internet", "gb", "internet", usage("internet")),
             ],
@@ -453,7 +453,7 @@ impl Environment {
                     "load_balancer",
                     public_balancers,
                 ),
-                // At least three for each of the two forwarding rules.
+                // Google bills at least three proxies for each of the two forwarding rules.
                 (
                     "proxy of the internal load balancer",
                     "hour",

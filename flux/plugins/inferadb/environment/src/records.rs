@@ -97,7 +97,8 @@ pub(crate) fn applied_file(environment: &str) -> String {
     format!("environments/{environment}.applied.yaml")
 }
 
-/// Once clusters exist, a default for a missing file could undo a failover or skip `apply`.
+/// Reads a record. Once clusters exist, a missing file is an error, because a default could undo a
+/// failover or skip `apply`.
 fn read<T: DeserializeOwned>(tree: &Tree, file: &str, may_be_missing: bool) -> Result<Option<T>> {
     let unusable = |why: &str| {
         EnvironmentError::Usage(format!("`{file}` {why}. Restore it from Git's history."))

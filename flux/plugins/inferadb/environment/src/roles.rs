@@ -32,7 +32,8 @@ impl Environment {
                  Restore them."
             )));
         };
-        // The user's file can have newer tags, which no standby has verified yet.
+        // The images come from the cluster's settings. The user's file can have newer tags, which
+        // no standby has verified yet.
         let held = active["HELD_IMAGES"].as_str().unwrap_or_default();
         let mut files = Vec::new();
         for (path, settings) in &clusters {

@@ -29,7 +29,7 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     let mut placeholders = Placeholders::default()
         .with("ENVIRONMENT", name)
         .with("TOOL", ci.tool.as_str());
-    // Only the jobs that deploy have them, which only the home AWS allows.
+    // Only the jobs that deploy use these placeholders, and those jobs need the home AWS.
     if let Some((account, region)) = settings
         .account
         .as_ref()
@@ -87,8 +87,9 @@ fn install_releases(environment: &Environment) -> String {
     commands.join("\n")
 }
 
-/// Returns the runner for pull requests that nobody has reviewed. They stay off the runner that
-/// reaches the clusters, unless only that one has the programs.
+/// Returns the runner for pull requests that nobody has reviewed. `None` is a hosted runner, which
+/// cannot reach the clusters. The user's own runner is only used if the release has no published
+/// programs.
 fn offline_runner<'a>(environment: &Environment, ci: &'a Ci) -> Option<&'a str> {
     let is_published = environment.settings().release.pinned().is_some()
         && releases(environment)
@@ -108,7 +109,8 @@ fn github(
 ) -> BTreeMap<String, String> {
     let settings = environment.settings();
     let name = environment.name();
-    // As an expression, because actionlint refuses labels that it does not know.
+    // The label is written as an expression, because actionlint refuses labels that it does not
+    // know.
     let runs_on = |runner: Option<&str>| match runner {
         Some(label) => format!("${{{{ '{label}' }}}}"),
         None => HOSTED_RUNNER.to_owned(),
@@ -156,7 +158,7 @@ fn github(
             placeholders.fill(include_str!("templates/github-drill.yaml.tmpl")),
         );
     }
-    // A repository with a local release has the original.
+    // A repository with a local release already has this workflow.
     let signs = settings
         .image_signer
         .as_ref()

@@ -49,7 +49,7 @@ impl Draft {
         let tree = Tree::from_folder(root)?;
         let file = file_of(name);
         if !tree.has_file(&file) {
-            // A new draft would overwrite it.
+            // The file can exist although Git does not list it, and a new draft would overwrite it.
             if root.join(&file).symlink_metadata().is_ok() {
                 return Err(EnvironmentError::Usage(format!(
                     "`{file}` is a link, or Git ignores it. Make it a file that Git tracks."
@@ -147,7 +147,7 @@ impl Draft {
     /// Checks all values, and returns the environment that they describe.
     pub fn environment(&self) -> Result<Environment> {
         Environment::from_text(&self.tree, &self.name, &self.text()).map_err(|error| match error {
-            // The user cannot look that line up.
+            // The line number refers to a text that is not saved, so it would mislead the user.
             EnvironmentError::Invalid { message, .. } if !self.is_saved() => {
                 EnvironmentError::Usage(message)
             }

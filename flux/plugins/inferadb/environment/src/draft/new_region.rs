@@ -148,7 +148,7 @@ impl Draft {
         }
         check_value(&["regions"], &json!({&name: values})).map_err(usage)?;
 
-        // Listed here, the state bucket stays when the region is removed.
+        // `state_regions` keeps the state bucket when the region is removed later.
         if profile.is_on_cloud() && self.home().has_account_root() {
             let place = values.get("aws_region").unwrap_or(&values["region"]);
             let mut regions = self
@@ -206,7 +206,7 @@ impl Draft {
                 )));
             }
         }
-        // Where data may be stored is not ours to guess.
+        // An unknown region gets no default, because the law can limit where data is stored.
         let location = |region: &str, option: &str| {
             locations::find(region).ok_or_else(|| {
                 EnvironmentError::Usage(format!(
@@ -236,7 +236,8 @@ impl Draft {
                 let location = location(aws_region.unwrap_or(region), "--backup-replica-region")?;
                 replica = Some(location.replica_region);
             } else if is_home(Home::Gcp) {
-                // Without a default, the check of the file names the choices.
+                // If there is no default, checking the file fails with an error that lists the
+                // choices.
                 replica = locations::second_region_of(region);
             }
         }

@@ -92,7 +92,7 @@ fn home_components(environment: &Environment) -> Vec<Json> {
     } else {
         ("base", &["controllers", "configs"][..])
     };
-    // Before the cloud's component, which patches the home's workloads.
+    // The home's component comes first, because the cloud's component patches its workloads.
     let first = |layer: &&str| {
         let path = json!(format!("../../../homes/{home}/{folder}/{layer}"));
         patch(layer, &json!([add("/spec/components/0", &path)]))
@@ -108,7 +108,8 @@ fn home_components(environment: &Environment) -> Vec<Json> {
     patches
 }
 
-/// The root of a cluster can only include files of the user's repository.
+/// Copies the release's component, because a cluster's root Kustomization can only include files of
+/// the user's repository.
 fn copy_component(release: &Tree) -> Result<[(&'static str, String); 2]> {
     let path = format!("{COMPONENT}/kustomization.yaml");
     let text = release.text(&path)?;
@@ -165,7 +166,7 @@ fn object_patches(
     {
         patches.entry("configs").or_default().push(redirect(*port));
     }
-    // There is no signer to compare with, or no image to check.
+    // Remove the signature policies if there is no signer to compare with, or no image to check.
     if !settings.inferadb && (settings.image_signer.is_none() || settings.apps.is_none()) {
         let target = json!({"kind": "ImageValidatingPolicy"});
         patches

@@ -401,7 +401,8 @@ fn check_roles(settings: &Settings) -> Checked {
     )
 }
 
-/// Tailscale connects the networks, pods and services of all regions.
+/// Checks the sizes of the CIDR blocks, and that none overlap, because Tailscale connects the
+/// networks, pods and services of all regions.
 fn check_networks(settings: &Settings) -> Checked {
     let mut earlier: Vec<(String, Ipv4Net)> = Vec::new();
     for region in &settings.regions {

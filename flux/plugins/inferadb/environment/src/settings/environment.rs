@@ -266,7 +266,8 @@ impl Settings {
         Some(match self.home()? {
             Home::Aws => id.to_owned(),
             Home::DigitalOcean => format!("{:.12}", id.replace('-', "")),
-            // An ID can have 30 characters.
+            // The project's number, because its ID can have 30 characters, too many for a bucket
+            // name.
             Home::Gcp => self.gcp_project_number.clone()?,
         })
     }

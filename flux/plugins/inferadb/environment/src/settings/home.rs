@@ -100,8 +100,8 @@ impl Home {
         }
     }
 
-    /// Returns the start of the names in the cloud's secret store. external-secrets cannot add one
-    /// on Google Cloud.
+    /// Returns the prefix of the names in the cloud's secret store. Google Cloud has none, because
+    /// external-secrets cannot add a prefix there.
     pub fn secret_prefix(self, environment: &str) -> String {
         match self {
             Self::Aws => format!("inferadb/{environment}/"),

@@ -71,7 +71,8 @@ fn check_aws_regions(settings: &Settings, region: &Region) -> Checked {
     )
 }
 
-/// Spaces cannot replicate a bucket, so the only one must be elsewhere.
+/// Checks that the backups are in another place than the cluster. Spaces cannot replicate a bucket,
+/// so the only copy would otherwise be lost with the region.
 fn check_backup_region(settings: &Settings, region: &Region) -> Checked {
     if settings.backup.is_none() {
         return Ok(());
@@ -97,7 +98,7 @@ fn check_backup_region(settings: &Settings, region: &Region) -> Checked {
     )
 }
 
-/// Cloud Storage keeps one bucket in both regions.
+/// Checks the second region of the backups. Cloud Storage keeps one bucket in both regions.
 fn check_second_region(settings: &Settings, region: &Region) -> Checked {
     if !settings.replicates_backups() {
         return Ok(());

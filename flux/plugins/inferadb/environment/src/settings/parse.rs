@@ -23,7 +23,7 @@ pub(crate) fn parse(name: &str, file: &str, text: &str) -> Result<Settings> {
         line,
         message,
     };
-    // The second would silently replace the first.
+    // Of two equal keys, the second would silently replace the first.
     if let Some(line) = yaml::duplicate_key(text) {
         return Err(invalid(
             line,
@@ -63,7 +63,8 @@ fn check_at(path: &[&str], value: &Json) -> Result<(), Problem> {
                 format!("invalid schema: {error}. This is a bug in the plugin."),
             )
         })?;
-    // A misspelled key also causes a missing one, but only the first has the right line.
+    // A misspelled key is reported both as unknown and as missing. Only the error about the unknown
+    // key has the right line.
     let first = validator.iter_errors(value).min_by_key(|error| {
         !matches!(
             error.kind(),

@@ -17,7 +17,7 @@ pub(super) fn root(environment: &Environment) -> Body {
     let is_on_aws = environment.home() == Some(Home::Aws);
     let first = settings.state_regions.first().filter(|_| is_on_aws);
     let mut providers = Vec::from_iter(first.map(|region| providers::aws(environment, region)));
-    // Also without a billing account: Terraform needs the provider to delete an earlier budget.
+    // The provider is needed even without a billing account, to delete an earlier budget.
     if settings.gcp_project.is_some() {
         providers.push(providers::google(environment));
     }
@@ -111,7 +111,8 @@ fn on_aws(environment: &Environment) -> Body {
     }))
 }
 
-/// Returns the share of a cloud's regions, and at least that of one. A drill does not change it.
+/// Returns the part of the monthly budget for a cloud's regions, and at least that of one region.
+/// The region of a drill does not count.
 fn monthly_limit(environment: &Environment, cloud: ProviderType) -> Option<usize> {
     let total = usize::try_from(environment.settings().costs.as_ref()?.monthly_limit).ok()?;
     let all = environment.permanent_regions().count();
@@ -133,11 +134,11 @@ fn ci(settings: &Settings) -> Option<Json> {
     }))
 }
 
-/// Returns both as the tokens of CI jobs name them.
+/// Returns the host and the repository as the OIDC tokens of CI jobs name them.
 fn host_and_repository(git_url: &str) -> Option<(&str, &str)> {
     let (authority, path) = git_url.split_once("://")?.1.split_once('/')?;
     let host = match authority.rsplit('@').next()?.split(':').next()? {
-        // For SSH on port 443.
+        // These hosts only serve SSH on port 443.
         "ssh.github.com" => "github.com",
         "altssh.gitlab.com" => "gitlab.com",
         host => host,

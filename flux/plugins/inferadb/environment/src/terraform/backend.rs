@@ -31,7 +31,8 @@ pub fn account_backend(environment: &Environment) -> Option<Backend> {
 
 /// Returns the backend of a region's root. A region on Docker has a local state.
 pub fn region_backend(environment: &Environment, region: &Region) -> Option<Backend> {
-    // With one key for both, `drill: true` would let the next drill destroy a permanent region.
+    // Drills have their own state keys. Otherwise, setting `drill: true` on a permanent region
+    // would let the next drill destroy it.
     let kind = if region.drill { "drills" } else { "regions" };
     let folder = format!("{kind}/{}", region.name);
     Some(Backend {
@@ -82,7 +83,8 @@ impl Backend {
         Body::new().block(r#"backend "s3""#, s3)
     }
 
-    /// The backend locks without any option, and names the object `default.tfstate`.
+    /// Returns the backend for Cloud Storage. It locks without any option, and always names the
+    /// object `default.tfstate`.
     fn in_cloud_storage(&self) -> Body {
         let prefix = self.key.trim_end_matches("/terraform.tfstate");
         let gcs = Body::of(&json!({ "bucket": self.bucket, "prefix": prefix }));
@@ -119,7 +121,8 @@ impl Backend {
         }));
         let keys = Body::new().expression("keys", "key_provider.aws_kms.state");
         let encrypted = || Body::new().expression("method", "method.aes_gcm.state");
-        // Only for reading. Without it, the setting would lock out an existing state.
+        // OpenTofu only uses the fallback for reading. Without it, turning encryption on would make
+        // the existing state unreadable.
         let fallback = Body::new().expression("method", "method.unencrypted.earlier");
         Body::new()
             .block(r#"key_provider "aws_kms" "state""#, key)

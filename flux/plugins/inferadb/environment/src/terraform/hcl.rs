@@ -154,7 +154,7 @@ fn key(name: &str) -> String {
     }
 }
 
-/// Without the escapes, a tag such as `${file("…")}` would run in every plan.
+/// Quotes a string. Without the escapes, a value such as `${file("…")}` would run in every plan.
 fn quote(text: &str) -> String {
     let escape = |character: char| match character {
         '"' | '\\' => format!("\\{character}"),

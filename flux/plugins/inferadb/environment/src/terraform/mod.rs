@@ -18,8 +18,8 @@ use crate::environment::Environment;
 /// The address of the cluster in the root of every region.
 pub const CLUSTER_ADDRESS: &str = "module.stack.module.cluster.inferadb_cluster.this";
 
-/// Name and content of a file without which a plan of only the cluster would also refresh the
-/// subnet routers, and so call IAM.
+/// The name and content of the override file for a repair. Without it, a plan of only the cluster
+/// would also refresh the subnet routers, and so call IAM.
 pub const REPAIR_OVERRIDE: (&str, &str) = (
     "repair_override.tf",
     "module \"stack\" {\n  wait_for = null\n}\n",

@@ -67,7 +67,7 @@ fn with_variables(mut root: Body, environment: &Environment, region: &Region) ->
         "bool",
         json!({ "default": false }),
     );
-    // Every root has both, so that the same command destroys each.
+    // Every root declares both variables, so that the same `terraform destroy` works for all.
     for (name, body, is_used) in [
         (
             "force_destroy",
@@ -294,8 +294,9 @@ fn with_outputs(mut root: Body, environment: &Environment, region: &Region) -> B
     }
 }
 
-/// Only AWS gives a load balancer a name. Routes and certificates need one, and sslip.io answers
-/// with the address that a name contains.
+/// Returns the expression for the public name of a cluster without a domain. Routes and
+/// certificates need a name, but only AWS gives a load balancer one. Elsewhere, sslip.io resolves a
+/// name to the IP address in it.
 fn cluster_address(region: &Region) -> &'static str {
     if region.cloud == ProviderType::Aws {
         r#"regex("^(?P<DNS_RECORD>[^.]+)\\.(?P<DNS_ZONE>.+)$", lower(module.stack.ingress_address))"#

@@ -187,7 +187,7 @@ fn indexes(spec: &Field<'_>) {
         return;
     }
     let completions = spec.get("completions");
-    // Without both, they default to 1.
+    // If neither `completions` nor `parallelism` is set, both default to 1.
     if spec.get("parallelism").is_set() {
         completions.require_with(&mode, "if `completionMode` is `Indexed`");
     }

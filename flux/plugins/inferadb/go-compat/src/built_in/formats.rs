@@ -73,7 +73,7 @@ impl Format {
         }
     }
 
-    /// Continues "must be".
+    /// Describes the format, as the rest of a message that ends with "must be".
     pub(super) fn description(self) -> &'static str {
         match self {
             Format::DnsLabel => {

@@ -37,7 +37,7 @@ pub const MINOR: u32 = 36;
 pub struct Refusal {
     /// The field that causes it.
     pub path: Vec<PathSegment>,
-    /// Continues the name of the field. It never contains a value, which may be secret.
+    /// The text that follows the field's name. It never contains a value, which may be secret.
     pub message: String,
     /// When the server refuses the object.
     pub condition: Condition,

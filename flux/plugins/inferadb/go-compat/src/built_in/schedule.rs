@@ -7,7 +7,7 @@ const MONTHS: [&str; 12] = [
 ];
 const DAYS: [&str; 7] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
-/// The fields, with their values and the names of these.
+/// The fields of a schedule, each with its range and the names for its values.
 const FIELDS: [(&str, RangeInclusive<usize>, &[&str]); 5] = [
     ("minute", 0..=59, &[]),
     ("hour", 0..=23, &[]),

@@ -183,7 +183,8 @@ fn check_keys(list: &Field<'_>, item_type: &str, definition: &Definition) {
         };
         let is_known = item.is_known_text(&id.to_string());
         if !seen.insert(id) {
-            // At the key, where the rules for names report the same.
+            // Report at the key. The rules for names report duplicates there too, and a field gets
+            // only one refusal.
             let field = keys
                 .first()
                 .map_or_else(|| item.clone(), |key| item.key(key));

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::formats;
 use crate::re2;
 
-/// Keywords with the same meaning in both.
+/// Keywords with the same meaning in OpenAPI and in JSON Schema.
 const COMMON_KEYWORDS: [&str; 11] = [
     "required",
     "enum",

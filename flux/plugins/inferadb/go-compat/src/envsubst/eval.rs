@@ -71,7 +71,7 @@ fn apply(
         ":" => substring(&substitution.name, value, first, second)?,
         "/" => value.replacen(first, second.unwrap_or_default(), 1),
         "//" => value.replace(first, second.unwrap_or_default()),
-        // These two have no effect without a replacement.
+        // `/#` and `/%` have no effect without a replacement.
         "/#" => match second {
             Some(second) if value.starts_with(first) => value.replacen(first, second, 1),
             _ => value.to_owned(),

@@ -250,7 +250,7 @@ impl Evaluator<'_> {
         let mut arguments = Vec::with_capacity(operands.len() + 1);
         for operand in operands {
             let value = self.operand(operand, dot)?;
-            // These do not evaluate what follows the deciding argument.
+            // `and` and `or` stop at the first argument that decides the result.
             if (name == "and" && !value.is_true()?) || (name == "or" && value.is_true()?) {
                 return Ok(value);
             }

@@ -149,7 +149,7 @@ impl Parser {
             Ending::Template => return invalid(format!("`{keyword}` has no `end`")),
             Ending::End => Vec::new(),
             Ending::Else(mut tokens) => match tokens.keyword() {
-                // This shares the `end`.
+                // `else if` and `else with` share the `end` of the first block.
                 Some(next) if next == keyword && keyword != "range" => {
                     vec![self.condition(keyword, &mut tokens)?]
                 }

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::{Child, Command};
 
-/// What to do about input that only a confined program may get.
+/// The next step when input needs a confined program, and there is none.
 pub const ADVICE: &str = "That is only rendered by a confined program. Run the command on \
                           Linux 6.7 or later with Landlock, and without a wrapper script.";
 
@@ -62,7 +62,7 @@ mod linux {
         RulesetStatus,
     };
 
-    /// The first that restricts TCP.
+    /// The first version of Landlock that restricts TCP.
     const VERSION: ABI = ABI::V4;
 
     /// The files of the C library that a Go program from `go install` can need.

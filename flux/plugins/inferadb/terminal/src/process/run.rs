@@ -112,8 +112,8 @@ impl Scratch {
         let _guard = delay_signals();
         let path = self.inside(path)?;
         let mut options = std::fs::OpenOptions::new();
-        // On some file systems, two names are the same file. The second must not replace what was
-        // checked.
+        // Some file systems ignore case, so two names can be the same file. The second write must
+        // not replace content that was checked.
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
@@ -149,7 +149,7 @@ pub fn large_output(command: &mut Command, input: Stdio) -> Result<Vec<u8>> {
     output_within(command, input, None, GIT_LIMITS)
 }
 
-/// Runs a program that may print at most so many bytes.
+/// Runs a program that may print at most `bytes` bytes.
 pub fn output_up_to(command: &mut Command, input: Stdio, bytes: u64) -> Result<Vec<u8>> {
     output_within(command, input, None, Limits { bytes, ..LIMITS })
 }
@@ -348,7 +348,7 @@ pub fn handle_signals() {
     }
 }
 
-/// Other systems end the child processes of a console themselves.
+/// Does nothing, because other operating systems end a console's child processes themselves.
 #[cfg(not(unix))]
 pub fn handle_signals() {}
 

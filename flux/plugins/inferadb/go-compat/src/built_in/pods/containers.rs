@@ -133,7 +133,8 @@ fn probe(probe: &Field<'_>, is_for_readiness: bool) {
     }
 }
 
-/// Checks the action of a probe or hook. Each has one action that the other lacks.
+/// Checks the action of a probe or hook. `own_action` is the one that only probes, or only hooks,
+/// support.
 fn handler(handler: &Field<'_>, own_action: &str) {
     handler.exactly_one_of(&["exec", "httpGet", "tcpSocket", own_action]);
     if let Some(exec) = handler.find("exec") {

@@ -92,7 +92,7 @@ fn spec<'f>(spec: &Field<'f>, owner: &Owner<'f>) {
         }
     }
     let mut volumes = spec.each("volumes");
-    // Those of the owner replace them.
+    // A volume that the owner adds replaces the template's volume of the same name.
     volumes.retain(|volume| {
         owner
             .volumes

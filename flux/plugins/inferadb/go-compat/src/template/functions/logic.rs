@@ -8,7 +8,7 @@ use crate::template::{Result, invalid};
 
 pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
     let result = match (name, arguments) {
-        // A decisive argument has ended the call already.
+        // `evaluate` has already returned if an earlier argument decided the result.
         ("and" | "or", [.., last]) => Ok(last.clone()),
         ("not", [value]) => value.is_true().map(|value| Value::Bool(!value)),
         ("eq", [first, others @ ..]) if !others.is_empty() => {
