@@ -67,7 +67,7 @@ fn run() -> io::Result<()> {
     let id = identity()?;
     let version = set("TALOS_VERSION");
     let host = match version.as_str() {
-        // They ignore the hostname of the container
+        // These versions ignore the hostname of the container
         // (https://github.com/siderolabs/talos/pull/14417).
         "v1.14.0" | "v1.14.1" => format!("talos-{}-{}", &id[..3], &id[3..6]),
         _ => fs::read_to_string("/etc/hostname")?.trim().to_owned(),

@@ -1,9 +1,10 @@
 //! A simulated DigitalOcean: its API and Spaces.
 //!
-//! Comments name the source of a behavior: "API" is digitalocean/openapi, "TFD" is
-//! digitalocean/terraform-provider-digitalocean, and "docs" is the product documentation. There are
-//! no recordings, so the texts of most errors are assumed. Where the sources are silent, the
-//! simulator does what is harder for a client: names can repeat, and lists lag.
+//! Comments name the source of a behavior. The OpenAPI document is digitalocean/openapi, the
+//! Terraform provider is digitalocean/terraform-provider-digitalocean, and "docs" is the product
+//! documentation. There are no recordings, so the texts of most errors are assumed. Where the
+//! sources are silent, the simulator does what is harder for a client: names can repeat, and lists
+//! lag.
 //!
 //! | layer | content |
 //! | --- | --- |

@@ -28,7 +28,7 @@ pub struct Config {
     pub listing_delay: Duration,
     /// Maximum number of objects on a page.
     pub page_size: usize,
-    /// Maximum number of calls in a time. DigitalOcean allows 250 a minute (API).
+    /// Maximum number of calls in a time. DigitalOcean allows 250 a minute (OpenAPI document).
     pub rate_limit: (usize, Duration),
     /// Maximum number of Droplets.
     pub droplet_limit: Option<usize>,
@@ -39,7 +39,8 @@ pub struct Config {
     pub idle_timeout: Duration,
     /// How long a new load balancer refuses connections although it has a healthy target.
     pub balancer_delay: Duration,
-    /// Whether Spaces honors `If-None-Match: *`. Only its users say that it does.
+    /// Whether Spaces honors `If-None-Match: *`. Users report that it does, but it is not
+    /// documented.
     pub has_conditional_writes: bool,
     /// A kind whose creation is accepted and then fails: `droplet`, `image` or `load_balancer`.
     pub failing_kind: Option<&'static str>,
@@ -117,7 +118,7 @@ pub(super) struct Bucket {
     pub(super) is_foreign: bool,
     pub(super) is_public: bool,
     pub(super) is_versioned: bool,
-    /// Number of requests that do not find the new bucket yet (TFD).
+    /// Number of requests that do not find the new bucket yet (Terraform provider).
     pub(super) misses: u8,
     pub(super) lifecycle: Option<Bytes>,
     pub(super) policy: Option<Json>,
@@ -226,8 +227,8 @@ impl State {
             self.busy_vpcs
                 .insert(vpc.to_owned(), Instant::now() + self.config.change_time);
         }
-        // Nothing promises that a Droplet's volumes are detached when it is gone. TFD detaches them
-        // first.
+        // Nothing promises that a Droplet's volumes are detached when it is gone. The Terraform
+        // provider detaches them first.
         let attached = self
             .all("volume")
             .filter(|volume| items(&volume["droplet_ids"]).contains(&object["id"]));

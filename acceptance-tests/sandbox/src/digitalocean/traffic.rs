@@ -55,7 +55,7 @@ pub(super) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
                 && droplet["vpc_uuid"] == balancer["vpc_uuid"]
         };
         for rule in items(&balancer["forwarding_rules"]) {
-            // All ports share one health check (API).
+            // All ports share one health check (OpenAPI document).
             let targets = state
                 .all("droplet")
                 .filter(is_target)

@@ -28,7 +28,7 @@ pub(super) fn apply(filter: &str, objects: Vec<Json>) -> Outcome<Vec<Json>> {
         let operator = term[3].trim();
         let value = term[4].trim_matches(['"', '\'']);
         let is_pattern = ["eq", "ne"].contains(&operator);
-        // Disc, `instances.list`.
+        // Source: discovery document, `instances.list`.
         require(
             *uses_patterns.get_or_insert(is_pattern) == is_pattern,
             "The two types of filter expressions cannot be mixed.",

@@ -1,7 +1,7 @@
 //! A simulated Google Cloud with one project.
 //!
-//! Comments name the source of a behavior: "Disc" is Google's discovery documents, "TFG" is
-//! hashicorp/terraform-provider-google, and "docs" is the product documentation. There are no
+//! Comments name the source of a behavior: Google's discovery documents, the Terraform provider
+//! hashicorp/terraform-provider-google, or "docs" for the product documentation. There are no
 //! recordings, so the texts of most errors are assumed. Where the sources are silent, the simulator
 //! does what is harder for a client: lists lag, and an object takes one operation at a time.
 //!

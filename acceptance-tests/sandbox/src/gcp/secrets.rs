@@ -1,4 +1,4 @@
-//! Secret Manager (Disc, `Secret`).
+//! Secret Manager (discovery document, `Secret`).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -84,7 +84,7 @@ async fn handle(
         json!({ "Name": name, "Path": request.path }),
     );
     if action.ends_with("Operations.wait") {
-        // It "might return before the operation is DONE" (Disc).
+        // It "might return before the operation is DONE" (discovery document).
         let time = state.lock().config.change_time;
         tokio::time::sleep(time / 2).await;
     }
@@ -152,7 +152,7 @@ fn admit(state: &mut State, service: &'static str, request: &Request) -> Outcome
     if !["oauth2", "sts"].contains(&service) && !is_upload {
         tokens::check(request)?;
     }
-    // Google's front end refuses it before any API sees it.
+    // Google's front end refuses a request without a length before any API sees it.
     let has_length = ["content-length", "transfer-encoding"]
         .iter()
         .any(|name| request.headers.contains_key(*name));
@@ -173,7 +173,7 @@ fn admit(state: &mut State, service: &'static str, request: &Request) -> Outcome
     Ok(())
 }
 
-/// Compute Engine answers 403 (TFG, `error_retry_predicates.go`).
+/// Compute Engine answers 403 (Terraform provider, `error_retry_predicates.go`).
 fn throttled(service: &str) -> Refusal {
     let message =
         "Quota exceeded for quota metric 'Queries' and limit 'Queries per minute' of service";

@@ -19,7 +19,8 @@ pub(super) const REFRESH_TOKEN: &str = "sandbox-refresh-token";
 const FEDERATED_TOKEN: &str = "ya29.d.sandbox";
 
 pub(super) fn check(request: &Request) -> Outcome<()> {
-    // The caller must be allowed to use the quota project (TFG, `user_project_override`).
+    // The caller must be allowed to use the quota project (Terraform provider,
+    // `user_project_override`).
     if request.headers.contains_key("x-goog-user-project") {
         check_project(request.header("x-goog-user-project"))?;
     }
@@ -69,7 +70,7 @@ pub(super) fn impersonate(state: &mut State, request: &Request, key: &str) -> Ou
     Ok(json!({ "accessToken": ACCESS_TOKEN, "expireTime": end.format(&Rfc3339).ok() }))
 }
 
-/// Exchanges the token of a pod (Disc, `GoogleIdentityStsV1ExchangeTokenRequest`).
+/// Exchanges the token of a pod (discovery document, `GoogleIdentityStsV1ExchangeTokenRequest`).
 pub(super) fn exchange(state: &mut State, request: &Request, _: &str) -> Outcome {
     let audience = text(&request.body["audience"]);
     let key = audience

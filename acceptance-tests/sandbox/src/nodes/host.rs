@@ -26,7 +26,8 @@ pub struct NodeHost {
     owner: Arc<Owner>,
 }
 
-/// Tasks hold the runtime too, so a type of its own stops them.
+/// Stops the runtime when dropped. The runtime cannot do that itself, because its tasks keep it
+/// alive.
 struct Owner {
     runtime: Arc<Runtime>,
 }

@@ -83,7 +83,7 @@ pub(crate) async fn execute(
             }
             let response = cloud.moto.forward(request, account).await?;
             if response.is_ok() {
-                // Both changes take a while to reach EC2.
+                // A change to an instance profile takes a while to reach EC2.
                 let id = format!(
                     "instance-profile/{account}/{}",
                     request

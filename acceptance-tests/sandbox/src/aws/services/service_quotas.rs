@@ -36,8 +36,8 @@ const DEFAULTS: [(&str, &str, usize); 8] = [
     ("ec2", "L-7212CCBC", 0),
 ];
 
-/// Returns a quota. That of virtual CPUs is as errors of `RunInstances` report it: two for each
-/// allowed instance.
+/// Returns a quota. The quota of virtual CPUs is two for each allowed instance, as in the errors of
+/// `RunInstances`.
 pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
     let input: Json = serde_json::from_slice(&request.body).unwrap_or_default();
     let code = input["QuotaCode"].as_str().unwrap_or_default();

@@ -51,7 +51,7 @@ pub(super) fn create_record(state: &mut State, domain: &str, body: &Json) -> Res
     Ok(state.insert("domain_record", record))
 }
 
-/// `type` is required (API).
+/// `type` is required (OpenAPI document).
 pub(super) fn update_record(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
     let record = state.get_mut("domain_record", id)?;
     require(body["type"] == record["type"], "The type is required")?;

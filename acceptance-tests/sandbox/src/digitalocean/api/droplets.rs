@@ -1,4 +1,4 @@
-//! Droplets and SSH keys. Names can repeat, and no call returns user data (API).
+//! Droplets and SSH keys. Names can repeat, and no call returns user data (OpenAPI document).
 
 use std::net::Ipv4Addr;
 
@@ -124,7 +124,7 @@ fn instance(state: &mut State, id: u32, body: &Json, image: &Json) -> Result<Ins
 
 fn boot(state: &mut State, instance: Instance) {
     if state.config.failing_kind == Some("droplet") {
-        // Later than a creation, so that clients see it first.
+        // The Droplet disappears after a delay, so that clients see it before it fails.
         state.after(state.config.change_time * 20, |state| {
             drop(state.objects.remove(&("droplet", instance.instance_id)));
         });
@@ -148,7 +148,7 @@ fn boot(state: &mut State, instance: Instance) {
     }
 }
 
-/// A Droplet has one action at a time (TFD).
+/// A Droplet has one action at a time (Terraform provider).
 fn lock<'s>(state: &'s mut State, id: &str) -> Result<&'s Json, Refusal> {
     let droplet = state.get_mut("droplet", id)?;
     require(

@@ -1,5 +1,5 @@
 //! Firewalls. Their tags select Droplets, and they block what no rule allows, in both directions
-//! (API).
+//! (OpenAPI document).
 
 use serde_json::{Value as Json, json};
 
@@ -13,7 +13,7 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     Ok(state.insert("firewall", firewall))
 }
 
-/// Resets what the request leaves out (API).
+/// Resets what the request leaves out (OpenAPI document).
 pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
     let firewall = build(state, id, body)?;
     state.get_mut("firewall", id)?.clone_from(&firewall);

@@ -1,5 +1,5 @@
 //! Custom images. The cloud accepts every URL, and an import that fails has the status `deleted`
-//! (TFD).
+//! (Terraform provider).
 
 use serde_json::{Value as Json, json};
 
@@ -28,7 +28,7 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     ))
 }
 
-/// An image that is deleted, or whose import has failed, is not a 404 (TFD).
+/// An image that is deleted, or whose import has failed, is not a 404 (Terraform provider).
 pub(super) fn delete(state: &mut State, id: &str, _: &Json) -> Result<Json, Refusal> {
     let deleted = state
         .remove("image", id)

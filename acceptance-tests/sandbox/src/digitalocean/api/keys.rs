@@ -1,4 +1,4 @@
-//! Access keys for Spaces. Only the response to the creation has the secret (API).
+//! Access keys for Spaces. Only the response to the creation has the secret (OpenAPI document).
 
 use serde_json::{Value as Json, json};
 

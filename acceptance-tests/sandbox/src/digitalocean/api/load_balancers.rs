@@ -1,4 +1,5 @@
-//! Load balancers. They have no address until they are `active`, and can end as `errored` (API).
+//! Load balancers. They have no address until they are `active`, and can end as `errored` (OpenAPI
+//! document).
 
 use std::net::Ipv4Addr;
 
@@ -24,7 +25,7 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     Ok(state.insert(KIND, balancer))
 }
 
-/// Resets what the request leaves out (API).
+/// Resets what the request leaves out (OpenAPI document).
 pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
     let mut balancer = build(state, body)?;
     let existing = state.get_mut(KIND, id)?;
@@ -72,7 +73,7 @@ fn build(state: &State, body: &Json) -> Result<Json, Refusal> {
         !rules.is_empty() && rules.iter().all(is_tcp) && check["protocol"] == "tcp",
         "The sandbox has only TCP",
     )?;
-    // Limits from TFD.
+    // Limits from the Terraform provider.
     for (field, range) in [
         ("check_interval_seconds", 3..=300),
         ("response_timeout_seconds", 3..=300),

@@ -1,4 +1,4 @@
-//! Tags: objects of their own, which keep the case of their first use (API).
+//! Tags: objects of their own, which keep the case of their first use (OpenAPI document).
 
 use serde_json::{Value as Json, json};
 
@@ -65,7 +65,7 @@ pub(super) fn delete(state: &mut State, name: &str, _: &Json) -> Result<Json, Re
 fn set(object: &mut Json, name: &str, is_added: bool) {
     if let Some(tags) = object.get_mut("tags").and_then(Json::as_array_mut) {
         tags.retain(|tag| tag != name);
-        // No order is promised.
+        // The API promises no order, so a new tag goes first, where clients do not expect it.
         tags.splice(..0, is_added.then(|| name.into()));
     }
 }

@@ -1,4 +1,4 @@
-//! VPCs. All rules are from the API, except that loopback addresses count as private.
+//! VPCs. All rules are from the OpenAPI document, except that loopback addresses count as private.
 
 use std::net::Ipv4Addr;
 use std::time::Instant;
@@ -32,7 +32,7 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
         text(&body["description"]).len() <= 255,
         "description is too long",
     )?;
-    // In all regions.
+    // A block must not overlap with a VPC in any region.
     let is_free = |block: &Ipv4Net| {
         state
             .all("vpc")
@@ -93,7 +93,7 @@ pub(super) fn delete(state: &mut State, id: &str, _: &Json) -> Result<Json, Refu
             "Can not delete default VPCs",
         ));
     }
-    // Deleted members count for a while (TFD).
+    // Deleted members count for a while (Terraform provider).
     if state
         .objects
         .values()

@@ -13,7 +13,7 @@ use self::request::{Reply, refuse, xml};
 use super::state::{Bucket, Refusal, State};
 use crate::xml::Element;
 
-/// `nyc1` has no Spaces (TFD).
+/// `nyc1` has no Spaces (Terraform provider).
 const REGIONS: [&str; 11] = [
     "ams3", "atl1", "blr1", "fra1", "lon1", "nyc3", "sfo2", "sfo3", "sgp1", "syd1", "tor1",
 ];
@@ -92,7 +92,7 @@ pub(super) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
                 .node(Element::new("Owner").leaf("ID", "1"))
                 .node(Element::new("AccessControlList").node(grant))));
         }
-        // TFD, `resource_spaces_bucket_policy.go`.
+        // Source: Terraform provider, `resource_spaces_bucket_policy.go`.
         "GetBucketPolicy" => {
             return bucket.policy.as_ref().map_or_else(
                 || refuse(404, "NoSuchBucketPolicy"),

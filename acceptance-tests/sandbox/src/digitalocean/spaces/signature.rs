@@ -76,7 +76,7 @@ pub(super) fn check(state: &State, request: &Request<'_>) -> Result<(), Refusal>
     if signature != field("Signature=") {
         return refuse(403, "SignatureDoesNotMatch");
     }
-    // Such a key cannot configure its bucket (docs).
+    // A key with limited access cannot configure its bucket (docs).
     let is_read = ["GET", "HEAD"].contains(&method.as_str());
     let changes_objects = !request.key.is_empty() || request.action() == "DeleteObjects";
     let is_granted = limited.is_none_or(|key| {

@@ -1,4 +1,4 @@
-//! Cloud Armor's security policies (Disc, `SecurityPolicy`).
+//! Cloud Armor's security policies (discovery document, `SecurityPolicy`).
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;

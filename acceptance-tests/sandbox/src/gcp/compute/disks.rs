@@ -17,7 +17,7 @@ const TYPES: [&str; 5] = [
     "hyperdisk-balanced",
 ];
 
-/// The source must be in Cloud Storage (Disc, `Image.rawDisk`).
+/// The source must be in Cloud Storage (discovery document, `Image.rawDisk`).
 pub(super) fn image(state: &mut State, key: &str, image: &mut Json) -> Outcome<()> {
     let url = text(&image["rawDisk"]["source"]);
     let source = url

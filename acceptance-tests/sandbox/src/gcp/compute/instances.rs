@@ -1,5 +1,5 @@
 //! Instances. `TERMINATED` means stopped, and everyone who can read an instance gets its user data
-//! (Disc).
+//! (discovery document).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -51,7 +51,8 @@ fn is_spot(instance: &Json) -> bool {
     instance["scheduling"]["provisioningModel"] == "SPOT"
 }
 
-/// Checks what instances and templates share (Disc, `Metadata`, `Tags` and `Scheduling`).
+/// Checks what instances and templates share (discovery document, `Metadata`, `Tags` and
+/// `Scheduling`).
 pub(super) fn check_properties(instance: &Json) -> Outcome<()> {
     let mut keys = BTreeSet::new();
     let mut total = 0;

@@ -11,7 +11,7 @@ use crate::json::{fields, text};
 const BASE: &str = "https://www.googleapis.com/compute/v1/";
 
 /// Returns the one public image, which the subnet routers use. A family stands for its newest image
-/// (Disc, `sourceImage`).
+/// (discovery document, `sourceImage`).
 fn public_image(link: &Json) -> Option<&'static Json> {
     const IMAGES: &str = "projects/debian-cloud/global/images/";
     const NAME: &str = "debian-13-trixie-v20260101";
@@ -65,7 +65,8 @@ pub(super) fn follow<'s>(state: &'s State, link: &Json) -> &'s Json {
         .unwrap_or(&Json::Null)
 }
 
-/// Returns an object unless an operation is changing it (TFG, `error_retry_predicates.go`).
+/// Returns an object unless an operation is changing it (Terraform provider,
+/// `error_retry_predicates.go`).
 pub(super) fn ready<'s>(state: &'s State, key: &str) -> Outcome<&'s Json> {
     let object = state.get(key)?;
     if state.hidden.busy.contains(key) {
@@ -112,7 +113,7 @@ pub(super) fn resolve(state: &State, json: &mut Json) -> Outcome<()> {
 fn mentions(json: &Json, wanted: &Json) -> bool {
     match json {
         Json::Array(list) => list.iter().any(|item| mentions(item, wanted)),
-        // A disk does not keep its image, and a template keeps nothing.
+        // A disk does not block the deletion of its image, and a template blocks no deletion.
         Json::Object(_) => fields(json).any(|(name, it)| {
             name != "sourceImage" && name != "properties" && mentions(it, wanted)
         }),
@@ -149,7 +150,7 @@ pub(super) fn check_unused(state: &State, key: &str, owner: &str) -> Outcome<()>
         full_name(key),
         full_name(user)
     );
-    // Clients must expect both forms.
+    // Google reports this either at once or in the operation, and clients must handle both.
     Err(match kind_of(key) {
         "networks" => Refusal::late(400, "RESOURCE_IN_USE_BY_ANOTHER_RESOURCE", message),
         _ => Refusal::new(400, "resourceInUseByAnotherResource", message),

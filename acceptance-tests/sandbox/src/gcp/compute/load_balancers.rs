@@ -23,7 +23,8 @@ pub(super) fn health_check(check: &mut Json) -> Outcome<()> {
         number(&check["timeoutSec"]) <= number(&check["checkIntervalSec"]),
         "'timeoutSec' exceeds 'checkIntervalSec'.",
     )?;
-    // The limits of checks for Cloud DNS (TFG, `source_regions` of `google_compute_health_check`).
+    // The limits of checks for Cloud DNS (Terraform provider, `source_regions` of
+    // `google_compute_health_check`).
     if let Some(regions) = check.get("sourceRegions") {
         require(
             items(regions).len() == 3 && number(&check["checkIntervalSec"]) >= 30,
@@ -48,7 +49,7 @@ fn check_scope(key: &str, link: &Json) -> Outcome<()> {
     )
 }
 
-/// Disc, `BackendService` and `Backend`.
+/// Source: discovery document, `BackendService` and `Backend`.
 pub(super) fn backend_service(state: &State, key: &str, service: &mut Json) -> Outcome<()> {
     set_defaults(
         service,
@@ -90,7 +91,7 @@ pub(super) fn backend_service(state: &State, key: &str, service: &mut Json) -> O
             mode(backend) != "CONNECTION" || has_limit == is_proxied,
             "Exactly the proxies need a limit of connections.",
         )?;
-        // TFG, `google_compute_region_backend_service`.
+        // Source: Terraform provider, `google_compute_region_backend_service`.
         let needs_scaler = is_proxied && !region.is_empty();
         require(
             !needs_scaler || backend["capacityScaler"].is_number(),
@@ -121,7 +122,7 @@ pub(super) fn proxy(state: &State, key: &str, proxy: &mut Json) -> Outcome<()> {
     check_scope(key, &proxy["service"])
 }
 
-/// Disc, `ForwardingRule`.
+/// Source: discovery document, `ForwardingRule`.
 pub(super) fn forwarding_rule(state: &mut State, key: &str, rule: &mut Json) -> Outcome<()> {
     set_defaults(
         rule,
@@ -193,7 +194,8 @@ pub(super) fn act(
     mut body: Json,
 ) -> Outcome<()> {
     links::resolve(state, &mut body)?;
-    // Internal proxies have no Cloud Armor, and regional TCP proxies cannot change (Disc).
+    // Internal proxies have no Cloud Armor, and regional TCP proxies cannot change (discovery
+    // document).
     match (scope_of(key), kind_of(key), verb) {
         ("global", "backendServices", "setSecurityPolicy") => {
             object["securityPolicy"] = body["securityPolicy"].take();

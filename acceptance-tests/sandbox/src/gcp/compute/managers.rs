@@ -1,5 +1,5 @@
 //! Instance templates and zonal managed instance groups. Their operations are `DONE` before the
-//! instances change (Disc).
+//! instances change (discovery document).
 
 use serde_json::{Value as Json, json};
 
@@ -11,7 +11,8 @@ use crate::gcp::wire::{
 };
 use crate::json::{items, merge, number, text};
 
-/// Templates have the names of types, where instances have URLs (Disc, `InstanceProperties`).
+/// Templates have the names of types, where instances have URLs (discovery document,
+/// `InstanceProperties`).
 pub(super) fn template(state: &State, template: &mut Json) -> Outcome<()> {
     let properties = &mut template["properties"];
     instances::check_properties(properties)?;
@@ -42,7 +43,7 @@ pub(super) fn prepare(state: &mut State, key: &str, manager: &mut Json) -> Outco
         manager["updatePolicy"]["type"] != "PROACTIVE",
         "The sandbox has only opportunistic updates.",
     )?;
-    // `versions` overrides `instanceTemplate` (Disc).
+    // `versions` overrides `instanceTemplate` (discovery document).
     let template = manager["versions"][0]
         .get("instanceTemplate")
         .unwrap_or(&manager["instanceTemplate"])
@@ -127,7 +128,7 @@ pub(super) fn act(
             manager["targetSize"] = size.into();
         }
         "setInstanceTemplate" => set_template(state, manager, &request.body["instanceTemplate"])?,
-        // Both reduce the size (Disc).
+        // Both reduce the size (discovery document).
         "abandonInstances" | "deleteInstances" => {
             let members = staying(state, manager);
             let named = items(&request.body["instances"]).iter().map(key_of);
@@ -181,7 +182,7 @@ pub(in crate::gcp) fn reconcile(state: &mut State) {
         let size = usize::try_from(number(&manager["targetSize"])).unwrap_or_default();
         let mut names = state.hidden.managed.remove(&key).unwrap_or_default();
         names.retain(|name| !state.hidden.leaving.contains_key(name));
-        // Those that do not exist are given up first.
+        // When the group shrinks, instances that do not exist yet are removed first.
         names.sort_by_key(|name| !state.objects.contains_key(name));
         for surplus in names.split_off(size.min(names.len())) {
             release(state, &manager, &surplus, "DELETING");
@@ -243,7 +244,7 @@ fn launch(state: &mut State, manager: &Json, key: &str) {
     }
 }
 
-/// Also lists instances that do not exist yet (Disc, `ManagedInstance`).
+/// Also lists instances that do not exist yet (discovery document, `ManagedInstance`).
 pub(super) fn instances(state: &State, key: &str) -> Outcome<Vec<Json>> {
     let manager = state.get(key)?;
     let hidden = &state.hidden;

@@ -202,7 +202,7 @@ impl<'a> Call<'a> {
             "firewalls" | "routers" => &["network", "direction"],
             "healthChecks" | "backendServices" => &["loadBalancingScheme"],
             "instanceGroupManagers" => &["instanceGroup"],
-            // "This cannot be used to be update the rules in the policy" (Disc).
+            // "This cannot be used to be update the rules in the policy" (discovery document).
             "securityPolicies" => &["rules", "type"],
             _ => return Err(Refusal::unsupported("updates of this collection")),
         };

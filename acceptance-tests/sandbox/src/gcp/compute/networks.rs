@@ -17,7 +17,7 @@ pub(super) fn block(json: &Json) -> Option<IpNet> {
 }
 
 pub(super) fn network(network: &mut Json) -> Outcome<()> {
-    // Without the field, the request is for a legacy network (Disc).
+    // Without the field, the request is for a legacy network (discovery document).
     require(
         network["autoCreateSubnetworks"] == false,
         "The sandbox has only networks in custom mode.",
@@ -195,7 +195,7 @@ fn gateways<'s>(
     routers.flat_map(|(key, router)| items(&router["nats"]).iter().map(move |nat| (key, nat)))
 }
 
-/// Disc, `RouterNat`.
+/// Source: discovery document, `RouterNat`.
 pub(super) fn router(state: &State, key: &str, router: &Json) -> Outcome<()> {
     require(
         router["network"].is_string(),

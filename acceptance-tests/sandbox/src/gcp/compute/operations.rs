@@ -1,4 +1,4 @@
-//! Operations. One that is `DONE` can contain an error (Disc).
+//! Operations. One that is `DONE` can contain an error (discovery document).
 
 use serde_json::json;
 

@@ -8,7 +8,7 @@ use crate::gcp::wire::{Outcome, Refusal, check_labels, fingerprint, is_name, now
 use crate::json::{merge, text};
 
 /// Requests cannot set these. A backend service gets its `securityPolicy` only from
-/// `setSecurityPolicy` (Disc).
+/// `setSecurityPolicy` (discovery document).
 pub(super) const OUTPUT_ONLY: [&str; 8] = [
     "id",
     "creationTimestamp",
@@ -19,7 +19,8 @@ pub(super) const OUTPUT_ONLY: [&str; 8] = [
     "labelFingerprint",
     "securityPolicy",
 ];
-/// Collections whose labels "can only be added or modified by the setLabels method" (Disc).
+/// Collections whose labels "can only be added or modified by the setLabels method" (discovery
+/// document).
 const LABELED_LATER: [&str; 3] = ["addresses", "forwardingRules", "securityPolicies"];
 const LABELED: [&str; 3] = ["disks", "images", "instances"];
 const WITH_FINGERPRINT: [&str; 7] = [
@@ -84,7 +85,7 @@ pub(super) fn delete(state: &mut State, key: &str) {
 }
 
 /// "An up-to-date fingerprint must be provided …, otherwise the request will fail with error 412"
-/// (Disc).
+/// (discovery document).
 pub(super) fn check_fingerprint(current: &Json, given: &Json) -> Outcome<()> {
     if text(current) == text(given).replace('+', "-").replace('/', "_") {
         return Ok(());

@@ -32,7 +32,7 @@ struct Target<'s> {
 }
 
 fn targets<'s>(state: &'s State, service: &Json, group: &Json) -> Vec<Target<'s>> {
-    // Ports default to 80 (Disc).
+    // Ports default to 80 (discovery document).
     let port_of = |json: &Json| {
         json["port"]
             .as_u64()
@@ -105,7 +105,7 @@ pub(in crate::gcp) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
         let policy = follow(state, &service["securityPolicy"]).clone();
         let reject =
             Box::new(move |client| (!armor::allows(&policy, client)).then_some(Route::Refused));
-        // Defaults to 30 seconds (Disc).
+        // Defaults to 30 seconds (discovery document).
         let idle_timeout = Duration::from_secs(service["timeoutSec"].as_u64().unwrap_or(30));
         Some((
             address,

@@ -91,7 +91,7 @@ fn check(state: &State, zone: &Json, record: &Json) -> Outcome<()> {
     }
 }
 
-/// A change is atomic, and deletions "must match existing data exactly" (Disc).
+/// A change is atomic, and deletions "must match existing data exactly" (discovery document).
 pub(in crate::gcp) fn change(state: &mut State, request: &Request, key: &str) -> Outcome {
     let zone = zone_of(state, key)?;
     let key_of =

@@ -1,4 +1,4 @@
-//! Service accounts. A new one cannot be read or used at once (TFG,
+//! Service accounts. A new one cannot be read or used at once (Terraform provider,
 //! `resource_google_service_account.go`).
 
 use serde_json::{Value as Json, json};
@@ -60,7 +60,7 @@ pub(in crate::gcp) fn get(state: &mut State, _: &Request, key: &str) -> Outcome 
     }
 }
 
-/// Its bindings stay, under another name (Disc, `Binding.members`). Its HMAC keys go.
+/// Its bindings stay, under another name (discovery document, `Binding.members`). Its HMAC keys go.
 pub(in crate::gcp) fn delete(state: &mut State, request: &Request, key: &str) -> Outcome {
     let member = format!("serviceAccount:{}", last_part(key));
     let deleted = format!(

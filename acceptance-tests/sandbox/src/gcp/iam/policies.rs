@@ -1,4 +1,5 @@
-//! Policies of service accounts, and of the project, whose key is empty (Disc, `Policy`).
+//! Policies of service accounts, and of the project, whose key is empty (discovery document,
+//! `Policy`).
 
 use serde_json::{Value as Json, json};
 

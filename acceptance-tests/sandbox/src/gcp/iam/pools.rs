@@ -1,5 +1,5 @@
 //! Workload identity pools and their providers. A deleted one keeps its ID for 30 days, and can be
-//! restored (Disc).
+//! restored (discovery document).
 
 use serde_json::{Value as Json, json};
 
@@ -125,7 +125,7 @@ pub(in crate::gcp) fn undelete(state: &mut State, _: &Request, key: &str) -> Out
     store(state, key, in_state(state, key, "DELETED")?, "ACTIVE")
 }
 
-/// Leaves out deleted objects (Disc).
+/// Leaves out deleted objects (discovery document).
 pub(in crate::gcp) fn list(state: &mut State, request: &Request, collection: &str) -> Outcome {
     let (scope, kind) = collection.rsplit_once('/').unwrap_or_default();
     let field = if kind == "providers" {

@@ -1,4 +1,5 @@
-//! Custom roles. A deleted one keeps its ID for up to 37 days, and its bindings stay (Disc, TFG).
+//! Custom roles. A deleted one keeps its ID for up to 37 days, and its bindings stay (discovery
+//! document, Terraform provider).
 
 use serde_json::{Value as Json, json};
 
@@ -94,7 +95,7 @@ pub(in crate::gcp) fn undelete(state: &mut State, _: &Request, key: &str) -> Out
     Ok(role.clone())
 }
 
-/// Leaves out deleted roles. Only the view `FULL` has the permissions (Disc).
+/// Leaves out deleted roles. Only the view `FULL` has the permissions (discovery document).
 pub(in crate::gcp) fn list(state: &State, request: &Request) -> Json {
     let mut roles = state.listed("roles", None);
     roles.retain(|role| role["deleted"] != true);

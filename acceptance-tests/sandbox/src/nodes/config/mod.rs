@@ -59,7 +59,8 @@ pub(crate) struct MachineConfig {
     documents: Vec<Map<String, Value>>,
     /// Read on first use.
     manifests: Arc<OnceLock<Vec<Manifest>>>,
-    /// Derived on first use. Every change of a node compares it between all nodes.
+    /// Derived on first use and cached, because every change of a node compares it across all
+    /// nodes.
     cluster_key: Arc<OnceLock<String>>,
     /// Decoded on first use.
     kubernetes_cas: Arc<OnceLock<Cas>>,

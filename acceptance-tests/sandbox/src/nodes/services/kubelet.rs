@@ -230,7 +230,7 @@ async fn register(runtime: &Arc<Runtime>, id: &str) {
                 .find_map(MachineConfig::pod_network);
             let mut has_block = false;
             with_kubernetes(state, id, |cluster, node| {
-                // The CNI plugin does not start without one.
+                // The CNI plugin does not start until the node has a CIDR block for its pods.
                 has_block = network
                     .is_none_or(|(pods, mask)| cluster.allocate_pod_cidr(&node.name, pods, mask));
                 if has_block {

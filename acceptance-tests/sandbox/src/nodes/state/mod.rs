@@ -265,7 +265,8 @@ impl SharedState {
         }
     }
 
-    /// Returns a receiver that is notified after every change of a node, and closed without one.
+    /// Returns a receiver that is notified after every change of a node. It is closed if the node
+    /// does not exist.
     pub(crate) fn subscribe(&self, id: &str) -> watch::Receiver<()> {
         match self.read().nodes.get(id) {
             Some(node) => node.changes.subscribe(),

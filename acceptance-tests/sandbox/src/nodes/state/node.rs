@@ -91,7 +91,7 @@ pub(crate) struct Api {
 /// What an API server was started with.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TokenSettings {
-    /// It issues tokens with the first one.
+    /// The API server issues tokens with the first issuer.
     pub(crate) issuers: Vec<String>,
     pub(crate) audiences: Vec<String>,
 }

@@ -8,7 +8,7 @@ use super::{Node, State, controllers};
 const MACHINE_STATUS: (&str, &str, &str) =
     ("runtime", "MachineStatuses.runtime.talos.dev", "machine");
 
-/// All that the status of one node depends on in the others.
+/// The facts about other nodes on which the status of a node depends.
 #[derive(Default, PartialEq, Eq)]
 pub(super) struct ApiServers {
     /// Whether the Kubernetes API responds, by etcd cluster.

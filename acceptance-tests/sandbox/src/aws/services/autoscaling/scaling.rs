@@ -251,7 +251,7 @@ async fn resize(cloud: &Arc<Cloud>, key: &Key, group: &mut Group) {
     let has_base = active.iter().filter(|member| !member.is_spot).count()
         >= group.distribution_number("OnDemandBaseCapacity");
     let is_spot = has_base && group.distribution_number("OnDemandPercentageAboveBaseCapacity") == 0;
-    // Spot capacity is rarely where one expects it.
+    // Spot Instances get the last type, so that no client can rely on getting the first.
     let instance_type = if is_spot {
         group.instance_types.last()
     } else {
@@ -306,7 +306,7 @@ async fn launch(
         }
         launch_request(&state, key, group, instance_type, is_spot)?
     };
-    // The sandbox's ledger only has the calls of clients.
+    // A separate ledger, because that of the sandbox only records the calls of clients.
     let ticket = Ledger::new().begin(Plane::Cloud, "ec2", "RunInstances", serde_json::Value::Null);
     let response = run_instances::run(cloud, &mut request, &key.0, &ticket)
         .await

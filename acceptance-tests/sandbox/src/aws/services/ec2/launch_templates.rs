@@ -37,7 +37,8 @@ pub(crate) async fn execute(
         "CreateLaunchTemplate" => create(cloud, request, account).await?,
         "CreateLaunchTemplateVersion" => create_version(cloud, request, account)?,
         "DeleteLaunchTemplate" => {
-            // Also if a group uses it. The group then fails to launch instances.
+            // This succeeds even if a group uses the template. The group then fails to launch
+            // instances.
             let (id, template) = find(&cloud.state(), request, account)?;
             cloud.state().launch_templates.remove(&id);
             cloud

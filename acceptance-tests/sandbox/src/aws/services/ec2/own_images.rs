@@ -300,7 +300,8 @@ pub(crate) fn find(
         .structures("BlockDeviceMapping")
         .iter()
         .any(encrypts_root);
-    // EC2 would run an instance that never responds.
+    // With a damaged disk, EC2 would run an instance that never responds. The sandbox fails at
+    // once.
     let disk = state
         .snapshots
         .get(&image.snapshot)

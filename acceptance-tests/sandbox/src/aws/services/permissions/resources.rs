@@ -50,7 +50,7 @@ pub(super) async fn resolve(
             Service::Iam => vec![in_iam(cloud, caller, request, permission.clone()).await],
             Service::S3 => in_s3(request, &with_owner(cloud, request, account, &permission)),
             Service::AutoScaling => of_groups(cloud, caller, request, &permission),
-            // The others are for the new resource.
+            // All permissions after the first apply to the resource that is being created.
             _ if index > 0 => as_part_of_creation(request, &permission),
             Service::Ec2 => in_ec2(cloud, caller, request, &permission).await,
             Service::Elbv2 => of_load_balancers(cloud, caller, request, &permission).await,

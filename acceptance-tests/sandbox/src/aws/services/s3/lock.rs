@@ -21,7 +21,8 @@ pub(super) async fn check(cloud: &Cloud, request: &Request, account: &str) -> Re
                        state cannot be changed.";
         return Err(AwsError::new("InvalidBucketState", message).with_status(StatusCode::CONFLICT));
     }
-    // For this reason, `force_destroy` of hashicorp/aws only sends the header to locked buckets.
+    // S3 refuses this header without Object Lock. That is why `force_destroy` of hashicorp/aws only
+    // sends it to locked buckets.
     let bypasses = request
         .headers
         .contains_key("x-amz-bypass-governance-retention");
