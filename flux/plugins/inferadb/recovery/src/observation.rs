@@ -110,7 +110,8 @@ impl Observation {
             let mut all = self.databases().filter_map(Database::data);
             all.any(|other| other.identity == own.identity && other.is_established())
         };
-        // An empty database only leads in a new environment, where it is the active writer.
+        // A new, empty database only counts as the active writer, and only if no region knows of
+        // real data. Otherwise, a rebuilt region could lead.
         let is_candidate = |it: &&Database| {
             it.data().is_some() || (it.is_writer() && is_active(it) && !self.is_superseded(it))
         };

@@ -107,8 +107,8 @@ pub(super) fn restore(context: &mut Context<'_>, name: Name) -> Outcome {
             may_serve,
         });
     }
-    // `fdbrestore abort` unlocks the database. Clients could use the partial data unless they are
-    // disconnected before it, and the lock returns after it.
+    // `fdbrestore abort` unlocks the database, and clients could then use the partial data. So they
+    // are disconnected first, and the database is locked again afterwards.
     if !seen.is_disconnected(name) {
         context.plan.add(name, Action::Disconnect);
     }

@@ -21,7 +21,7 @@ pub(super) fn plan(
     Context::check_no_restore(target)?;
     let is_leader = seen.leader().is_some_and(|leader| leader.name == to);
     // Without a complete copy, the region would serve part of the data, or none. An empty database
-    // only passes as the leader, which means that no region has data yet.
+    // only passes as the leader, which means that no answering region has data.
     let data = target.data().or(target.stamp.filter(|_| is_leader));
     let data = data.ok_or_else(|| no_copy(seen, to))?;
     // Promoting an old epoch would give up all commits of the newer one.
