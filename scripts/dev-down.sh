@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Deletes the development cluster: docs/getting-started.md
+# Deletes the development cluster: docs/deploy/getting-started.md
 # Options are passed to `flux inferadb destroy`.
 set -euo pipefail
 cd "$(dirname "$0")/.."

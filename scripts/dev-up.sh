@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Creates a development cluster on your Docker engine, and adds it to your kubeconfig: docs/getting-started.md
+# Creates a development cluster on your Docker engine, and adds it to your kubeconfig: docs/deploy/getting-started.md
 # Options are passed to `flux inferadb bootstrap`.
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -8,7 +8,7 @@ usage() {
 usage: scripts/github.sh COMMAND
 
   previous-catalog FILE  downloads the plugin's catalog entry of the latest release, if there is a release
-  check-settings         checks the rulesets and environments of docs/releasing.md. Needs jq
+  check-settings         checks the rulesets and environments of docs/develop/publishing.md. Needs jq
   check-settings --admin also checks what only an administrator's token can read
 TEXT
 }

@@ -2,7 +2,7 @@
 # Installs the plugin and the provider. Each release has a copy of this script, which needs no checkout.
 set -euo pipefail
 
-# `cargo xtask release package` fills these in. A checkout has no default before the first release (docs/releasing.md): whoever
+# `cargo xtask release package` fills these in. A checkout has no default before the first release (docs/develop/publishing.md): whoever
 # has the name would decide what runs with your credentials.
 published_version=''
 published_releases=''

@@ -1,4 +1,4 @@
-# Inputs of `flux inferadb bootstrap` and docs/cost-estimation.md. After a change, run `make docs`.
+# Inputs of `flux inferadb bootstrap` and docs/reference/cost-estimation.md. After a change, run `make docs`.
 
 # AWS' list prices in US dollars for Linux in us-east-1 and us-west-2, from the end of 2024.
 instance_types:

@@ -1,4 +1,4 @@
-# Runs the commands for the database against FoundationDB's own packages: docs/database-commands.md
+# Runs the commands for the database against FoundationDB's own packages: docs/reference/database-commands.md
 name: Database
 on:
   schedule:

@@ -1,4 +1,4 @@
-# Publishes the provider and the Flux plugin for a tag: docs/releasing.md. It uses no cache, which other runs could have changed.
+# Publishes the provider and the Flux plugin for a tag: docs/develop/publishing.md. It uses no cache, which other runs could have changed.
 name: Release
 on:
   push:

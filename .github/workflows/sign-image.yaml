@@ -1,4 +1,4 @@
-# Signs an image of InferaDB. The repositories that build the images call it: docs/supply-chain.md
+# Signs an image of InferaDB. The repositories that build the images call it: docs/reference/supply-chain.md
 # Clusters trust this file's path and branch. If you rename it, they refuse the images that it signs from then on.
 name: Sign an image
 on:

@@ -1,4 +1,4 @@
-# Runs the scenarios on `bootstrap dev`, with Talos and the published images: docs/testing-with-traffic.md
+# Runs the scenarios on `bootstrap dev`, with Talos and the published images: docs/develop/testing-with-traffic.md
 name: Traffic
 on:
   schedule:

@@ -1,7 +1,7 @@
 # Values for talconfig.yaml. Replace them: these addresses are reserved for documentation.
 CLUSTER_NAME: prod-example
 CLUSTER_ADDRESS: 192.0.2.10 # load balancer for port 6443 of the control plane
-POD_CIDR: 10.160.0.0/16 # must not overlap with any region (docs/adding-regions.md)
+POD_CIDR: 10.160.0.0/16 # must not overlap with any region (docs/operate/adding-regions.md)
 SERVICE_CIDR: 10.161.0.0/16
 INSTALL_DISK: /dev/sda
 CONTROL_PLANE_0: 192.0.2.11

@@ -26,6 +26,6 @@ done
 
 if [ ${#failed[@]} -gt 0 ]; then
   printf 'error: %s does not exist for %s, or could not be read\n' "${failed[@]}" >&2
-  echo 'Choose another version, or other machine types: docs/cost-estimation.md#graviton' >&2
+  echo 'Choose another version, or other machine types: docs/reference/cost-estimation.md#graviton' >&2
   exit 1
 fi

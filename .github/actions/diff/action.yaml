@@ -1,4 +1,4 @@
-# For any Flux repository: docs/flux-pull-requests.md
+# For any Flux repository: docs/operate/pull-request-comments.md
 name: Flux diff
 description: Shows what a pull request changes in each cluster, in one comment. Needs flux-inferadb, kustomize and helm on PATH.
 inputs:

@@ -203,7 +203,10 @@ fn only_the_documented_workloads_use_the_host_network() {
             );
         }
     }
-    let rows = table("docs/network-access.md", "| workload | clouds |");
+    let rows = table(
+        "docs/reference/network-policies.md",
+        "| workload | clouds |",
+    );
     assert_eq!(
         actual,
         rows.iter()

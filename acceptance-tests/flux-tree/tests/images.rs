@@ -1,4 +1,4 @@
-//! What the tree expects of InferaDB's images is what docs/images.md says, and the services'
+//! What the tree expects of InferaDB's images is what docs/deploy/images.md says, and the services'
 //! settings fit each other.
 
 use std::collections::BTreeSet;
@@ -10,7 +10,7 @@ use crate::apps::{SERVICES, find, list, table};
 use crate::oracle::answers_for;
 use crate::tree::{built_objects, clusters, setting};
 
-const PAGE: &str = "docs/images.md";
+const PAGE: &str = "docs/deploy/images.md";
 
 fn active_clusters() -> impl Iterator<Item = &'static str> {
     clusters().filter(|cluster| setting(cluster, "DATABASE_ROLE") == "active")

@@ -87,7 +87,7 @@ fn addresses(environment: &str) -> BTreeSet<String> {
 
 #[test]
 fn the_tailnet_policy_of_an_environment_names_only_its_own_tags_and_networks() {
-    let page = read("docs/tailnet-policy.md");
+    let page = read("docs/deploy/tailnet-policy.md");
     for (environment, heading) in [("staging", "## Staging"), ("production", "## Production")] {
         let text = page
             .split_once(heading)

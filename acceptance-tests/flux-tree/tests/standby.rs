@@ -87,7 +87,7 @@ fn both_ends_of_the_replication_can_use_the_peer_relays() {
             .lines()
             .any(|line| line.contains("value:") && line.contains("--shields-up"))
     );
-    let page = read("docs/tailnet-policy.md");
+    let page = read("docs/deploy/tailnet-policy.md");
     let mut blocks = page
         .split("```")
         .filter_map(|block| block.strip_prefix("json"));

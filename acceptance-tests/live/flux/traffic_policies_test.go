@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// testViolation looks where docs/supply-chain.md says that the action `Audit` reports.
+// testViolation looks where docs/reference/supply-chain.md says that the action `Audit` reports.
 func (s scenario) testViolation() {
 	pod := restrictedPod(nil, object{"name": "a", "image": "example.org/busybox:1"})
 	s.create(newObject("v1", "Pod", "inferadb", "bad", pick(as[object](pod), "spec")))

@@ -27,7 +27,7 @@ var (
 	treeRegistry   = flag.String("registry", "127.0.0.1:5050", "address of the registry with its tree. If empty, the one that Flux uses")
 )
 
-// TestTraffic runs the scenarios on a cluster of dev that has the tree of prepareTree: docs/testing-with-traffic.md
+// TestTraffic runs the scenarios on a cluster of dev that has the tree of prepareTree: docs/develop/testing-with-traffic.md
 func TestTraffic(t *testing.T) {
 	if *kubeconfigFile == "" {
 		t.Skip("it needs a cluster")

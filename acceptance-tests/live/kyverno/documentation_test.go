@@ -12,12 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// table returns the rows of the table in docs/supply-chain.md whose first column has this heading. Each maps headings to cells.
+// table returns the rows of the table in docs/reference/supply-chain.md whose first column has this heading. Each maps headings to cells.
 func table(t *testing.T, heading string) (rows []map[string]string) {
 	cells := func(line string) []string {
 		return strings.Split(strings.Trim(strings.ReplaceAll(line, "`", ""), "| "), " | ")
 	}
-	for block := range strings.SplitSeq(read(t, repository, "docs/supply-chain.md"), "\n\n") {
+	for block := range strings.SplitSeq(read(t, repository, "docs/reference/supply-chain.md"), "\n\n") {
 		if lines := strings.Split(strings.TrimSpace(block), "\n"); strings.HasPrefix(lines[0], "| "+heading+" |") {
 			for _, line := range lines[2:] {
 				row := map[string]string{}

@@ -35,7 +35,7 @@ import (
 const (
 	// The longest window of a burn rate that pages.
 	history = 6 * time.Hour
-	// How long the service outside the cluster waits for a heartbeat: docs/observability.md
+	// How long the service outside the cluster waits for a heartbeat: docs/operate/observability.md
 	gracePeriod = 5 * time.Minute
 )
 

@@ -64,7 +64,7 @@ func checkCommand(words []string, server string) (err error) {
 
 func TestCommandsOfRunbooks(t *testing.T) {
 	server, counts := startPrometheus(t, t.TempDir(), object{}), map[string]int{}
-	for _, page := range append(must(filepath.Glob(repository+"/docs/runbooks/*.md")), repository+"/docs/observability.md") {
+	for _, page := range append(must(filepath.Glob(repository+"/docs/runbooks/*.md")), repository+"/docs/operate/observability.md") {
 		for _, words := range commands(read(page)) {
 			assert.NoError(t, checkCommand(words, server), "%s: %s", page, words)
 			counts[captures(`^(flux inferadb|\S+)`, strings.Join(words, " "))[0]]++

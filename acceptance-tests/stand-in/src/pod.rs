@@ -92,7 +92,7 @@ pub fn service() -> io::Result<()> {
         .collect::<io::Result<Vec<_>>>()?;
     if listeners.is_empty() {
         return Err(io::Error::other(
-            "no port is set. Set the variables in docs/images.md.",
+            "no port is set. Set the variables in docs/deploy/images.md.",
         ));
     }
     if let Ok(address) = env::var("INFERADB__ENGINE__LISTEN__GRPC") {

@@ -1,4 +1,4 @@
-//! Follows `docs/adding-regions.md`. Regions must not affect each other's roots and states.
+//! Follows `docs/operate/adding-regions.md`. Regions must not affect each other's roots and states.
 
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::workspace::Install;
@@ -10,7 +10,7 @@ use crate::environments::{NYC1, SFO1};
 use crate::page::{commands, fenced_blocks};
 use crate::tree::{Tree, TreeCopy, read};
 
-const PAGE: &str = "docs/adding-regions.md";
+const PAGE: &str = "docs/operate/adding-regions.md";
 const LON1: &str = "environments/production/lon1";
 
 /// What the page's `init` does with the files. The module `bootstrap` runs the command itself.

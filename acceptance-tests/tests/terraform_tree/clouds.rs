@@ -1,5 +1,5 @@
-//! Follows `docs/choosing-clouds.md`: production with a region on Google Cloud, and staging on
-//! DigitalOcean.
+//! Follows `docs/deploy/choosing-clouds.md`: production with a region on Google Cloud, and staging
+//! on DigitalOcean.
 
 use std::net::TcpListener;
 
@@ -26,7 +26,9 @@ async fn choose_cloud(
     (key, value): (&str, Json),
 ) {
     TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
-    assert!(read("docs/choosing-clouds.md").contains(&format!("--{} ", key.replace('_', "-"))));
+    assert!(
+        read("docs/deploy/choosing-clouds.md").contains(&format!("--{} ", key.replace('_', "-")))
+    );
     tree.configure(
         environment,
         &json!({ key: value, "deletion_protection": false }),

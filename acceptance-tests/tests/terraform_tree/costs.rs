@@ -1,4 +1,4 @@
-//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and
+//! Generates the tables in `docs/reference/cost-estimation.md` from the environments, `flux/` and
 //! `terraform/prices.yaml`. `make docs` writes them.
 
 use std::fmt::Write as _;
@@ -13,7 +13,7 @@ use crate::generated::assert_up_to_date;
 use crate::roots::{move_region, set_all};
 use crate::tree::read;
 
-const PAGE: &str = "docs/cost-estimation.md";
+const PAGE: &str = "docs/reference/cost-estimation.md";
 const HOURS_PER_MONTH: f64 = 730.0;
 /// An environment, and its size unless that is the default.
 const COLUMNS: [&str; 4] = ["trial", "staging", "production small", "production"];

@@ -151,7 +151,7 @@ async fn creates_and_destroys_the_environment() {
 /// destroys it.
 fn runs_the_documented_commands() {
     let commands = crate::page::commands(
-        &fs::read_to_string(repository().join("docs/getting-started.md")).unwrap(),
+        &fs::read_to_string(repository().join("docs/deploy/getting-started.md")).unwrap(),
     );
     let [up, kubectl, .., down] = commands.as_slice() else {
         panic!("the page has other commands: {commands:?}")

@@ -1,4 +1,4 @@
-//! `docs/environment-parity.md` matches the files in `environments`.
+//! `docs/reference/environment-parity.md` matches the files in `environments`.
 
 use inferadb_environment::Environment;
 use serde_json::Value as Json;
@@ -9,7 +9,7 @@ use crate::page::{table, without_backticks};
 use crate::settings;
 use crate::tree::{read, read_yaml};
 
-const PAGE: &str = "docs/environment-parity.md";
+const PAGE: &str = "docs/reference/environment-parity.md";
 const ENVIRONMENTS: [&str; 4] = ["dev", "trial", "staging", "production"];
 
 /// Returns the keys of an environment with those of its first region, and that cluster's settings.

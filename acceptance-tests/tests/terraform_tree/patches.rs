@@ -374,7 +374,10 @@ fn talconfig_has_the_node_pools_of_production() {
             .filter(|node| node["nodeLabels"]["inferadb.com/pool"] == pool)
             .count()
     };
-    let rows = table(&read("docs/environment-parity.md"), &["key", "production"]);
+    let rows = table(
+        &read("docs/reference/environment-parity.md"),
+        &["key", "production"],
+    );
     let documented = |key: &str| -> usize {
         let row = rows
             .iter()

@@ -1,4 +1,5 @@
-//! Follows `docs/using-the-modules.md`, with the modules in a Git repository and without the plugin.
+//! Follows `docs/deploy/using-the-modules.md`, with the modules in a Git repository and without the
+//! plugin.
 
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::workspace::Install;
@@ -19,7 +20,7 @@ async fn the_guide_creates_a_cluster_with_own_patches() {
         .current_dir(tree.path())
         .env("GIT_CONFIG_GLOBAL", "/dev/null");
     assert!(git.status().await.unwrap().success());
-    let main = fenced_blocks(&read("docs/using-the-modules.md"), "hcl")
+    let main = fenced_blocks(&read("docs/deploy/using-the-modules.md"), "hcl")
         .concat()
         .replace("REPOSITORY", &format!("file://{}", tree.path().display()))
         .replace("10.60.0.0/16", &tree.cidr_blocks()[0])

@@ -1,4 +1,4 @@
-# What the platform gives the namespaces in `apps` of the environment's file: docs/own-apps.md
+# What the platform gives the namespaces in `apps` of the environment's file: docs/operate/own-apps.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,5 +1,5 @@
 #!/usr/bin/env perl
-# Checks the backups in this region's bucket and in its replica, without asking the database. docs/backups.md lists the rules.
+# Checks the backups in this region's bucket and in its replica, without asking the database. docs/operate/backups.md lists the rules.
 # Usage: backup-check.pl --days=RETENTION --replicated=true|false
 use v5.30;
 use warnings;

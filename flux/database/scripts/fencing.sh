@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034
-# Stamps, and transactions that check before they write. docs/fencing.md describes the keys.
+# Stamps, and transactions that check before they write. docs/operate/fencing.md describes the keys.
 # shellcheck source=flux/database/scripts/database.sh
 source "$(dirname "${BASH_SOURCE[0]}")/database.sh"
 export LC_ALL=C # regions are ordered by their bytes

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes `open` or `closed` into DIRECTORY/state. docs/fencing.md has the rules. If it cannot decide, the state stays as it is, or
+# Writes `open` or `closed` into DIRECTORY/state. docs/operate/fencing.md has the rules. If it cannot decide, the state stays as it is, or
 # missing. Usage: region-gate.sh DIRECTORY
 set -euo pipefail
 # shellcheck source=flux/database/scripts/database.sh

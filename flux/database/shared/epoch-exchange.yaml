@@ -1,4 +1,4 @@
-# Gates exchange signed epochs with the region that answers the public name: docs/fencing.md
+# Gates exchange signed epochs with the region that answers the public name: docs/operate/fencing.md
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:

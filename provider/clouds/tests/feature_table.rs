@@ -1,4 +1,4 @@
-//! Generates the table of features by cloud in `docs/clouds.md`.
+//! Generates the table of features by cloud in `docs/reference/features-by-cloud.md`.
 
 use clouds::{Capabilities, ProviderType, Support};
 
@@ -170,7 +170,7 @@ fn table() -> String {
 
 #[test]
 fn the_feature_table_is_up_to_date() {
-    let path = test_support::repository().join("docs/clouds.md");
+    let path = test_support::repository().join("docs/reference/features-by-cloud.md");
     let page = std::fs::read_to_string(&path).unwrap();
     let before = page.split_once(START).unwrap().0;
     let after = page.split_once(END).unwrap().1;

@@ -11,7 +11,7 @@ use xshell::Shell;
 use super::sources;
 
 const SOURCES: &str = "flux/observability/slos";
-const PAGE: &str = "docs/slos.md";
+const PAGE: &str = "docs/reference/slos.md";
 const THRESHOLDS: &str = "acceptance-tests/load/k6/lib/thresholds.js";
 
 #[derive(Deserialize)]

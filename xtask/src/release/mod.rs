@@ -1,4 +1,4 @@
-//! `cargo xtask release`: the steps of a release (docs/releasing.md).
+//! `cargo xtask release`: the steps of a release (docs/develop/publishing.md).
 
 mod archive;
 mod artifact;

@@ -103,7 +103,7 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     if public_key.is_none() {
         eprintln!(
             "warning: {} does not exist, so the installer needs INFERADB_SIGNING_KEY. See \
-             docs/releasing.md.",
+             docs/develop/publishing.md.",
             args.public_key.display()
         );
     }

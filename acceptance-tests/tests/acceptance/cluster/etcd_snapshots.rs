@@ -311,7 +311,7 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     delete_bucket(&world).await;
 }
 
-/// The steps in `docs/guides/disaster-recovery.md`.
+/// The steps in `docs/guides/etcd-snapshots.md`.
 #[acceptance(slow)]
 async fn recovers_from_a_lost_quorum(kind: Kind) {
     let world = World::start().await;

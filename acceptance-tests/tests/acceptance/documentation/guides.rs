@@ -260,7 +260,8 @@ async fn create_in_a_new_account(kind: Kind) {
     let world = World::start().await;
     world.limit_to_new_account();
     let cloud = world.region().provider_type;
-    let guide = fs::read_to_string(repository().join(format!("docs/{cloud}.md"))).unwrap();
+    let guide = fs::read_to_string(repository().join(format!("docs/deploy/cluster-on-{cloud}.md")))
+        .unwrap();
     let mut workspace = world.workspace(kind, &world.region());
     workspace
         .copy_from(&repository().join("examples/quickstart"))

@@ -10,7 +10,7 @@ use super::guide::section;
 use super::runbooks;
 use super::running::Running;
 
-const GUIDE: &str = "changing-an-environment.md";
+const GUIDE: &str = "operate/changing-an-environment.md";
 const MAX_REPLICAS: &str = "get hpa -n inferadb -o jsonpath={..maxReplicas}";
 
 #[tokio::test(flavor = "multi_thread")]

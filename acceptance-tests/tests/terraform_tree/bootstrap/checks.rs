@@ -48,7 +48,7 @@ async fn files_and_tools() {
     laptop.install("helm", "echo v3.19.0+g3d8990f");
     assert_snapshot!(refusal(&laptop, TRIAL).await, @"Helm 3.19.0 is too old. Install Helm 4: https://helm.sh/docs/intro/install/ [2]");
     laptop.install_provider("echo terraform-provider-inferadb 0.0.1; exit");
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`~/.local/share/inferadb/releases/VERSION/terraform-provider-inferadb` has another version than this plugin. Install both as docs/install.md describes. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`~/.local/share/inferadb/releases/VERSION/terraform-provider-inferadb` has another version than this plugin. Install both as docs/deploy/install.md describes. [2]");
     laptop.replace("environments/trial.yaml", "127.0.0.0/8", "203.0.113.0/24");
     assert_snapshot!(refusal(&laptop, TRIAL).await, @"`flux/clusters/trial-nyc1/cluster-settings.yaml` does not match `environments/trial.yaml`. Run `flux inferadb init trial`, and commit the result. [2]");
 }
@@ -104,7 +104,7 @@ async fn git_and_images() {
     assert_snapshot!(refusal(&laptop, TRIAL).await, @"`environments/trial.yaml` and 1 other file differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
     assert_snapshot!(refusal(&laptop, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`environments/trial.yaml` and 2 other files differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
     laptop.push().await;
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push it as docs/deploy/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
     laptop
         .run(&format!(
             "flux inferadb init trial --image-repository {}/private",
@@ -113,7 +113,7 @@ async fn git_and_images() {
         .await
         .succeeds();
     laptop.push().await;
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push it as docs/deploy/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
     let colleague = format!(
         "(git clone -q {} ~/second; cd ~/second; git commit -q --allow-empty -m Other; git push \
          -q)",

@@ -17,7 +17,7 @@ use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
 use super::running::start_services;
 
-const GUIDE: &str = "deploying-on-digitalocean.md";
+const GUIDE: &str = "deploy/inferadb-on-digitalocean.md";
 const KEY_FILE: &str = "~/.config/sops/age/keys.txt";
 const PREFIX: &str = "idb-5df3e3004a17-staging";
 

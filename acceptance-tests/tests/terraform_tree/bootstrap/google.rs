@@ -18,7 +18,7 @@ use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
 use super::running::start_services;
 
-const GUIDE: &str = "deploying-on-gcp.md";
+const GUIDE: &str = "deploy/inferadb-on-gcp.md";
 const NAME: &str = "api.staging.example.com";
 
 impl Laptop {

@@ -129,7 +129,7 @@ async fn follow_the_guide(kind: Kind) {
     // The installation is the first of the four commands.
     let mut laptop = Laptop::in_empty_folder(kind).await;
     laptop.variables.remove("GIT_PASSWORD");
-    let guide = commands(&read("docs/deploying-on-aws.md"));
+    let guide = commands(&read("docs/deploy/inferadb-on-aws.md"));
     let [clone, init, bootstrap, status, destroy] = &guide[..] else {
         panic!("the guide has other commands: {guide:?}")
     };

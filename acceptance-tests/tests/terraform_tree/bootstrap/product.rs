@@ -118,7 +118,7 @@ impl Laptop {
 
     /// Installs the published release with the command of the guide.
     async fn install_release(&self) {
-        let commands = guide::commands(&read("docs/install.md"));
+        let commands = guide::commands(&read("docs/deploy/install.md"));
         let install = commands.iter().find(|it| it.starts_with("curl")).unwrap();
         let url = format!("http://{}/product/releases/download/v{VERSION}", self.host);
         self.run(&format!("set -o pipefail; RELEASE_URL={url}; {install}"))

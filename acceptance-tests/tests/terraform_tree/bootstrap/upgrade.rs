@@ -30,7 +30,10 @@ async fn one_environment_moves_to_a_second_release_and_back() {
     laptop.run("git tag before").await.succeeds();
     let instances = laptop.instances().await;
     let second = laptop.install_revision(CHANGE).await;
-    let commands = section("changing-an-environment.md", "Upgrade to another release");
+    let commands = section(
+        "operate/changing-an-environment.md",
+        "Upgrade to another release",
+    );
     let (merge, apply) = commands.split_at(2);
 
     for (release, action, object) in [

@@ -1,4 +1,4 @@
-# What staging and production add to `operations`: docs/observability.md. The components `controllers` and `configs` belong to it.
+# What staging and production add to `operations`: docs/operate/observability.md. The components `controllers` and `configs` belong to it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -35,7 +35,7 @@ fn explain_policy(error: Error) -> Error {
             object,
             message: format!(
                 "{message}. FoundationDB needs an HMAC key for its backups. Exempt the project \
-                 from this organization policy, as docs/deploying-on-gcp.md describes"
+                 from this organization policy, as docs/deploy/inferadb-on-gcp.md describes"
             ),
         },
         other => other,

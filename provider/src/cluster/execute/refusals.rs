@@ -158,6 +158,6 @@ fn how_to_restore(spec: &Spec) -> String {
          2. Add a `restore_from` block with the snapshot's `bucket` and `key` to this resource.\n\
          3. If `deletion_protection` is on, set it to `false` and apply.\n\
          4. Run `terraform apply -replace=ADDRESS`.\n\n\
-         The guide \"Disaster recovery\" in the provider's documentation explains these steps."
+         The guide \"Snapshots of etcd\" in the provider's documentation explains these steps."
     )
 }

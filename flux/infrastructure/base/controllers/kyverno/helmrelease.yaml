@@ -1,4 +1,4 @@
-# The policies are in base/configs/kyverno: docs/supply-chain.md
+# The policies are in base/configs/kyverno: docs/reference/supply-chain.md
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,4 +1,4 @@
-# Policies for the namespaces that this tree does not create. docs/network-access.md lists what all policies allow.
+# Policies for the namespaces that this tree does not create. docs/reference/network-policies.md lists what all policies allow.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-# Writes a VulnerabilityReport and an SbomReport for each container of each workload: docs/supply-chain.md
+# Writes a VulnerabilityReport and an SbomReport for each container of each workload: docs/reference/supply-chain.md
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -16,7 +16,7 @@ spec:
             description: This alert always fires. A service outside the cluster pages when it stops.
             dashboard_url: http://localhost:3000/d/fleet?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
-        # Control's /metrics always fails (docs/images.md).
+        # Control's /metrics always fails (docs/deploy/images.md).
         - alert: TargetDown
           expr: 1 - avg by (job) (up{job!="control"}) > 0.1
           for: 20m

@@ -109,7 +109,7 @@ spec:
             description: Its requests get 503, or reach a pod that is not ready. Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/service-errors.md
-        # Not 500: the engine answers it for every denial (docs/images.md).
+        # Not 500: the engine answers it for every denial (docs/deploy/images.md).
         - alert: ServiceUnavailable
           expr: |
             sum by (service) (service_code:responses:rate2m{envoy_response_code=~"50[234]"}) / service:requests:rate2m > 0.05

@@ -33,4 +33,4 @@ spec:
         - key: kubernetes.io/metadata.name
           operator: NotIn
           values:
-            - kube-system # docs/network-access.md lists its pods
+            - kube-system # docs/reference/network-policies.md lists its pods

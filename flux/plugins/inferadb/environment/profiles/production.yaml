@@ -29,7 +29,7 @@ machine_types:
   gcp: { control_plane: e2-standard-2, general: e2-standard-4, database: n2-highmem-2, stateless: e2-standard-4 }
   digitalocean: { control_plane: s-4vcpu-8gb, general: s-4vcpu-16gb-amd, database: m-2vcpu-16gb, stateless: s-4vcpu-16gb-amd }
 
-# For `init --size`. docs/cost-estimation.md says what each survives.
+# For `init --size`. docs/reference/cost-estimation.md says what each survives.
 sizes:
   standard: { nodes: 9, redundancy: three_data_hall, monthly_limit: 2450 }
   # Exactly one node in each zone: with more, `double` can keep both copies in the same zone.

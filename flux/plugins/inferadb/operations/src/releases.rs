@@ -75,7 +75,9 @@ fn missing(name: &str) -> Error {
         .and_then(|own| own?.pinned()?.downloads.clone());
     let next = match downloads.filter(|_| semver::Version::parse(name).is_ok()) {
         Some(url) => format!("Run `curl -fsSL {url}/v{name}/install.sh | bash`."),
-        None => "Check it out, and run `make install`, as docs/install.md describes.".to_owned(),
+        None => {
+            "Check it out, and run `make install`, as docs/deploy/install.md describes.".to_owned()
+        }
     };
     Error::new(format!("the release {name} is not installed")).next(next)
 }

@@ -1,8 +1,8 @@
 //! Decides what `failover`, `failback`, `restore` and `drill` do. It has no I/O and no clock.
 //!
 //! A [`Run`] turns an [`Observation`] of all regions into a [`Plan`], or into a [`Refusal`] with
-//! [`Advice`]. The executor takes the first step, and observes again. Start with `docs/fencing.md`,
-//! and then read `rules`. The crate in `model` checks them.
+//! [`Advice`]. The executor takes the first step, and observes again. Start with
+//! `docs/operate/fencing.md`, and then read `rules`. The crate in `model` checks them.
 
 mod database;
 mod loss;

@@ -6,9 +6,9 @@ use crate::workspace::Workspace;
 fn every_command_has_examples_exit_codes_and_json() {
     let workspace = Workspace::new();
     let reference = [
-        include_str!("../../../../../docs/operating-clusters.md"),
-        include_str!("../../../../../docs/database-commands.md"),
-        include_str!("../../../../../docs/changing-an-environment.md"),
+        include_str!("../../../../../docs/reference/cluster-commands.md"),
+        include_str!("../../../../../docs/reference/database-commands.md"),
+        include_str!("../../../../../docs/operate/changing-an-environment.md"),
     ]
     .concat();
     let for_clusters = [

@@ -20,7 +20,7 @@ use crate::failure::{EXISTS, if_exists, unless, while_stale};
 use crate::rest::{Request, items, text};
 
 /// For the node controllers of the cloud controller manager, the controller of the CSI driver, and
-/// the cluster autoscaler. Sorted. docs/gcp.md has a link to this list.
+/// the cluster autoscaler. Sorted. docs/deploy/cluster-on-gcp.md has a link to this list.
 const PERMISSIONS: &[&str] = &[
     "compute.disks.create",
     "compute.disks.delete",

@@ -5,7 +5,7 @@
 use sandbox::gcp::Sandbox;
 use sandbox::ledger::Call;
 
-const ROLE: &str = include_str!("../../../../../docs/gcp-role.yaml");
+const ROLE: &str = include_str!("../../../../../docs/deploy/gcp-role.yaml");
 
 fn permission(call: &Call) -> Option<String> {
     let (kind, method) = call.action.split_once('.')?;
@@ -48,5 +48,8 @@ pub(crate) fn assert_allowed(sandbox: &Sandbox) {
         .collect();
     assert!(!needed.is_empty());
     needed.retain(|permission| !ROLE.contains(&format!("- {permission}\n")));
-    assert!(needed.is_empty(), "docs/gcp-role.yaml lacks {needed:?}");
+    assert!(
+        needed.is_empty(),
+        "docs/deploy/gcp-role.yaml lacks {needed:?}"
+    );
 }

@@ -1,4 +1,4 @@
-# Takes a snapshot of etcd every hour and stores it in a bucket: docs/guides/disaster-recovery.md
+# Takes a snapshot of etcd every hour and stores it in a bucket: docs/guides/etcd-snapshots.md
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

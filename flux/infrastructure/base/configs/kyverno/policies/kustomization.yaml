@@ -1,4 +1,4 @@
-# The policies only report violations. The component ../deny and the setting SIGNATURE_ACTION enforce them: docs/supply-chain.md
+# The policies only report violations. The component ../deny and the setting SIGNATURE_ACTION enforce them: docs/reference/supply-chain.md
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

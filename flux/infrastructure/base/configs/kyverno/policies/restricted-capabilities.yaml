@@ -19,7 +19,7 @@ spec:
         operations: [UPDATE]
         resources: [pods/ephemeralcontainers]
   variables:
-    # NAMESPACE/SERVICE_ACCOUNT. docs/supply-chain.md has the reasons.
+    # NAMESPACE/SERVICE_ACCOUNT. docs/reference/supply-chain.md has the reasons.
     - name: exempt
       expression: >-
         [

@@ -1,4 +1,4 @@
-//! Generates the CI jobs of an environment, for GitHub or GitLab: `docs/ci.md`.
+//! Generates the CI jobs of an environment, for GitHub or GitLab: `docs/deploy/ci.md`.
 //!
 //! Each environment has its own files, so that its upgrade changes nothing of another.
 

@@ -154,7 +154,7 @@ pub(super) fn check(name: &str, settings: &Settings) -> Checked {
         !settings.runs_stand_in() || settings.profile == Profile::Dev,
         &["image_repository"],
         "the stand-in protects no data, so only the profile dev runs it. Provide InferaDB's \
-         images: docs/images.md",
+         images: docs/deploy/images.md",
     )?;
     check_roles(settings)?;
     check_networks(settings)

@@ -1,4 +1,4 @@
-//! The root of a region. It calls the modules as `docs/using-the-modules.md` shows.
+//! The root of a region. It calls the modules as `docs/deploy/using-the-modules.md` shows.
 
 use clouds::ProviderType;
 use serde_json::{Value as Json, json};

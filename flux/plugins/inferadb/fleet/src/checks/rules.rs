@@ -1,5 +1,5 @@
-//! The registry of rules. `flux inferadb validate --rules` and the table in `docs/flux-plugin.md`
-//! are generated from it.
+//! The registry of rules. `flux inferadb validate --rules` and the table in
+//! `docs/reference/offline-commands.md` are generated from it.
 //!
 //! CONTRIBUTING.md describes how to add a rule.
 

@@ -20,7 +20,7 @@ const DR_TIMEOUT: Duration = Duration::from_mins(2);
 /// `fdbrestore start` lists all files of the backup.
 const RESTORE_TIMEOUT: Duration = Duration::from_mins(30);
 
-/// The writes of one transaction. `docs/fencing.md` lists the keys.
+/// The writes of one transaction. `docs/operate/fencing.md` lists the keys.
 #[derive(Default)]
 pub(crate) struct Changes(Vec<String>);
 

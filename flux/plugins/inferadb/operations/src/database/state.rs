@@ -84,7 +84,7 @@ impl Keys {
             text => parse(text).map(Some).ok_or_else(|| {
                 Error::new(format!("the key `{name}` has an unknown value")).next(
                     "Use the plugin that belongs to this repository. If somebody has set the key \
-                     by hand, correct it: docs/fencing.md.",
+                     by hand, correct it: docs/operate/fencing.md.",
                 )
             }),
         }

@@ -27,7 +27,7 @@ pub(super) fn locate() -> Result<PathBuf> {
         .or_else(|| inferadb_terminal::process::find_on_path(NAME));
     found.ok_or_else(|| {
         Error::new(format!("cannot find `{NAME}`")).next(format!(
-            "Install it as docs/install.md describes, or set `{VARIABLE}` to the binary."
+            "Install it as docs/deploy/install.md describes, or set `{VARIABLE}` to the binary."
         ))
     })
 }

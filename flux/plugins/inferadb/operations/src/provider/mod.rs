@@ -44,7 +44,7 @@ impl Provider {
             "`{}` has another version than this plugin",
             self.path.display()
         ))
-        .next("Install both as docs/install.md describes."))
+        .next("Install both as docs/deploy/install.md describes."))
     }
 
     /// Returns the path of the binary.

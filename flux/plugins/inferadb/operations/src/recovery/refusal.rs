@@ -139,7 +139,7 @@ impl Wording<'_> {
                 _ => String::new(),
             },
             Advice::Choose(names) if names.is_empty() => {
-                "Add one as docs/adding-regions.md describes.".to_owned()
+                "Add one as docs/operate/adding-regions.md describes.".to_owned()
             }
             Advice::Choose(names) => {
                 let names: Vec<String> = names.iter().map(Name::to_string).collect();

@@ -33,8 +33,11 @@ impl Terraform {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         // The backend would look for credentials of AWS instead.
         if let Some((name, _)) = CREDENTIALS.iter().find(|(it, _)| variable(*it).is_none()) {
-            return Err(Error::new("Terraform's state needs a Spaces key")
-                .next(format!("Set `{name}`, as docs/digitalocean.md describes.")));
+            return Err(
+                Error::new("Terraform's state needs a Spaces key").next(format!(
+                    "Set `{name}`, as docs/deploy/cluster-on-digitalocean.md describes."
+                )),
+            );
         }
         let endpoint = variable("SPACES_ENDPOINT_URL").map(|template| {
             let url = template.replace(' ', "").replace("{{.Region}}", region);

@@ -8,7 +8,7 @@ use inferadb_recovery::{Limit, Loss};
 use crate::bug::Bug;
 use crate::world::{Content, World};
 
-/// The rules of `docs/fencing.md`.
+/// The rules of `docs/operate/fencing.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
     KeepsNewestData,

@@ -44,7 +44,7 @@ impl Job {
                 "/runs/steps/0/run",
             )
         } else {
-            let page = read("docs/flux-pull-requests.md");
+            let page = read("docs/operate/pull-request-comments.md");
             let (_, section) = page.split_once("## GitLab").unwrap();
             let example = section.split("```").nth(1).unwrap();
             (example["yaml".len()..].to_owned(), "/flux-diff/script/0")

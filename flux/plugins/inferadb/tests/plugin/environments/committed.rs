@@ -56,7 +56,7 @@ fn add_rows(table: &mut String, prefix: &str, schema: &Value) {
 #[test]
 fn the_reference_is_up_to_date() {
     let heading = "| key | type | description |\n";
-    let path = repository().join("docs/environment-file.md");
+    let path = repository().join("docs/reference/environment-file.md");
     let page = fs::read_to_string(&path).unwrap();
     let mut expected = format!(
         "{}{heading}| --- | --- | --- |\n",

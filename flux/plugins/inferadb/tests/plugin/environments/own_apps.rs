@@ -1,4 +1,4 @@
-//! Follows `docs/own-apps.md`.
+//! Follows `docs/operate/own-apps.md`.
 
 use serde_json::json;
 use test_support::repository;
@@ -7,7 +7,7 @@ use super::user::User;
 
 /// Writes the guide's files and runs its commands. Returns the output of the last one.
 fn follow_guide(user: &User) -> String {
-    let guide = std::fs::read_to_string(repository().join("docs/own-apps.md")).unwrap();
+    let guide = std::fs::read_to_string(repository().join("docs/operate/own-apps.md")).unwrap();
     let mut output = String::new();
     for block in guide.split("```").skip(1).step_by(2) {
         let indent = block.rsplit('\n').next().unwrap();

@@ -228,7 +228,10 @@ fn escapes_control_characters_and_workflow_commands() {
 #[test]
 #[ignore = "needs kustomize"]
 fn table_of_rules_is_up_to_date() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/flux-plugin.md");
+    let path = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../../docs/reference/offline-commands.md"
+    );
     let page = std::fs::read_to_string(path).unwrap();
     let header = "| rule | requirement |\n| --- | --- |\n";
     let (before, rest) = page
@@ -250,7 +253,7 @@ fn table_of_rules_is_up_to_date() {
     } else {
         assert_eq!(
             table, expected,
-            "set UPDATE_DOCS=1 to update docs/flux-plugin.md"
+            "set UPDATE_DOCS=1 to update docs/reference/offline-commands.md"
         );
     }
 }

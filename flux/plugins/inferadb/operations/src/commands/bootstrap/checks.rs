@@ -207,7 +207,7 @@ fn controller_token(run: &Run<'_>) -> Result<()> {
     {
         return Err(
             Error::new("the controllers on DigitalOcean need their own token").next(format!(
-                "Set `{VARIABLE}`, as docs/choosing-clouds.md describes."
+                "Set `{VARIABLE}`, as docs/deploy/choosing-clouds.md describes."
             )),
         );
     }

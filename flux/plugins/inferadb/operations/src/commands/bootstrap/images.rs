@@ -85,7 +85,7 @@ fn inspect(
         .map_or(tag.as_str(), |(_, digest)| digest);
     let manifest = repository.manifest(reference)?.ok_or_else(|| {
         Error::new(format!("the image {name}:{tag} does not exist or {reason}")).next(format!(
-            "Push it as docs/images.md describes, or run `{init} --image-tag {service}=TAG`."
+            "Push it as docs/deploy/images.md describes, or run `{init} --image-tag {service}=TAG`."
         ))
     })?;
     // Only Kyverno verifies who has signed it.
@@ -94,7 +94,8 @@ fn inspect(
             "the image {name}:{tag} has no signature, so {environment} would refuse it"
         ))
         .next(format!(
-            "Sign it as docs/supply-chain.md describes, or run `{init} --require-signatures=false`."
+            "Sign it as docs/reference/supply-chain.md describes, or run \
+             `{init} --require-signatures=false`."
         )));
     }
     Ok(repository.architectures(&manifest))

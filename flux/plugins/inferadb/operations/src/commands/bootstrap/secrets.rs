@@ -125,8 +125,8 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
                 cluster.name
             ))
             .next(
-                "Nothing was changed. Restore the secret as docs/troubleshooting.md describes: \
-                 the database needs that key.",
+                "Nothing was changed. Restore the secret as docs/operate/troubleshooting.md \
+                 describes: the database needs that key.",
             ));
         }
     }

@@ -21,7 +21,9 @@ pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
     let deployment = run.deployment;
     let settings = deployment.settings().clone();
     let Some((repository, tag)) = blocking(move || Ok(find(&settings))).await? else {
-        print_note("no stand-in for the services was found. To build it, see docs/images.md.");
+        print_note(
+            "no stand-in for the services was found. To build it, see docs/deploy/images.md.",
+        );
         return Ok(false);
     };
     let name = deployment.name().to_owned();

@@ -127,7 +127,7 @@ async fn confirm_exposure(
     for key in settings.open_to_the_internet() {
         let risk = match (key, settings.inferadb) {
             ("admin_cidrs", _) => "the Kubernetes and Talos APIs",
-            (_, true) => "images with authentication bugs (docs/images.md)",
+            (_, true) => "images with authentication bugs (docs/deploy/images.md)",
             (_, false) => "your apps",
         };
         print_warning(&format!(
@@ -167,10 +167,13 @@ fn explain_ci(environment: &Environment) {
     let Some(ci) = &settings.ci else { return };
     if ci.deploy {
         print_warning(
-            "every branch can assume CI's roles until you protect the repository: docs/ci.md",
+            "every branch can assume CI's roles until you protect the repository: \
+             docs/deploy/ci.md",
         );
     } else {
-        print_note("CI only validates and compares. To let it plan and apply, see docs/ci.md.");
+        print_note(
+            "CI only validates and compares. To let it plan and apply, see docs/deploy/ci.md.",
+        );
     }
     let is_published = settings
         .release

@@ -52,7 +52,7 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
     let mut steps = Vec::new();
     if settings.has_tailscale() {
         steps.push(format!(
-            "Add the CIDR blocks of {region} to the tailnet's policy: docs/tailnet-policy.md"
+            "Add the CIDR blocks of {region} to the tailnet's policy: docs/deploy/tailnet-policy.md"
         ));
     }
     if added.drill {
@@ -61,7 +61,7 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
     }
     if settings.profile == Profile::Production {
         steps.push(format!(
-            "Create the heartbeat check of {region}: docs/observability.md"
+            "Create the heartbeat check of {region}: docs/operate/observability.md"
         ));
     }
     steps.push(format!(

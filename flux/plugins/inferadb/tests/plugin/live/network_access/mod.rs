@@ -1,5 +1,5 @@
 //! Evaluates the network policies of all clusters with Cilium's policy engine, and compares the
-//! result with docs/network-access.md.
+//! result with docs/reference/network-policies.md.
 //!
 //! `workloads` and `operators` find the pods, `table` reads the page, and `essentials` has the
 //! connections that a cluster cannot be repaired without.
@@ -44,7 +44,7 @@ fn policies_allow_exactly_what_the_table_lists() {
     });
     assert!(
         differences.is_empty(),
-        "Correct the policies or docs/network-access.md:\n{}",
+        "Correct the policies or docs/reference/network-policies.md:\n{}",
         differences.join("\n")
     );
 }

@@ -1,4 +1,4 @@
-//! Reads docs/network-access.md, and compares it with what policies allow.
+//! Reads docs/reference/network-policies.md, and compares it with what policies allow.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,8 @@ struct Row {
 /// Returns the rows of all tables with this header. A cell is a list of values with commas between
 /// them.
 fn rows(header: &str) -> Vec<Vec<Vec<String>>> {
-    let page = std::fs::read_to_string(repository().join("docs/network-access.md")).unwrap();
+    let page =
+        std::fs::read_to_string(repository().join("docs/reference/network-policies.md")).unwrap();
     let values = |cell: &str| -> Vec<String> {
         cell.split(',')
             .map(|value| value.trim().trim_matches('`').to_owned())
