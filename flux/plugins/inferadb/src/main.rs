@@ -3,6 +3,8 @@
 //! files of InferaDB's environments) and `inferadb-operations` (running clusters).
 
 mod complete;
+#[cfg(test)]
+mod reference;
 
 use std::process::ExitCode;
 

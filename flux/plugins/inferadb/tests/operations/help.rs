@@ -5,12 +5,6 @@ use crate::workspace::Workspace;
 #[test]
 fn every_command_has_examples_exit_codes_and_json() {
     let workspace = Workspace::new();
-    let reference = [
-        include_str!("../../../../../docs/reference/cluster-commands.md"),
-        include_str!("../../../../../docs/reference/database-commands.md"),
-        include_str!("../../../../../docs/operate/changing-an-environment.md"),
-    ]
-    .concat();
     let for_clusters = [
         "status",
         "smoke",
@@ -33,25 +27,12 @@ fn every_command_has_examples_exit_codes_and_json() {
         "apply",
         "upgrade",
     ]) {
-        let help = workspace
+        workspace
             .run(&format!("{command} --help"))
             .exits(0)
             .says("Exit codes: 0")
-            .says("[possible values: text, json");
-        let help = help
+            .says("[possible values: text, json")
             .says("Examples:")
-            .says(&format!("  flux inferadb {command}"))
-            .stdout;
-        let options = help.lines().filter_map(|line| {
-            line.split_whitespace()
-                .take(2)
-                .find(|word| word.starts_with("--"))
-        });
-        for option in options.filter(|option| *option != "--help") {
-            assert!(
-                reference.contains(&format!("`{option}")),
-                "the reference does not describe `{command} {option}`"
-            );
-        }
+            .says(&format!("  flux inferadb {command}"));
     }
 }
