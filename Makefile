@@ -72,6 +72,9 @@ fmt: ## Format Rust and Terraform
 docs: ## Generate all pages and tables
 	@$(XTASK) docs
 
+site: ## Build the documentation as a website with search, in .build/site/html
+	@$(XTASK) site
+
 build: ## Build all programs
 	$(BUILD) --bins
 

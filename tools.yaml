@@ -133,7 +133,7 @@ cargo-deny:
 check-jsonschema:
   installed: { arguments: [--version], accepts: ">=0.35" }
   conda: { package: "check-jsonschema=0.35" }
-# The makers of these two publish no checksums.
+# The makers of these four publish no checksums.
 lychee:
   version: 0.23.0
   installed: { arguments: [--version] }
@@ -141,6 +141,22 @@ lychee:
     package: lychee==0.23.0
     pins:
       linux_amd64: { build: he64ecbb_0, sha256: 0b1bc4b4a8fde5bf474f5b63c64fe356b3f47034f1d485fedd630b2d17de8fb5 }
+
+mdbook:
+  version: 0.5.2
+  installed: { arguments: [--version] }
+  conda:
+    package: mdbook==0.5.2
+    pins:
+      linux_amd64: { build: hb17b654_0, sha256: 2657d098213214b835a905e8fadb4e07420e74743462e3fa8951c5b7cc6e1947 }
+
+mdbook-mermaid:
+  version: 0.17.0
+  installed: { arguments: [--version] }
+  conda:
+    package: mdbook-mermaid==0.17.0
+    pins:
+      linux_amd64: { build: he0c9142_1, sha256: 54f366fde5b61ca3860ac3fa0ab93ddc6e2b8244451b883d551e42d44075a4b5 }
 
 shellcheck:
   version: 0.11.0

@@ -16,7 +16,7 @@ pub(crate) const TOOLS: &[&str] = &["terraform-query", "tfplugindocs"];
 
 /// What tfplugindocs generates in `docs`. It would delete the guides, so it writes into
 /// [`SCRATCH`].
-const GENERATED: [&str; 6] = [
+pub(crate) const GENERATED: [&str; 6] = [
     "index.md",
     "resources",
     "data-sources",

@@ -7,7 +7,7 @@ use xshell::{Shell, cmd};
 use crate::cargo::Build;
 use crate::report::Report;
 use crate::workspace::files;
-use crate::{docs, preflight};
+use crate::{docs, links, preflight, site};
 
 type Check = fn(&Shell) -> Result<()>;
 
@@ -22,7 +22,8 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("actionlint", &["actionlint", "shellcheck"], workflows),
     ("shellcheck", &["shellcheck"], shell),
     ("Vale", &["vale"], words),
-    ("links", &["lychee"], links),
+    ("links", &["lychee"], markdown_links),
+    ("site", site::TOOLS, site::build),
     ("cargo-deny", &["cargo-deny"], dependencies),
     ("clippy", &[], clippy),
     ("provider documentation", docs::TOOLS, docs::check),
@@ -98,19 +99,8 @@ fn words(sh: &Shell) -> Result<()> {
     vale.quiet().run().ok().context("Vale failed")
 }
 
-/// Checks the links to files of the repository, and to their headings.
-fn links(sh: &Shell) -> Result<()> {
-    let root = sh.current_dir();
-    // The provider's pages also appear in registries, so they link to other files by URL.
-    let own_urls = format!(
-        "^https://github.com/inferadb/deploy/blob/main/(.*) file://{}/$1",
-        root.to_string_lossy().replace(' ', "%20")
-    );
-    let lychee = cmd!(sh, "lychee --root-dir {root} --remap {own_urls}")
-        .args(["--offline", "--no-progress", "--include-fragments"])
-        .arg("--index-files=README.md,.")
-        .args(files(sh, &["*.md"])?);
-    lychee.quiet().run().ok().context("links are broken")
+fn markdown_links(sh: &Shell) -> Result<()> {
+    links::check(sh, &files(sh, &["*.md"])?)
 }
 
 fn shell(sh: &Shell) -> Result<()> {

@@ -10,10 +10,12 @@ mod cargo;
 mod docs;
 mod flux;
 mod generate;
+mod links;
 mod lint;
 mod preflight;
 mod release;
 mod report;
+mod site;
 mod test;
 mod versions;
 mod workspace;
@@ -50,6 +52,8 @@ enum Task {
     Fmt,
     /// Generate all pages and tables
     Docs,
+    /// Build the documentation as a website, in .build/site/html
+    Site,
     /// Build and validate all clusters in flux/
     Flux(flux::Args),
     /// Check that this machine has the memory to compile the AWS SDK
@@ -81,6 +85,7 @@ fn run(task: Task) -> anyhow::Result<()> {
             docs::write(&sh)?;
             test::update_generated_files(&sh)
         }
+        Task::Site => site::run(&sh),
         Task::Flux(args) => flux::run(&sh, &args),
         Task::Preflight => preflight::memory(&sh),
         Task::SetVersion(args) => versions::run(&sh, args),

@@ -17,8 +17,7 @@ use super::validators;
 /// If creation is interrupted, the next apply resumes it. A region cannot be destroyed or replaced
 /// while it contains clusters or backup stores.
 ///
-/// For `topology` and `network`, see the guide [Private and existing
-/// networks](https://github.com/inferadb/deploy/blob/main/docs/guides/networks.md).
+/// For `topology` and `network`, see the guide "Private and existing networks".
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct RegionModel {
     /// Name of the region: lower-case letters, digits and hyphens, at most 24 characters. On AWS,

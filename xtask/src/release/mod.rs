@@ -9,6 +9,7 @@ mod names;
 mod package;
 mod platform;
 mod publish;
+mod registry_pages;
 
 use anyhow::Result;
 use xshell::Shell;

@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
 use super::names::{self, PROVIDER, RELEASE_FOLDER, REPOSITORY, TAG};
+use super::registry_pages;
 use crate::workspace::provider_address;
 
 #[derive(clap::Args)]
@@ -45,8 +46,9 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     files.extend(shell.read_dir(plugin)?);
     files.push(args.sbom.clone());
 
-    if let Some(repository) = registry_repository(&provider_address(shell)?) {
-        push_documentation(shell, &repository)?;
+    let address = provider_address(shell)?;
+    if let Some(repository) = registry_repository(&address) {
+        push_documentation(shell, &repository, &address)?;
         create_release(shell, &repository, &provider)?;
     }
     create_release(shell, REPOSITORY, &files)
@@ -62,9 +64,8 @@ fn registry_repository(address: &str) -> Option<String> {
 
 /// The registries read the documentation from the tag. A commit with `docs/` is all that the
 /// provider's repository needs.
-fn push_documentation(shell: &Shell, repository: &str) -> Result<()> {
-    let entries = cmd!(shell, "git ls-tree -z HEAD LICENSE docs").read()?;
-    let tree = cmd!(shell, "git mktree -z").stdin(entries).read()?;
+fn push_documentation(shell: &Shell, repository: &str, address: &str) -> Result<()> {
+    let tree = registry_pages::write_tree(shell, address)?;
     // With a fixed date, a second run pushes the same commit.
     let date = cmd!(shell, "git log -1 --format=%cI").read()?;
     let commit = cmd!(

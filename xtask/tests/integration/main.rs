@@ -2,7 +2,6 @@
 #![allow(clippy::panic, clippy::unwrap_used, reason = "tests")]
 
 mod checkout;
-mod docs_index;
 mod flux;
 mod github_settings;
 mod pins;

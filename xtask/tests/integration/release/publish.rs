@@ -1,6 +1,7 @@
 //! Publishing, with a local Git repository for the provider and a script in place of `gh`.
 
 use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
@@ -18,6 +19,27 @@ case $2 in
   *) exit 1 ;;
 esac
 "#;
+
+const GUIDE: &str = "[a](../guides/a.md)\n[index](../index.md)\n\
+    [install](https://github.com/inferadb/deploy/blob/main/docs/deploy/install.md#c)\n";
+
+fn assert_pages_stay_at_their_version(remote: &Path) {
+    let tag = format!("v{VERSION}");
+    assert_eq!(
+        git(remote, &["ls-tree", "-r", "--name-only", &tag]),
+        "LICENSE\ndocs/guides/a.md\ndocs/index.md\n"
+    );
+    let page = |path: &str| git(remote, &["show", &format!("{tag}:docs/{path}")]);
+    let docs = format!("https://registry.terraform.io/providers/example/inferadb/{VERSION}/docs");
+    assert_eq!(page("index.md"), format!("[a]({docs}/guides/a#b)\n"));
+    assert_eq!(
+        page("guides/a.md"),
+        format!(
+            "[a](../guides/a.md)\n[index]({docs})\n\
+             [install](https://github.com/inferadb/deploy/blob/{tag}/docs/deploy/install.md#c)\n"
+        )
+    );
+}
 
 fn publish(fixture: &Fixture) -> Command {
     let mut command = xtask(
@@ -60,9 +82,11 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
         "gitconfig",
         format!("[url \"{}\"]\ninsteadOf = {url}\n", remote.display()),
     );
-    for file in ["versions.yaml", "LICENSE", "docs/index.md"] {
+    for file in ["versions.yaml", "LICENSE", "docs/deploy/install.md"] {
         fixture.write(&format!("clone/{file}"), file);
     }
+    fixture.write("clone/docs/index.md", "[a](guides/a.md#b)\n");
+    fixture.write("clone/docs/guides/a.md", GUIDE);
     git(&clone, &["init", "--quiet", "--bare", "../remote.git"]);
     git(&clone, &["init", "--quiet"]);
     git(&clone, &["add", "."]);
@@ -103,13 +127,7 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
     succeeds(publish(&fixture).env("TZ", "Asia/Tokyo"));
     succeeds(&mut publish(&fixture));
 
-    assert_eq!(
-        git(
-            &remote,
-            &["ls-tree", "-r", "--name-only", &format!("v{VERSION}")]
-        ),
-        "LICENSE\ndocs/index.md\n"
-    );
+    assert_pages_stay_at_their_version(&remote);
     let provider = names(&fixture.path("release/provider"));
     let plugin = names(&fixture.path("release/plugin"));
     let all = [provider.clone(), plugin, vec!["sbom.json".to_owned()]].concat();
