@@ -1,4 +1,4 @@
-//! `cargo xtask release`: the steps of a release (docs/releasing.md).
+//! `cargo xtask release`: the steps of a release (docs/develop/publishing.md).
 
 mod archive;
 mod artifact;
@@ -9,6 +9,7 @@ mod names;
 mod package;
 mod platform;
 mod publish;
+mod registry_pages;
 
 use anyhow::Result;
 use xshell::Shell;

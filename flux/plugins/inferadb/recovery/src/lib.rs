@@ -1,8 +1,9 @@
 //! Decides what `failover`, `failback`, `restore` and `drill` do. It has no I/O and no clock.
 //!
 //! A [`Run`] turns an [`Observation`] of all regions into a [`Plan`], or into a [`Refusal`] with
-//! [`Advice`]. The executor takes the first step, and observes again. Start with `docs/fencing.md`,
-//! which defines the terms, and then read `rules`. The model checker in `model` checks those rules.
+//! [`Advice`]. The executor takes the first step, and observes again. Start with
+//! `docs/operate/fencing.md`, which defines the terms, and then read `rules`. The model checker in
+//! `model` checks those rules.
 
 mod database;
 mod loss;
