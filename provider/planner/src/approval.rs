@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::observation::{MachineId, Observation};
+use crate::identity::MachineId;
+use crate::observation::Observation;
 use crate::outline::Outline;
 use crate::plan::Plan;
 use crate::step::Step;

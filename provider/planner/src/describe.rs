@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::observation::{ConfigChange, Group, Observation, Task, Trust};
+use crate::identity::Trust;
+use crate::observation::{ConfigChange, Group, Observation, Task};
 use crate::outline::Outline;
 use crate::plan::{Plan, PlannedStep};
 use crate::spec::{NodeName, Spec};

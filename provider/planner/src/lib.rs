@@ -9,6 +9,7 @@
 
 mod approval;
 mod describe;
+mod identity;
 mod impact;
 mod observation;
 mod outline;
@@ -27,9 +28,9 @@ mod workloads;
 pub use semver::Version;
 
 pub use self::approval::Approval;
+pub use self::identity::{MachineId, Trust};
 pub use self::observation::{
-    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Phase,
-    Power, Task, Trust,
+    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, Observation, Phase, Power, Task,
 };
 pub use self::outline::Outline;
 pub use self::plan::{Plan, PlannedStep, plan};

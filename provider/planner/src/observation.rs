@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
+use crate::identity::{MachineId, Trust};
 use crate::spec::NodeName;
 use crate::workloads::Workloads;
 
@@ -82,10 +83,6 @@ pub enum Phase {
     #[default]
     Running,
 }
-
-/// The cloud's ID of a machine.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct MachineId(pub String);
 
 /// A machine. If it does not respond, its versions and settings are the last known ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -200,20 +197,6 @@ pub enum ConfigChange {
     Reboot,
     /// Its config is unknown, so it may take a reboot.
     Unknown,
-}
-
-/// The CAs of a node, in the order of a rotation. Outside a rotation, all nodes have
-/// [`Trust::New`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Trust {
-    /// It does not accept the new CAs.
-    Old,
-    /// It uses the old CAs, and also accepts the new ones.
-    OldAndNew,
-    /// It uses the new CAs, and also accepts the old ones.
-    NewAndOld,
-    /// It knows only the new CAs.
-    New,
 }
 
 /// The issuers of service-account tokens, in the order of a change.
@@ -361,13 +344,5 @@ impl Observation {
     /// Returns whether most members of etcd are healthy.
     pub fn has_quorum(&self) -> bool {
         self.healthy_voters() > self.voters() / 2
-    }
-}
-
-impl Trust {
-    /// Returns whether the new CAs issue certificates. A machine with such user data needs no other
-    /// replacement.
-    pub fn has_new_keys(self) -> bool {
-        self >= Self::NewAndOld
     }
 }

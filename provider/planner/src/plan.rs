@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::observation::{
-    Component, Disk, Issuer, Machine, Observation, Phase, Power, Task, Trust,
-};
+use crate::identity::Trust;
+use crate::observation::{Component, Disk, Issuer, Machine, Observation, Phase, Power, Task};
 use crate::refusal::Refusal;
 use crate::spec::{PoolName, Spec};
 use crate::step::{Action, Step};

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, HashSet};
 
 use semver::Version;
 
+use crate::identity::MachineId;
 use crate::observation::{
-    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Power,
+    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, Observation, Power,
 };
 use crate::spec::Spec;
 use crate::step::{Action, NewNode, Step, Target};

@@ -5,7 +5,8 @@
 //! clients to accept whenever its own CAs change (`controllers/secrets/api.go`), so the control
 //! plane always changes first.
 
-use crate::observation::{Machine, Observation, Trust};
+use crate::identity::Trust;
+use crate::observation::{Machine, Observation};
 use crate::spec::NodeName;
 
 /// How far a rotation has come.

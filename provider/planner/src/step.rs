@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use semver::Version;
 
-use crate::observation::{Component, ConfigChange, Issuer, Machine, MachineId, Task, Trust};
+use crate::identity::{MachineId, Trust};
+use crate::observation::{Component, ConfigChange, Issuer, Machine, Task};
 use crate::spec::NodeName;
 
 /// A step. The next one begins when it is complete.

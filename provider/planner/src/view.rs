@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use semver::Version;
 
-use crate::observation::{
-    Component, ConfigChange, Etcd, Machine, Observation, Phase, Power, Task, Trust,
-};
+use crate::identity::Trust;
+use crate::observation::{Component, ConfigChange, Etcd, Machine, Observation, Phase, Power, Task};
 use crate::rotation::Rotation;
 use crate::spec::{NodeName, Pool, PoolName, Spec};
 use crate::step::Removal;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::observation::{MachineId, Trust};
+use crate::identity::{MachineId, Trust};
 use crate::spec::PoolName;
 
 /// The volumes and disruption budgets that steps have to respect.

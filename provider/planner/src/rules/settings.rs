@@ -3,7 +3,8 @@
 use std::ops::ControlFlow::Continue;
 
 use super::guards::Rule;
-use crate::observation::{ConfigChange, Disk, Issuer, Machine, Task, Trust};
+use crate::identity::Trust;
+use crate::observation::{ConfigChange, Disk, Issuer, Machine, Task};
 use crate::rotation::Rotation;
 use crate::step::Action;
 use crate::view::View;
