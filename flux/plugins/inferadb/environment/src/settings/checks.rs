@@ -8,8 +8,9 @@ use super::cloud::CiTool;
 use super::environment::Settings;
 use super::home::Home;
 use super::home_checks;
+use super::problem::{Checked, Problem, require};
 use super::profile::Profile;
-use super::region::{Failover, Region};
+use super::region::{Failover, Region, check_region_name};
 use super::schema::schema_at;
 use super::scope::unmet_scope;
 use super::workload::{PLATFORM_NAMESPACES, Redundancy};
@@ -19,31 +20,6 @@ const MAX_NAME: usize = 19;
 /// The provider shortens longer IDs with a hash, which Flux cannot compute.
 const MAX_CLUSTER_ID_ON_GCP: usize = 32;
 const DATABASE_TAINT: &str = "dedicated=database:NoSchedule";
-
-/// What is wrong with a key, and the next step.
-pub(super) struct Problem {
-    pub(super) path: Vec<String>,
-    pub(super) message: String,
-}
-
-impl Problem {
-    pub(super) fn new(path: &[&str], message: impl Into<String>) -> Self {
-        Self {
-            path: path.iter().map(|key| (*key).to_owned()).collect(),
-            message: message.into(),
-        }
-    }
-}
-
-pub(super) type Checked = Result<(), Problem>;
-
-pub(super) fn require(condition: bool, path: &[&str], message: impl Into<String>) -> Checked {
-    if condition {
-        Ok(())
-    } else {
-        Err(Problem::new(path, message))
-    }
-}
 
 /// Checks the name of an environment, which becomes part of paths and of names in the cloud.
 pub(crate) fn check_name(name: &str) -> Result<(), String> {
@@ -60,20 +36,6 @@ pub(crate) fn check_name(name: &str) -> Result<(), String> {
         "`{name}` is not a valid name for an environment. Use up to {MAX_NAME} lowercase letters, \
          digits and hyphens, and start with a letter."
     ))
-}
-
-/// Checks that a cloud has a region.
-pub(crate) fn check_region_name(cloud: ProviderType, name: &str) -> Result<(), String> {
-    let regions = cloud.descriptor().regions;
-    if regions.contains(&name) {
-        return Ok(());
-    }
-    let distance = |other: &str| strsim::damerau_levenshtein(name, other);
-    let advice = match regions.iter().min_by_key(|other| distance(other)) {
-        Some(similar) if distance(similar) <= 2 => format!("Did you mean `{similar}`?"),
-        _ => format!("Use one of: {}.", regions.join(", ")),
-    };
-    Err(format!("`{name}` is not a region of `{cloud}`. {advice}"))
 }
 
 pub(crate) fn overlap(one: Ipv4Net, other: Ipv4Net) -> bool {

@@ -2,10 +2,10 @@
 
 use clouds::gcp::dual_region;
 
-use super::checks::{Checked, Problem, check_region_name, require};
 use super::environment::Settings;
 use super::home::Home;
-use super::region::Region;
+use super::problem::{Checked, Problem, require};
+use super::region::{Region, check_region_name};
 
 pub(super) fn check(settings: &Settings) -> Checked {
     match settings.home() {

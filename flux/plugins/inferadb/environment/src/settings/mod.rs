@@ -13,6 +13,7 @@ mod nodes;
 mod oidc;
 mod options;
 mod parse;
+mod problem;
 mod profile;
 mod region;
 mod release;
@@ -34,6 +35,6 @@ pub use release::{PinnedRelease, Release};
 pub use schema::schema;
 pub use workload::{Apps, Database, ImageTags, Redundancy, ReplicaRange, Replicas};
 
-pub(crate) use checks::{check_name, check_region_name, missing_keys, overlap};
+pub(crate) use checks::{check_name, missing_keys, overlap};
 pub(crate) use parse::{check_value, parse};
-pub(crate) use region::dns_address;
+pub(crate) use region::{check_region_name, dns_address};

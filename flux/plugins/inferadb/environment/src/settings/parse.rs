@@ -7,9 +7,10 @@ use jsonschema::error::ValidationErrorKind;
 use serde::Deserialize as _;
 use serde_json::Value as Json;
 
-use super::checks::{self, Problem};
+use super::checks;
 use super::environment::Settings;
 use super::formats;
+use super::problem::Problem;
 use super::schema::{schema, schema_at};
 use super::scope::unmet_scope;
 use crate::error::{EnvironmentError, Result};

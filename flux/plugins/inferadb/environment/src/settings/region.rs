@@ -186,3 +186,17 @@ pub(super) fn in_order<'de, D: Deserializer<'de>>(
         .map(named)
         .collect()
 }
+
+/// Checks that a cloud has a region.
+pub(crate) fn check_region_name(cloud: ProviderType, name: &str) -> Result<(), String> {
+    let regions = cloud.descriptor().regions;
+    if regions.contains(&name) {
+        return Ok(());
+    }
+    let distance = |other: &str| strsim::damerau_levenshtein(name, other);
+    let advice = match regions.iter().min_by_key(|other| distance(other)) {
+        Some(similar) if distance(similar) <= 2 => format!("Did you mean `{similar}`?"),
+        _ => format!("Use one of: {}.", regions.join(", ")),
+    };
+    Err(format!("`{name}` is not a region of `{cloud}`. {advice}"))
+}
