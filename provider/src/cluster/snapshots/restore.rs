@@ -8,19 +8,15 @@ use talos::secrets::{ClusterDetails, SecretsBundle};
 use talos::snapshot::SnapshotFormat;
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
-use zeroize::Zeroizing;
 
 use super::name::SnapshotVersions;
-use super::store::SECRETS;
+use super::store::{SECRETS, read_secrets};
 use crate::cloud_blocks::{Setting, Settings};
 use crate::cluster::access::machines::BOOTSTRAP_TAG;
 use crate::cluster::model::{ClusterModel, RestoreFrom};
 use crate::cluster::spec::snapshots::location;
 use crate::provider_data::ProviderData;
 use crate::{cidr, diagnostics};
-
-/// Maximum size of the secrets.
-const MAX_SECRETS: u64 = 1 << 20;
 
 /// A snapshot to create a cluster from.
 pub(crate) struct Restore {
@@ -92,7 +88,7 @@ impl Restore {
             .download(key)
             .await
             .map_err(|error| failed("key", &error))?;
-        let file = read(&*bucket, &secrets_key)
+        let file = read_secrets(&*bucket, &secrets_key)
             .await
             .and_then(|file| clouds::encryption::decrypt(&file, &format!("`{secrets_key}`")))
             .map_err(|error| failed("secrets_key", &error))?;
@@ -122,24 +118,6 @@ fn secrets_key(settings: &RestoreFrom, key: &str) -> Option<String> {
         )),
         value => value.as_str().map(str::to_owned),
     }
-}
-
-pub(super) async fn read(
-    bucket: &dyn Bucket,
-    key: &str,
-) -> Result<Zeroizing<Vec<u8>>, clouds::Error> {
-    let mut download = bucket.download(key).await?;
-    let size = download.size().min(MAX_SECRETS);
-    let mut content = Zeroizing::new(Vec::with_capacity(
-        usize::try_from(size).unwrap_or_default(),
-    ));
-    while let Some(part) = download.next().await? {
-        if (content.len() + part.len()) as u64 > size {
-            break;
-        }
-        content.extend_from_slice(&part);
-    }
-    Ok(content)
 }
 
 /// Returns the config contract of a new cluster. A restored one keeps that of the old cluster,

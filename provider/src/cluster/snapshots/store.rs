@@ -13,6 +13,7 @@ use talos::secrets::SecretsBundle;
 use talos::snapshot::{SnapshotCheck, SnapshotFormat};
 use tf_provider::{Diagnostic, path};
 use time::OffsetDateTime;
+use zeroize::Zeroizing;
 
 use super::name::{EXTENSION, SnapshotVersions};
 use crate::cluster::access::keyring::Keyring;
@@ -24,6 +25,8 @@ use crate::provider_data::ProviderData;
 
 /// Name of the object with the secrets, in the folder of the snapshots.
 pub(crate) const SECRETS: &str = "secrets.yaml";
+/// Maximum size of the secrets.
+const MAX_SECRETS: u64 = 1 << 20;
 
 /// Takes a snapshot of the cluster, which runs these versions.
 pub(crate) async fn take_snapshot(
@@ -134,7 +137,7 @@ pub(crate) async fn store_secrets(
         // With another key, all earlier snapshots would lose their secrets.
         let existing = bucket.list(&key).await.map_err(failed)?;
         if existing.iter().any(|object| object.key == key) {
-            let stored = super::restore::read(&*bucket, &key).await.map_err(failed)?;
+            let stored = read_secrets(&*bucket, &key).await.map_err(failed)?;
             clouds::encryption::decrypt(&stored, &format!("`{key}`")).map_err(failed)?;
         }
         let encrypted = EncryptionKey::required().and_then(|key| key.encrypt(file.as_bytes()));
@@ -260,6 +263,24 @@ fn check_key_region(
         "A bucket needs a key in its own region. Set `aws.kms_key_arn` to one in `{region}`."
     ))
     .at(path!("etcd_snapshots")))
+}
+
+pub(super) async fn read_secrets(
+    bucket: &dyn Bucket,
+    key: &str,
+) -> Result<Zeroizing<Vec<u8>>, clouds::Error> {
+    let mut download = bucket.download(key).await?;
+    let size = download.size().min(MAX_SECRETS);
+    let mut content = Zeroizing::new(Vec::with_capacity(
+        usize::try_from(size).unwrap_or_default(),
+    ));
+    while let Some(part) = download.next().await? {
+        if (content.len() + part.len()) as u64 > size {
+            break;
+        }
+        content.extend_from_slice(&part);
+    }
+    Ok(content)
 }
 
 #[cfg(test)]
