@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
 
+use crate::apps::list;
 use crate::tree::{
     BuiltObject, built_objects, clusters, files, is_full_size, region_of, setting, yaml,
 };
@@ -16,12 +17,8 @@ fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a
         .collect()
 }
 
-fn items(list: &Json) -> impl Iterator<Item = &Json> {
-    list.as_array().into_iter().flatten()
-}
-
-fn named<'a>(list: &'a Json, name: &str) -> Option<&'a Json> {
-    items(list).find(|item| item["name"] == name)
+fn named<'a>(items: &'a Json, name: &str) -> Option<&'a Json> {
+    list(items).find(|item| item["name"] == name)
 }
 
 fn selects(budget: &Json, labels: &Json) -> bool {
@@ -81,7 +78,7 @@ fn processes_stay_on_their_nodes() {
         );
         let spread =
             &spec["processes"]["general"]["podTemplate"]["spec"]["topologySpreadConstraints"];
-        let hosts = items(spread)
+        let hosts = list(spread)
             .find(|one| one["topologyKey"] == "kubernetes.io/hostname")
             .unwrap();
         assert_eq!(
@@ -100,7 +97,7 @@ fn three_data_halls_come_from_the_zones_of_the_nodes() {
         let general = &spec["processes"]["general"];
         let pod = &general["podTemplate"]["spec"];
         let parts = [
-            items(&general["customParameters"])
+            list(&general["customParameters"])
                 .any(|value| value == "locality_data_hall=$NODE_LABEL_TOPOLOGY_KUBERNETES_IO_ZONE"),
             named(&pod["containers"][0]["env"], "ENABLE_NODE_WATCH").is_some(),
             of_kind(objects, cluster, "ClusterRoleBinding")
@@ -196,8 +193,8 @@ fn clients_have_the_gate_and_the_library_of_the_servers() {
         for client in clients {
             let pod = &client["spec"]["template"]["spec"];
             assert!(
-                items(&pod["initContainers"])
-                    .any(|one| items(&one["args"]).any(|argument| argument == minor)),
+                list(&pod["initContainers"])
+                    .any(|one| list(&one["args"]).any(|argument| argument == minor)),
                 "{cluster}"
             );
             assert!(
@@ -221,7 +218,7 @@ fn clients_have_the_gate_and_the_library_of_the_servers() {
             .find(|route| route["metadata"]["name"] == "health-check")
             .unwrap()["spec"]["rules"][0];
         assert!(
-            items(&health["filters"])
+            list(&health["filters"])
                 .any(|filter| filter["responseHeaderModifier"]["set"] == header),
             "{cluster}"
         );

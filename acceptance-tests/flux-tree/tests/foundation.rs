@@ -7,11 +7,8 @@ use std::path::Path;
 
 use serde_json::Value as Json;
 
+use crate::apps::list;
 use crate::tree::{BuiltObject, built_objects, clusters, yaml};
-
-fn list(value: &Json) -> impl Iterator<Item = &Json> {
-    value.as_array().into_iter().flatten()
-}
 
 fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a BuiltObject> {
     objects

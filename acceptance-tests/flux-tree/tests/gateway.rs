@@ -2,6 +2,7 @@
 
 use serde_json::{Value as Json, json};
 
+use crate::apps::list;
 use crate::tree::{BuiltObject, built_objects, clusters, is_full_size, read, setting, yaml};
 
 fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a BuiltObject> {
@@ -18,10 +19,6 @@ fn spec<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str, name: &str) -
     &found
         .unwrap_or_else(|| panic!("{cluster}: no {kind} {name}"))
         .object["spec"]
-}
-
-fn items(list: &Json) -> impl Iterator<Item = &Json> {
-    list.as_array().into_iter().flatten()
 }
 
 /// Returns what follows `NAME =` in the `main.tf` of a cluster's region.
@@ -62,9 +59,9 @@ fn listeners_have_the_node_ports_of_the_load_balancers() {
         );
         let allowed = &spec(objects, cluster, "CiliumNetworkPolicy", "allow-clients")["ingress"][0]
             ["toPorts"][0]["ports"];
-        for listener in items(&spec(objects, cluster, "Gateway", "public")["listeners"]) {
+        for listener in list(&spec(objects, cluster, "Gateway", "public")["listeners"]) {
             let port = listener["port"].as_u64().unwrap();
-            let fixed = items(&service["patch"]["value"]["spec"]["ports"])
+            let fixed = list(&service["patch"]["value"]["spec"]["ports"])
                 .find(|fixed| fixed["port"] == port);
             let node_port = &fixed
                 .unwrap_or_else(|| panic!("{cluster}: port {port} has no fixed node port"))["nodePort"];
@@ -79,7 +76,7 @@ fn listeners_have_the_node_ports_of_the_load_balancers() {
             // Envoy Gateway adds this to privileged ports.
             let container_port = (port + 10_000).to_string();
             assert!(
-                items(allowed).any(|one| one["port"] == container_port),
+                list(allowed).any(|one| one["port"] == container_port),
                 "{cluster}: {container_port} is not allowed"
             );
         }
@@ -130,14 +127,14 @@ fn the_dns_health_check_reaches_the_engine() {
             .split('"')
             .next()
             .unwrap();
-        let mut listeners = items(&spec(objects, cluster, "Gateway", "public")["listeners"]);
+        let mut listeners = list(&spec(objects, cluster, "Gateway", "public")["listeners"]);
         let any_name = listeners
             .find(|listener| listener["port"] == 443 && listener["hostname"].is_null())
             .unwrap();
         let route = spec(objects, cluster, "HTTPRoute", "health-check");
         assert!(route["hostnames"].is_null(), "{cluster}");
         assert!(
-            items(&route["parentRefs"]).any(|parent| parent["sectionName"] == any_name["name"]),
+            list(&route["parentRefs"]).any(|parent| parent["sectionName"] == any_name["name"]),
             "{cluster}"
         );
         let rule = &route["rules"][0];
@@ -171,14 +168,14 @@ fn the_health_check_has_no_rate_limit_and_flux_does_not_wait_for_it() {
                 |target: &Json| target["kind"] != "Gateway" && target["name"] != "health-check";
             let by_name = spec["targetSelectors"].is_null() && spec["targetRef"].is_null();
             assert!(
-                by_name && items(&spec["targetRefs"]).all(is_other_route),
+                by_name && list(&spec["targetRefs"]).all(is_other_route),
                 "{cluster}: {}",
                 policy.name()
             );
         }
         let checks = &spec(objects, cluster, "Kustomization", "apps")["healthCheckExprs"];
         assert!(
-            items(checks).all(|check| check["kind"] != "HTTPRoute"),
+            list(checks).all(|check| check["kind"] != "HTTPRoute"),
             "{cluster}"
         );
     }
@@ -194,7 +191,7 @@ fn only_the_health_check_is_served_for_other_names() {
         .filter(|built| built.namespace() == "inferadb" && built.name() != "health-check")
     {
         let spec = &built.object["spec"];
-        for parent in items(&spec["parentRefs"]).chain(items(&spec["service"]["gatewayRefs"])) {
+        for parent in list(&spec["parentRefs"]).chain(list(&spec["service"]["gatewayRefs"])) {
             count += 1;
             assert_eq!(
                 parent["sectionName"],
@@ -241,7 +238,7 @@ fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
         if ["staging", "production"].contains(&setting(cluster, "ENVIRONMENT").as_str()) {
             expected.push(("apps", &canaries));
             expected.insert(1, ("database", &epoch));
-            let rules = items(&spec(objects, cluster, "HTTPRoute", "fdb-epoch")["rules"]);
+            let rules = list(&spec(objects, cluster, "HTTPRoute", "fdb-epoch")["rules"]);
             assert_eq!(
                 rules.map(|rule| &rule["matches"]).collect::<Vec<_>>(),
                 [&json!([{"method": "GET", "path": {"type": "Exact", "value": "/epoch"}}])],
@@ -259,7 +256,7 @@ fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
             [(policies[0].namespace(), "public")],
             "{cluster}: the policy must cover every Gateway"
         );
-        let exempt = items(&spec(objects, cluster, "HTTPRoute", "health-check")["rules"])
+        let exempt = list(&spec(objects, cluster, "HTTPRoute", "health-check")["rules"])
             .map(|rule| &rule["matches"]);
         assert_eq!(
             exempt.collect::<Vec<_>>(),

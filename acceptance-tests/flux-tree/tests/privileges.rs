@@ -6,6 +6,7 @@ use std::process::Command;
 use serde_json::Value as Json;
 use test_support::{charts, program};
 
+use crate::apps::list;
 use crate::foundation::chart;
 use crate::objects::pod_template;
 use crate::tree::{BuiltObject, built_objects};
@@ -49,13 +50,9 @@ const UNRENDERED: &[(&str, &str)] = &[
     ("trivy-operator", ""),
 ];
 
-fn items(list: &Json) -> impl Iterator<Item = &Json> {
-    list.as_array().into_iter().flatten()
-}
-
 fn is_on_control_plane(pod: &Json) -> bool {
     pod["nodeSelector"][CONTROL_PLANE] == ""
-        && items(&pod["tolerations"]).any(|toleration| toleration["key"] == CONTROL_PLANE)
+        && list(&pod["tolerations"]).any(|toleration| toleration["key"] == CONTROL_PLANE)
 }
 
 fn objects() -> impl Iterator<Item = &'static BuiltObject> {
@@ -91,8 +88,9 @@ fn render(release: &BuiltObject) -> Vec<Json> {
 }
 
 fn escalates(rule: &Json) -> bool {
-    let has = |list: &str, value: &str| items(&rule[list]).any(|item| item == value || item == "*");
-    let is_built_in = items(&rule["apiGroups"]).any(|group| {
+    let has =
+        |field: &str, value: &str| list(&rule[field]).any(|item| item == value || item == "*");
+    let is_built_in = list(&rule["apiGroups"]).any(|group| {
         let group = group.as_str().unwrap();
         !group.contains('.') || group.ends_with(".k8s.io")
     });
@@ -105,10 +103,10 @@ fn escalates(rule: &Json) -> bool {
 /// Returns the names of the service accounts that have one of [`ESCALATIONS`].
 fn privileged_accounts(objects: &[Json]) -> BTreeSet<&str> {
     let of_kind = |kind| objects.iter().filter(move |object| object["kind"] == kind);
-    let has_escalation = |role: &Json| items(&role["rules"]).any(escalates);
+    let has_escalation = |role: &Json| list(&role["rules"]).any(escalates);
     let is_privileged = |role: &Json| {
         let aggregates = |part: &Json| {
-            items(&role["aggregationRule"]["clusterRoleSelectors"]).any(|selector| {
+            list(&role["aggregationRule"]["clusterRoleSelectors"]).any(|selector| {
                 let mut labels = selector["matchLabels"].as_object().unwrap().iter();
                 labels.all(|(key, value)| part["metadata"]["labels"][key] == *value)
             })
@@ -121,7 +119,7 @@ fn privileged_accounts(objects: &[Json]) -> BTreeSet<&str> {
     roles.extend(["cluster-admin", "admin", "edit"].map(Json::from));
     of_kind("ClusterRoleBinding")
         .filter(|binding| roles.contains(&binding["roleRef"]["name"]))
-        .flat_map(|binding| items(&binding["subjects"]))
+        .flat_map(|binding| list(&binding["subjects"]))
         .filter(|subject| subject["kind"] == "ServiceAccount")
         .map(|subject| subject["name"].as_str().unwrap())
         .collect()
@@ -165,7 +163,7 @@ fn pods_that_can_become_admins_run_on_the_control_plane() {
     }
 
     let flux = objects().find(|built| built.kind() == "FluxInstance");
-    let mut patches = items(&flux.unwrap().object["spec"]["kustomize"]["patches"]);
+    let mut patches = list(&flux.unwrap().object["spec"]["kustomize"]["patches"]);
     let of_all =
         patches.find(|patch| patch["target"] == serde_json::json!({ "kind": "Deployment" }));
     let patch: Json = serde_saphyr::from_str(of_all.unwrap()["patch"].as_str().unwrap()).unwrap();
