@@ -4,15 +4,11 @@
 use inferadb_environment::{Home, Region};
 use inferadb_terminal::error::Result;
 use serde_json::json;
-use time::{Duration, OffsetDateTime};
 
 use super::Deployment;
 use crate::progress::Step;
 use crate::provider::{NewKey, Project};
 use crate::secret_store::{Properties, SecretStore};
-
-/// Pods use a replaced key until external-secrets has brought them the new one.
-const DELIVERY_TIME: Duration = Duration::HOUR;
 
 impl Deployment {
     /// Gives each region a key, if the home is Google Cloud. The account's root must be applied.
@@ -64,9 +60,8 @@ async fn apply(project: &Project, store: &SecretStore, region: &Region) -> Resul
 }
 
 async fn is_delivered(store: &SecretStore, key: &str) -> Result<bool> {
-    let since = OffsetDateTime::now_utc() - DELIVERY_TIME;
     let mut stored = store.list().await?.into_iter();
-    Ok(stored.any(|it| it.key == key && it.changed.is_some_and(|changed| changed < since)))
+    Ok(stored.any(|it| it.key == key && it.is_delivered()))
 }
 
 /// `credentials` is the file that FoundationDB reads.

@@ -13,6 +13,9 @@ pub type Properties = BTreeMap<String, Secret>;
 /// Identifies one value of a key.
 pub struct VersionId(pub(super) String);
 
+/// Pods use a replaced value until Flux and external-secrets have brought them the new one.
+const DELIVERY_TIME: time::Duration = time::Duration::HOUR;
+
 /// A key of the store, without its value.
 #[derive(Clone, Debug)]
 pub struct StoredKey {
@@ -20,6 +23,14 @@ pub struct StoredKey {
     pub key: String,
     /// When it last changed.
     pub changed: Option<OffsetDateTime>,
+}
+
+impl StoredKey {
+    /// Whether pods have the current value, so that the credentials that it replaced can be revoked.
+    pub(crate) fn is_delivered(&self) -> bool {
+        let since = OffsetDateTime::now_utc() - DELIVERY_TIME;
+        self.changed.is_some_and(|changed| changed < since)
+    }
 }
 
 /// Returns the values in a form that can be serialized.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use clouds::BucketKey;
 use inferadb_terminal::error::{Error, Result};
-use time::{Duration, OffsetDateTime};
 
 use super::desired::{self, Bucket, Content, Key};
 use crate::deployment::Deployment;
@@ -13,9 +12,6 @@ use crate::output::count;
 use crate::progress::Step;
 use crate::provider::HomeRegion;
 use crate::secret_store::GitStore;
-
-/// Pods use a replaced key until Flux and external-secrets have brought them the new one.
-const DELIVERY_TIME: Duration = Duration::HOUR;
 
 /// What an apply changes in the home.
 #[derive(Default)]
@@ -77,9 +73,8 @@ impl HomePlan {
         }
         let store = GitStore::new(&deployment.fleet.root, deployment.name());
         let existing = team.keys().await?;
-        let since = OffsetDateTime::now_utc() - DELIVERY_TIME;
         let mut recent = store.list().await?;
-        recent.retain(|stored| stored.changed.is_none_or(|changed| changed > since));
+        recent.retain(|stored| !stored.is_delivered());
         for key in keys {
             let stored = store.note(&key.store_key).await?;
             let (used, unused): (Vec<&BucketKey>, Vec<&BucketKey>) = existing
