@@ -4,7 +4,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use inferadb_environment::Home;
+use inferadb_environment::{Home, Profile};
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 use tokio::time::Instant;
@@ -49,7 +49,7 @@ pub(crate) struct Rewrite {
 impl<'a> DnsRecord<'a> {
     /// Returns `None` if health checks move the record, or if there is no domain.
     pub(crate) fn of(cluster: &'a Cluster) -> Option<Self> {
-        let has_domain = cluster.setting("PROFILE") != Some("trial");
+        let has_domain = cluster.profile().is_none_or(Profile::is_full);
         Some(Self {
             cluster,
             home: cluster.home.filter(|it| it.rewrites_dns() && has_domain)?,
@@ -85,7 +85,8 @@ impl<'a> DnsRecord<'a> {
     /// Creates the record if it is missing. An existing one stays, because this checkout can be
     /// older than a failover.
     pub(crate) async fn create(&self, provider: &Provider) -> Result<()> {
-        if self.target(provider).await? == Target::Missing
+        let values = self.cloud(provider).record(self.zone, self.name).await?;
+        if values.is_empty()
             && let Some(address) = self.address(provider).await?
         {
             self.set(provider, Some(address)).await?;

@@ -7,9 +7,9 @@ mod role;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use clap::Args;
+use clap::{Args, ValueEnum as _};
 use clouds::ProviderType;
-use inferadb_environment::{Environment, Home};
+use inferadb_environment::{Environment, Home, Profile};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 
@@ -300,9 +300,14 @@ impl Cluster {
         self.role == Role::Standby
     }
 
+    /// Returns `None` if the setting is missing or unknown.
+    pub(crate) fn profile(&self) -> Option<Profile> {
+        Profile::from_str(self.setting("PROFILE")?, false).ok()
+    }
+
     /// Whether faults need a special approval. An unknown profile must not lift that.
     pub fn is_production(&self) -> bool {
-        !matches!(self.setting("PROFILE"), Some("dev" | "trial" | "staging"))
+        matches!(self.profile(), None | Some(Profile::Production))
     }
 
     /// Whether it runs InferaDB and its database, and not only the user's own apps.
