@@ -151,6 +151,11 @@ impl ConfigInput {
             secrets,
         }
     }
+
+    /// Returns the cloud controller manager, if the cluster has `cloud_integration`.
+    pub(crate) fn controller(&self) -> Option<&Controller> {
+        self.controller.as_ref()
+    }
 }
 
 impl<'a> ConfigGenerator<'a> {
@@ -181,9 +186,9 @@ impl<'a> ConfigGenerator<'a> {
         self.input.contract()
     }
 
-    /// Returns the cloud controller manager, if the cluster has `cloud_integration`.
+    /// See [`ConfigInput::controller`].
     pub(crate) fn controller(&self) -> Option<&Controller> {
-        self.input.controller.as_ref()
+        self.input.controller()
     }
 
     /// Returns the issuer of service-account tokens, if the cluster has `cloud_integration`.

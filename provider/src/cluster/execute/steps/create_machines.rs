@@ -187,15 +187,16 @@ async fn create_machine(
             installation.schematic.custom(),
         );
     }
+    {
+        let mut journal = run.journal();
+        journal.set_booting(&machine);
+        journal.configs.insert(machine.id.clone(), config);
+        let created = (machine.clone(), Instant::now());
+        journal.created.insert(machine.id.clone(), created);
+    }
     if machine.role == MachineRole::ControlPlane {
         node_names::reserve(cx, &machine).await;
     }
-    let mut journal = run.journal();
-    journal.set_booting(&machine);
-    journal.configs.insert(machine.id.clone(), config);
-    journal
-        .created
-        .insert(machine.id.clone(), (machine, Instant::now()));
     Ok(())
 }
 

@@ -37,7 +37,7 @@ pub(super) async fn while_rejoining(
 /// A failure is only a warning, because the node may be needed to repair the control plane.
 pub(super) async fn reserve(cx: &Context<'_>, new: &Machine) {
     // Only the cloud controller needs nodes to be named after their machines.
-    if cx.configs().controller().is_none() {
+    if cx.run.spec.input.controller().is_none() {
         return;
     }
     let nodes = cx.observed.nodes();

@@ -210,7 +210,7 @@ async fn wait_until_healthy(
         .await
         .map_err(|error| cx.wait_error(error))?;
     // The controller may not run yet if the cluster is just getting it.
-    if let Some(controller) = cx.configs().controller().filter(|_| {
+    if let Some(controller) = cx.run.spec.input.controller().filter(|_| {
         cx.run.is_creating() || !nodes.iter().any(|node| node.state.needs_initialization)
     }) {
         Box::pin(apply_token(cx.run, &cx.operation)).await?;
