@@ -74,6 +74,8 @@ pub struct Capabilities {
     pub root_disks: Support,
     /// Changes to the type of an existing root disk.
     pub disk_type_changes: Support,
+    /// Talos' encryption of the disk that it is installed on.
+    pub disk_encryption: Support,
     /// A cloud controller manager, volumes, and an issuer of service-account tokens.
     pub cloud_integration: Support,
     /// Enabling the integration on a running cluster.

@@ -36,6 +36,7 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
         spot_on_demand_base,
         spot_instance_types,
         disk_type_changes,
+        disk_encryption,
         late_integration,
         registry_credentials,
         rebuilds_machines: _,
@@ -105,6 +106,7 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
             "`disk_type`",
             disk_type_changes,
         ),
+        ("Encrypted disks", "`disk_encryption`", disk_encryption),
         (
             "Cloud controller manager, volumes",
             "`cloud_integration`",

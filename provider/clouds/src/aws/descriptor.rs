@@ -81,6 +81,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         extensions: Support::Supported,
         groups: Support::Supported,
         root_disks: Support::Supported,
+        disk_encryption: Support::Supported,
         cloud_integration: Support::Supported,
         zones: Support::Supported,
         spot_max_price: Support::Supported,

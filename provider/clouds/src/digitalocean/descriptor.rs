@@ -83,6 +83,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         extensions: Support::Supported,
         groups: NO_GROUPS,
         root_disks: NO_ROOT_DISKS,
+        disk_encryption: Support::Supported,
         cloud_integration: Support::Supported,
         zones: Support::Unsupported(
             "A region of DigitalOcean is one data center. To survive its loss, add a second \

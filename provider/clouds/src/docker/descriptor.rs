@@ -73,6 +73,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         extensions: Support::Unsupported("Talos in containers has no system extensions."),
         groups: NO_GROUPS,
         root_disks: NO_ROOT_DISKS,
+        disk_encryption: Support::Unsupported("Containers have no disks of their own."),
         cloud_integration: Support::Unsupported(
             "A Docker engine has no cloud controller manager and no IAM roles.",
         ),

@@ -80,6 +80,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "A zonal managed instance group has one machine type. Add a pool for each type.",
         ),
         root_disks: Support::Supported,
+        disk_encryption: Support::Supported,
         disk_type_changes: Support::Unsupported("Google cannot change the type of a disk."),
         cloud_integration: Support::Supported,
         late_integration: Support::Unsupported(

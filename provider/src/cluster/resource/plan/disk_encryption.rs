@@ -1,6 +1,6 @@
 //! Checks of Talos' disk encryption (docs/architecture-decisions/0170).
 
-use clouds::{ProviderType, Support};
+use clouds::ProviderType;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use crate::capabilities;
@@ -16,14 +16,12 @@ fn is_enabled(model: &ClusterModel) -> bool {
 
 /// Refuses the attribute where Talos is not installed on a disk. It would ignore it.
 pub(super) fn check_support(config: &ClusterModel, cloud: ProviderType, errors: &mut Diagnostics) {
-    if cloud.descriptor().talos_installer.is_none() {
-        capabilities::check(
-            cloud,
-            Support::Unsupported("Containers have no disks of their own."),
-            [(is_enabled(config), path!("disk_encryption"))],
-            errors,
-        );
-    }
+    capabilities::check(
+        cloud,
+        cloud.descriptor().capabilities.disk_encryption,
+        [(is_enabled(config), path!("disk_encryption"))],
+        errors,
+    );
 }
 
 /// Refuses an attribute or a patch with which existing nodes would not boot again.
