@@ -1,10 +1,8 @@
 //! The provider's functions: what modules would otherwise copy from it.
 
-use clouds::ProviderType;
 use talos::version::TalosVersion;
 use tf_provider::{Arguments, Diagnostic, Function, Object, Value, path};
 
-use crate::cloud_blocks::GcpCluster;
 use crate::ids::{MemberId, RegionId};
 
 /// Splits the ID of a region, cluster or backup store into its parts.
@@ -75,12 +73,12 @@ impl Function for GroupName {
         let MemberId { region, name } =
             MemberId::parse(&self.cluster_id).map_err(|error| invalid("cluster_id", &error))?;
         let cloud_region = &region.cloud_region;
-        if cloud_region.provider_type != ProviderType::Gcp {
+        let Some(group_name) = cloud_region.descriptor().group_name else {
             return Err(invalid(
                 "cluster_id",
                 &"Use the ID of a cluster on Google Cloud.",
             ));
-        }
+        };
         let prefix = format!("{}-", cloud_region.provider_region);
         let letter = match self.zone.as_deref().map(|zone| zone.strip_prefix(&prefix)) {
             None => "",
@@ -90,12 +88,7 @@ impl Function for GroupName {
                 return Err(invalid("zone", &advice));
             }
         };
-        Ok(GcpCluster::group_name(
-            &region.scope(),
-            &name,
-            &self.pool,
-            letter,
-        ))
+        Ok(group_name(&region.scope(), &name, &self.pool, letter))
     }
 }
 

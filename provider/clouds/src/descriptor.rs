@@ -3,13 +3,16 @@
 //! Each cloud's module has one [`Descriptor`]; [`ProviderType::descriptor`] returns it.
 
 use crate::capabilities::Capabilities;
-use crate::{CloudController, ProviderType};
+use crate::{CloudController, ProviderType, Scope};
 
 /// A name that means the same on every cloud, and the cloud's name for it: `nyc1` and `us-east-1`.
 pub type Alias = (&'static str, &'static str);
 
 /// Returns the location of a bucket in two regions, or why they cannot share one.
 pub type DualRegion = fn(first: &str, second: &str) -> Result<&'static str, String>;
+
+/// Returns the name of a pool's group in a zone. `zone` is only its letter.
+pub type GroupName = fn(scope: &Scope, cluster: &str, pool: &str, zone: &str) -> String;
 
 /// What is known about a cloud without connecting to it.
 #[derive(Debug)]
@@ -63,6 +66,8 @@ pub struct Descriptor {
     pub balancer_delay: std::time::Duration,
     /// ID suffix of the default role that groups use to launch machines, for clouds that have one.
     pub default_group_role: Option<&'static str>,
+    /// Names of groups, for clouds whose autoscaler finds them by name and not by tag.
+    pub group_name: Option<GroupName>,
     /// Archive storage class of buckets, for clouds that have one.
     pub archive: Option<ArchiveClass>,
     /// Installers of Talos, for clouds whose machines upgrade it in place.

@@ -62,7 +62,7 @@ pub use cluster_secrets::ClusterSecretsApi;
 pub use container_host::ContainerHostApi;
 pub use descriptor::{
     AccountIdFormat, Alias, ArchiveClass, ConfigPatchInput, Descriptor, DualRegion, FirewallLimits,
-    HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
+    GroupName, HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
 };
 pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
 pub use dns::{

@@ -1,7 +1,5 @@
 //! The block `gcp` of clusters.
 
-use clouds::Scope;
-use clouds::gcp::naming;
 use tf_provider::{Model, Value};
 
 use super::block::{Attribute, CloudBlock, Setting};
@@ -20,13 +18,6 @@ pub(crate) struct GcpCluster {
     /// A change applies to new nodes only, and replaces the nodes of spot and autoscaling pools.
     #[attr(optional, validate = kms_key)]
     disk_kms_key_name: Value<String>,
-}
-
-impl GcpCluster {
-    /// Returns the name of a pool's managed instance group in a zone.
-    pub(crate) fn group_name(scope: &Scope, cluster: &str, pool: &str, zone: &str) -> String {
-        naming::group(&naming::cluster_id(scope, cluster), pool, zone)
-    }
 }
 
 impl CloudBlock for GcpCluster {

@@ -143,6 +143,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     // Its DNS name and new targets take a few minutes (Network Load Balancer user guide).
     balancer_delay: Duration::from_mins(5),
     default_group_role: Some(DEFAULT_GROUP_ROLE),
+    group_name: None,
     archive: Some(ArchiveClass {
         name: "GLACIER_IR",
         minimum_days: 90,

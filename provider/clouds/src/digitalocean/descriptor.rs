@@ -131,6 +131,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     ],
     balancer_delay: Duration::ZERO,
     default_group_role: None,
+    group_name: None,
     archive: None,
     talos_installer: Some(TalosInstaller {
         platform: "digital-ocean",

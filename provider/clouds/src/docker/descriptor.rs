@@ -115,6 +115,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     reserved_cidrs: &[],
     balancer_delay: Duration::ZERO,
     default_group_role: None,
+    group_name: None,
     archive: None,
     talos_installer: None,
     cloud_controller: None,

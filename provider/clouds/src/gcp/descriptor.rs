@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::controller::CLOUD_CONTROLLER;
-use super::naming::CLUSTER_LABEL;
+use super::naming::{self, CLUSTER_LABEL};
 use crate::capabilities::{Capabilities, Support};
 use crate::cloud_region::ProviderType;
 use crate::descriptor::{
@@ -133,6 +133,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     // The configuration of a global load balancer spreads in several minutes (its setup guides).
     balancer_delay: Duration::from_mins(10),
     default_group_role: None,
+    group_name: Some(|scope, cluster, pool, zone| {
+        naming::group(&naming::cluster_id(scope, cluster), pool, zone)
+    }),
     archive: Some(ArchiveClass {
         name: ARCHIVE_CLASS,
         minimum_days: 90,
