@@ -93,6 +93,17 @@ impl Issuer {
         })
     }
 
+    /// Returns a kubeconfig that has only the address and the CA of the Kubernetes API.
+    pub(crate) fn kubeconfig_without_credentials(&self) -> Result<Zeroizing<String>, Diagnostics> {
+        let Self { cluster, secrets } = self;
+        let host = cluster.endpoint().ok_or_else(|| self.no_load_balancer())?;
+        Ok(credentials::kubeconfig_without_credentials(
+            secrets,
+            &cluster.id.name,
+            &host,
+        ))
+    }
+
     /// Issues a talosconfig. Without an API load balancer, it has the addresses of the
     /// control-plane nodes.
     pub(crate) fn talosconfig(

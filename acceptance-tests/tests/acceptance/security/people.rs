@@ -61,6 +61,9 @@ async fn credentials_name_the_caller_and_lose_their_rights_with_the_binding(kind
         shared.contains("oidc-login") && !shared.contains("client-key-data"),
         "{shared}"
     );
+    let options = [&options[..], &["--output=shared", "--json"]].concat();
+    let summary = kubeconfig(&world, &workspace, &options).await;
+    assert_eq!(summary.parse::<Json>().unwrap()["oidc"], true);
 
     // kubectl renews the certificate in a shell that may not have the project.
     if world.cluster_id().contains("/gcp/") {

@@ -79,7 +79,7 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
         "kubeconfig {id} --renew --ttl 1m --output .kube/config --json"
     ))
     .await;
-    let expected = json!({ "file": ".kube/config", "context": "admin@demo", "otherContexts": 2, "expires": null });
+    let expected = json!({ "file": ".kube/config", "context": "admin@demo", "otherContexts": 2, "expires": null, "oidc": false });
     assert_eq!(serde_json::from_str::<Json>(&summary).unwrap(), expected);
     // It expires after the first certificate of `--renew`.
     provider(format!("kubeconfig {id} --ttl 1m --output static")).await;

@@ -9,7 +9,6 @@ use clap::Args;
 use serde_json::{Value as Json, json};
 use talos::credentials::{ADMIN_ROLE, PROVIDER_USER, expiry};
 use tf_provider::{Diagnostic, Diagnostics};
-use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use zeroize::Zeroizing;
 
@@ -89,6 +88,24 @@ struct CommonArgs {
     json: bool,
 }
 
+/// How long a context works.
+enum Lifetime {
+    /// Until this time, in RFC 3339.
+    Until(String),
+    /// kubectl gets new certificates from this program.
+    Renewed,
+    /// kubectl logs in at the identity provider.
+    Oidc,
+}
+
+impl Lifetime {
+    /// Reads the end of the certificate in a kubeconfig or talosconfig.
+    fn of(config: &str) -> Result<Self, Diagnostic> {
+        let end = expiry(config).and_then(|end| end.format(&Rfc3339).ok());
+        end.map(Self::Until).ok_or_else(unreadable)
+    }
+}
+
 fn user(text: &str) -> Result<String, &'static str> {
     let is_reserved =
         text == PROVIDER_USER || text.starts_with("system:") || text.starts_with("talos:");
@@ -117,10 +134,27 @@ pub(super) async fn kubeconfig(
     } = args;
     let oidc = oidc_issuer_url.as_ref().zip(oidc_client_id.as_ref());
     let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
-    let credentials = issuer
-        .kubernetes(user.as_deref(), groups, common.ttl)
-        .await?;
-    let mut config = parse_issued(&credentials.kubeconfig)?;
+    let (mut config, lifetime) = if let Some((issuer_url, client_id)) = oidc {
+        let mut config = parse_issued(&issuer.kubeconfig_without_credentials()?)?;
+        set(
+            &mut config,
+            "/users/0/user",
+            oidc_login(issuer_url, client_id),
+        );
+        (config, Lifetime::Oidc)
+    } else {
+        let credentials = issuer
+            .kubernetes(user.as_deref(), groups, common.ttl)
+            .await?;
+        let mut config = parse_issued(&credentials.kubeconfig)?;
+        if *renew {
+            let renewal = renewal::start(&common.cluster_id, common.ttl, &credentials).await?;
+            set(&mut config, "/users/0/user", renewal);
+            (config, Lifetime::Renewed)
+        } else {
+            (config, Lifetime::of(&credentials.kubeconfig)?)
+        }
+    };
     // Each set of groups has its own context, so that a viewer's certificate does not replace an
     // admin's.
     let role = if oidc.is_some() {
@@ -139,20 +173,6 @@ pub(super) async fn kubeconfig(
     ] {
         set(&mut config, pointer, json!(context));
     }
-    let lifetime = if let Some((issuer_url, client_id)) = oidc {
-        set(
-            &mut config,
-            "/users/0/user",
-            oidc_login(issuer_url, client_id),
-        );
-        None
-    } else if *renew {
-        let renewal = renewal::start(&common.cluster_id, common.ttl, &credentials).await?;
-        set(&mut config, "/users/0/user", renewal);
-        None
-    } else {
-        expiry(&credentials.kubeconfig)
-    };
     deliver(common, Format::Kubeconfig, config, &context, lifetime).await
 }
 
@@ -187,14 +207,23 @@ pub(super) async fn talosconfig(
         format!("{}@{name}", roles.join("+"))
     };
     let config = json!({ "context": context, "contexts": { &context: parse_issued(&text)?["contexts"][name] } });
-    deliver(common, Format::Talosconfig, config, &context, expiry(&text)).await
+    deliver(
+        common,
+        Format::Talosconfig,
+        config,
+        &context,
+        Lifetime::of(&text)?,
+    )
+    .await
 }
 
 fn parse_issued(text: &str) -> Result<Json, Diagnostic> {
-    serde_saphyr::from_str(text).map_err(|_| {
-        Diagnostic::error("Cannot read the new credentials")
-            .detail("This is a bug in the provider. Please report it.")
-    })
+    serde_saphyr::from_str(text).map_err(|_| unreadable())
+}
+
+fn unreadable() -> Diagnostic {
+    Diagnostic::error("Cannot read the new credentials")
+        .detail("This is a bug in the provider. Please report it.")
 }
 
 fn set(config: &mut Json, pointer: &str, value: Json) {
@@ -203,29 +232,38 @@ fn set(config: &mut Json, pointer: &str, value: Json) {
     }
 }
 
-/// Merges the config into the file, if there is one. `expiry` is `None` for credentials that are
-/// renewed.
+/// Merges the config into the file, if there is one.
 async fn deliver(
     args: &CommonArgs,
     format: Format,
     config: Json,
     context: &str,
-    expiry: Option<OffsetDateTime>,
+    lifetime: Lifetime,
 ) -> Result<Zeroizing<String>, Diagnostics> {
     let Some(path) = &args.output else {
         return Ok(config_file::to_yaml(&config)?);
     };
     let file = path.clone();
     let others = off_runtime(move || config_file::merge(&file, format, &config)).await?;
-    let expiry = expiry.and_then(|expiry| expiry.format(&Rfc3339).ok());
     if args.json {
-        let summary = json!({ "file": path.to_string_lossy(), "context": context, "otherContexts": others, "expires": expiry });
+        let expires = match &lifetime {
+            Lifetime::Until(end) => Some(end),
+            Lifetime::Renewed | Lifetime::Oidc => None,
+        };
+        let summary = json!({
+            "file": path.to_string_lossy(),
+            "context": context,
+            "otherContexts": others,
+            "expires": expires,
+            "oidc": matches!(lifetime, Lifetime::Oidc),
+        });
         return Ok(Zeroizing::new(format!("{summary}\n")));
     }
-    let lifetime = expiry.map_or_else(
-        || "kubectl renews the credentials".to_owned(),
-        |at| format!("The credentials expire at {at}"),
-    );
+    let lifetime = match lifetime {
+        Lifetime::Until(end) => format!("The credentials expire at {end}"),
+        Lifetime::Renewed => "kubectl renews the credentials".to_owned(),
+        Lifetime::Oidc => "kubectl logs you in with its plugin `oidc-login`".to_owned(),
+    };
     let kept = if others == 0 {
         String::new()
     } else {

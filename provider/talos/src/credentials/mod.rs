@@ -129,6 +129,28 @@ pub fn kubeconfig(
     server: &str,
     client: &CertificateAndKey,
 ) -> Zeroizing<String> {
+    let credentials = value!({
+        "client-certificate-data": STANDARD.encode(&client.crt),
+        "client-key-data": STANDARD.encode(client.key.as_bytes()),
+    });
+    kubeconfig_with(bundle, cluster_name, server, credentials)
+}
+
+/// Like [`kubeconfig`], for a user who logs in without a certificate. The caller adds how.
+pub fn kubeconfig_without_credentials(
+    bundle: &SecretsBundle,
+    cluster_name: &str,
+    server: &str,
+) -> Zeroizing<String> {
+    kubeconfig_with(bundle, cluster_name, server, value!({}))
+}
+
+fn kubeconfig_with(
+    bundle: &SecretsBundle,
+    cluster_name: &str,
+    server: &str,
+    credentials: ConfigValue,
+) -> Zeroizing<String> {
     let user = format!("admin@{cluster_name}");
     let config: ConfigValue = value!({
         "apiVersion": "v1",
@@ -142,10 +164,7 @@ pub fn kubeconfig(
         })],
         "users": [value!({
             "name": user.as_str(),
-            "user": {
-                "client-certificate-data": STANDARD.encode(&client.crt),
-                "client-key-data": STANDARD.encode(client.key.as_bytes()),
-            },
+            "user": credentials,
         })],
         "contexts": [value!({
             "name": user.as_str(),

@@ -8,7 +8,7 @@ fn chooses_the_file_and_renews_only_for_admins() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);
     for command in ["kubeconfig", "talosconfig"] {
-        let summary = r#"{"file": "/config", "context": "admin@prod-nyc1", "otherContexts": 2, "expires": null}"#;
+        let summary = r#"{"file": "/config", "context": "admin@prod-nyc1", "otherContexts": 2, "expires": null, "oidc": false}"#;
         workspace.write(&format!("provider/prod-nyc1.{command}"), summary);
     }
     let [home, here] = ["home/", ""].map(|folder| workspace.path(folder).display().to_string());
@@ -71,6 +71,25 @@ fn chooses_the_file_and_renews_only_for_admins() {
         workspace.run("kubeconfig prod-nyc1 -o json").json()["context"],
         "admin@prod-nyc1"
     );
+}
+
+#[test]
+fn only_the_provider_says_that_a_context_uses_oidc() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
+    for (context, oidc, expected) in [
+        ("team", true, "its plugin `oidc-login`"),
+        ("oidc@prod-nyc1", false, "kubectl renews it"),
+    ] {
+        let summary = serde_json::json!({
+            "file": "/config", "context": context, "otherContexts": 0, "expires": null, "oidc": oidc,
+        });
+        workspace.write("provider/prod-nyc1.kubeconfig", &summary.to_string());
+        workspace
+            .run("kubeconfig prod-nyc1")
+            .exits(0)
+            .says(expected);
+    }
 }
 
 #[test]

@@ -100,8 +100,10 @@ struct Merged {
     file: String,
     context: String,
     other_contexts: usize,
-    /// `None` if kubectl renews the certificate.
+    /// `None` if kubectl renews the certificate, or needs none.
     expires: Option<String>,
+    /// Whether kubectl logs in at the identity provider.
+    oidc: bool,
 }
 
 impl Report for Merged {
@@ -113,9 +115,7 @@ impl Report for Merged {
         };
         let lifetime = match &self.expires {
             Some(time) => format!("It expires at {time}."),
-            None if self.context.starts_with("oidc@") => {
-                "kubectl logs you in with its plugin `oidc-login`.".to_owned()
-            }
+            None if self.oidc => "kubectl logs you in with its plugin `oidc-login`.".to_owned(),
             None => "kubectl renews it with your credentials for the cloud.".to_owned(),
         };
         format!(
@@ -126,6 +126,8 @@ impl Report for Merged {
 }
 
 pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
+    let fleet = Fleet::open(&args.common.repository)?;
+    let cluster = fleet.cluster(&args.common.cluster)?;
     let mut options: Vec<String> = args
         .groups
         .iter()
@@ -133,12 +135,13 @@ pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
         .chain(args.user.iter().map(|user| format!("--user={user}")))
         .collect();
     if args.oidc {
-        options.extend(oidc_options(&args.common)?);
+        options.extend(oidc_options(&fleet.root, &cluster.environment)?);
     } else if options.is_empty() && !args.is_static {
         options.push("--renew".to_owned());
     }
     run(
         &args.common,
+        cluster,
         "kubeconfig",
         &options,
         &kubeconfig_file(args.file.as_deref())?,
@@ -146,10 +149,8 @@ pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
     .await
 }
 
-fn oidc_options(args: &CommonArgs) -> Result<[String; 2]> {
-    let fleet = Fleet::open(&args.repository)?;
-    let name = &fleet.cluster(&args.cluster)?.environment;
-    let environment = Environment::open(&args.repository.root()?, name)?;
+fn oidc_options(root: &Path, name: &str) -> Result<[String; 2]> {
+    let environment = Environment::open(root, name)?;
     let oidc = environment.settings().oidc.as_ref().ok_or_else(|| {
         Error::new(format!("the environment `{name}` has no identity provider")).next(format!(
             "Set `oidc` in {}, and run `flux inferadb apply {name}`.",
@@ -163,6 +164,8 @@ fn oidc_options(args: &CommonArgs) -> Result<[String; 2]> {
 }
 
 pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
+    let fleet = Fleet::open(&args.common.repository)?;
+    let cluster = fleet.cluster(&args.common.cluster)?;
     let options: Vec<String> = args
         .roles
         .iter()
@@ -171,6 +174,7 @@ pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
     let chosen = inferadb_terminal::process::path_from_env("TALOSCONFIG");
     run(
         &args.common,
+        cluster,
         "talosconfig",
         &options,
         &or_in_home(args.file.clone().or(chosen), ".talos/config")?,
@@ -178,9 +182,13 @@ pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
     .await
 }
 
-async fn run(args: &CommonArgs, command: &str, options: &[String], file: &Path) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?;
-    let cluster = fleet.cluster(&args.cluster)?;
+async fn run(
+    args: &CommonArgs,
+    cluster: &Cluster,
+    command: &str,
+    options: &[String],
+    file: &Path,
+) -> Result<Status> {
     let program = Provider::locate()?
         .command_for(cluster, command)
         .args(options)
