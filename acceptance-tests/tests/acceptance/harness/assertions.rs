@@ -50,11 +50,19 @@ pub(crate) fn etcd_kept_its_quorum(world: &World) {
 
 /// Returns a short-lived `kubeconfig` or `talosconfig`, which the provider's program issues.
 pub(crate) async fn credentials(workspace: &Workspace, command: &str) -> String {
+    credentials_with(workspace, command, &[]).await
+}
+
+/// Like [`credentials`], with options for the command.
+pub(crate) async fn credentials_with(
+    workspace: &Workspace,
+    command: &str,
+    options: &[&str],
+) -> String {
     let cluster = cluster(workspace).await;
     let program = cli_config::provider().unwrap();
-    let run = workspace
-        .start_program(&program, &[command, cluster["id"].as_str().unwrap()])
-        .unwrap();
+    let arguments = [&[command, cluster["id"].as_str().unwrap()], options].concat();
+    let run = workspace.start_program(&program, &arguments).unwrap();
     run.finish(workspace.limit())
         .await
         .unwrap()

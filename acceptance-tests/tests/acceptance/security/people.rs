@@ -1,24 +1,16 @@
 //! Whose name a kubeconfig has, and what gives it its permissions.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
-use sandbox::cli_config;
+use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Plane;
 use serde_json::{Value as Json, json};
 use talos::credentials::PROVIDER_USER;
 
+use crate::harness::assertions::credentials_with;
 use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 const BINDING: &str = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/inferadb-admins";
-
-async fn kubeconfig(world: &World, workspace: &Workspace, options: &[&str]) -> String {
-    let id = world.cluster_id();
-    let arguments = [&["kubeconfig", id.as_str()], options].concat();
-    let run = workspace.start_program(&cli_config::provider().unwrap(), &arguments);
-    let outcome = run.unwrap().finish(workspace.limit()).await.unwrap();
-    outcome.succeeds().stdout
-}
 
 /// Returns the user of the last request to Kubernetes.
 fn last_user(world: &World) -> String {
@@ -34,7 +26,7 @@ async fn credentials_name_the_caller_and_lose_their_rights_with_the_binding(kind
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(last_user(&world), PROVIDER_USER);
 
-    let admin = kubeconfig(&world, &workspace, &[]).await;
+    let admin = credentials_with(&workspace, "kubeconfig", &[]).await;
     assert!(kubernetes::refusal(&admin).await.is_none());
     let name = last_user(&world);
     if world.cluster_id().contains("/aws/") {
@@ -48,7 +40,7 @@ async fn credentials_name_the_caller_and_lose_their_rights_with_the_binding(kind
     assert!(refusal.contains("forbidden"), "{refusal}");
 
     let options = ["--user=ada", "--group=system:masters"];
-    let break_glass = kubeconfig(&world, &workspace, &options).await;
+    let break_glass = credentials_with(&workspace, "kubeconfig", &options).await;
     assert!(kubernetes::refusal(&break_glass).await.is_none());
     assert_eq!(last_user(&world), "ada");
 
@@ -56,18 +48,18 @@ async fn credentials_name_the_caller_and_lose_their_rights_with_the_binding(kind
         "--oidc-issuer-url=https://example.com",
         "--oidc-client-id=a",
     ];
-    let shared = kubeconfig(&world, &workspace, &options).await;
+    let shared = credentials_with(&workspace, "kubeconfig", &options).await;
     assert!(
         shared.contains("oidc-login") && !shared.contains("client-key-data"),
         "{shared}"
     );
     let options = [&options[..], &["--output=shared", "--json"]].concat();
-    let summary = kubeconfig(&world, &workspace, &options).await;
+    let summary = credentials_with(&workspace, "kubeconfig", &options).await;
     assert_eq!(summary.parse::<Json>().unwrap()["oidc"], true);
 
     // kubectl renews the certificate in a shell that may not have the project.
     if world.cluster_id().contains("/gcp/") {
-        let renewing = kubeconfig(&world, &workspace, &["--renew"]).await;
+        let renewing = credentials_with(&workspace, "kubeconfig", &["--renew"]).await;
         let renewing: Json = serde_saphyr::from_str(&renewing).unwrap();
         let variables = &renewing["users"][0]["user"]["exec"]["env"];
         assert_eq!(variables[0]["name"], "GOOGLE_PROJECT");
