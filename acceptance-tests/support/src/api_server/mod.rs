@@ -1,6 +1,7 @@
 //! Starts a real Kubernetes API server with etcd, for tests. It has the settings of Talos, but no
 //! controllers and no nodes.
 
+mod kubectl;
 mod process;
 
 use std::fs;
@@ -11,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
+pub use self::kubectl::Kubectl;
 use self::process::Process;
 use crate::program;
 
@@ -113,6 +115,18 @@ impl ApiServer {
     /// Returns the certificate of the server, and that of the CA which has signed it, as PEM.
     pub fn certificates(&self) -> String {
         fs::read_to_string(self.folder().join("certificates/apiserver.crt")).unwrap()
+    }
+
+    /// Returns kubectl for this server. `credentials` are options, such as `--token=TOKEN`.
+    pub fn kubectl(&self, credentials: impl IntoIterator<Item = String>) -> Kubectl {
+        let folder = self.folder().display();
+        let mut options = vec![
+            format!("--server={}", self.url()),
+            format!("--certificate-authority={folder}/certificates/apiserver.crt"),
+            format!("--cache-dir={folder}/cache"),
+        ];
+        options.extend(credentials);
+        Kubectl { options }
     }
 
     /// Runs another program, which stops before the server.

@@ -2,24 +2,18 @@
 
 use std::fs;
 use std::io::Write as _;
-use std::process::{Command, Stdio};
 
 use serde_json::{Value as Json, json};
 use talos::credentials::{MASTERS_GROUP, kubernetes_certificate};
 use talos::secrets::SecretsBundle;
-use test_support::api_server::{ApiServer, wait_until};
-use test_support::{program, repository, schemas};
+use test_support::api_server::{ApiServer, Kubectl, wait_until};
+use test_support::{repository, schemas};
 
 use crate::tree::read_yaml;
 
 pub(super) struct Cluster {
     server: ApiServer,
     secrets: SecretsBundle,
-}
-
-/// kubectl with a user's credentials.
-pub(super) struct User {
-    options: Vec<String>,
 }
 
 impl Cluster {
@@ -88,11 +82,13 @@ impl Cluster {
             ("-f", policies.join("node-roles.yaml")),
             ("-f", policies.join("token-secrets.yaml")),
         ] {
-            let mut apply = master.kubectl("apply --server-side");
+            let mut arguments = "apply --server-side".to_owned();
             if path.starts_with(flux.join("database")) {
-                apply.arg("--namespace=inferadb");
+                arguments += " --namespace=inferadb";
             }
-            finish(apply.arg(option).arg(path), "").unwrap();
+            master
+                .run_on(&format!("{arguments} {option}"), &path)
+                .unwrap();
         }
         master
             .run("wait crd --all --for=condition=Established")
@@ -105,33 +101,24 @@ impl Cluster {
         master.send("replace", &view).unwrap();
     }
 
-    pub(super) fn master(&self) -> User {
+    pub(super) fn master(&self) -> Kubectl {
         self.user_with_certificate("test", MASTERS_GROUP)
     }
 
-    pub(super) fn user_with_certificate(&self, name: &str, group: &str) -> User {
+    pub(super) fn user_with_certificate(&self, name: &str, group: &str) -> Kubectl {
         let groups = [group.to_owned()];
         let pair =
             kubernetes_certificate(&self.secrets, name, &groups, time::Duration::HOUR).unwrap();
         let file = tempfile::NamedTempFile::new_in(self.server.folder()).unwrap();
         let (mut file, path) = file.keep().unwrap();
         write!(file, "{}{}", pair.crt, pair.key.as_str()).unwrap();
-        self.user(["certificate", "key"].map(|part| format!("--client-{part}={}", path.display())))
+        self.server.kubectl(
+            ["certificate", "key"].map(|part| format!("--client-{part}={}", path.display())),
+        )
     }
 
-    pub(super) fn user_with_token(&self, token: &str) -> User {
-        self.user([format!("--token={}", token.trim())])
-    }
-
-    fn user(&self, credentials: impl IntoIterator<Item = String>) -> User {
-        let folder = self.server.folder().display();
-        let mut options = vec![
-            format!("--server={}", self.server.url()),
-            format!("--certificate-authority={folder}/certificates/apiserver.crt"),
-            format!("--cache-dir={folder}/cache"),
-        ];
-        options.extend(credentials);
-        User { options }
+    pub(super) fn user_with_token(&self, token: &str) -> Kubectl {
+        self.server.kubectl([format!("--token={}", token.trim())])
     }
 
     /// Waits until the audit log has a request of this user.
@@ -142,55 +129,6 @@ impl Cluster {
             let found = events.find(|event| event["user"]["username"] == name);
             found.map(drop).ok_or_else(|| name.to_owned())
         });
-    }
-}
-
-impl User {
-    fn kubectl(&self, arguments: &str) -> Command {
-        let mut kubectl = Command::new(program("kubectl"));
-        kubectl
-            .env_clear()
-            .args(&self.options)
-            .args(arguments.split(' '));
-        kubectl
-    }
-
-    /// Returns the standard output, or the standard error if kubectl fails.
-    pub(super) fn run(&self, arguments: &str) -> Result<String, String> {
-        finish(&mut self.kubectl(arguments), "")
-    }
-
-    pub(super) fn json(&self, arguments: &str) -> Json {
-        self.run(&format!("{arguments} --output=json"))
-            .unwrap()
-            .parse()
-            .unwrap()
-    }
-
-    /// Runs a command, such as `create`, for an object.
-    pub(super) fn send(&self, arguments: &str, object: &Json) -> Result<String, String> {
-        finish(
-            self.kubectl(arguments).arg("--filename=-"),
-            &object.to_string(),
-        )
-    }
-}
-
-fn finish(command: &mut Command, input: &str) -> Result<String, String> {
-    let piped = command.stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut child = piped.stderr(Stdio::piped()).spawn().unwrap();
-    child
-        .stdin
-        .take()
-        .unwrap()
-        .write_all(input.as_bytes())
-        .unwrap();
-    let output = child.wait_with_output().unwrap();
-    let text = |bytes| String::from_utf8(bytes).unwrap();
-    if output.status.success() {
-        Ok(text(output.stdout))
-    } else {
-        Err(text(output.stderr))
     }
 }
 

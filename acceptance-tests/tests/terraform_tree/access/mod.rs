@@ -6,9 +6,9 @@ mod issuer;
 mod nodes;
 
 use serde_json::{Value as Json, json};
-use test_support::api_server::wait_until;
+use test_support::api_server::{Kubectl, wait_until};
 
-use self::cluster::{Cluster, User, assert_refused, wait_until_refused};
+use self::cluster::{Cluster, assert_refused, wait_until_refused};
 use self::issuer::{CLIENT_ID, Issuer};
 use crate::tree::TreeCopy;
 
@@ -143,7 +143,7 @@ fn database_admins_reach_no_keys(cluster: &Cluster) {
     wait_until_refused(|| exec("inferadb-control-1"), "only run commands in");
     assert_refused(&exec("fdb-status-1"), "does not have a host assigned");
 
-    let patch = |user: &User, spec: Json| {
+    let patch = |user: &Kubectl, spec: Json| {
         let patch = json!({ "spec": spec });
         user.run(&format!(
             "-n inferadb patch foundationdbcluster fdb --type=merge -p {patch}"
@@ -210,7 +210,7 @@ fn an_agent_of_cilium_changes_only_its_own_node(cluster: &Cluster) {
     };
     let in_pod = agent(" --bound-object-kind=Pod --bound-object-name=agent");
     let node = |name: &str| json!({ "apiVersion": "cilium.io/v2", "kind": "CiliumNode", "metadata": { "name": name }, "spec": {} });
-    let set_key = |user: &User, node: &str| {
+    let set_key = |user: &Kubectl, node: &str| {
         user.run(&format!(
             "annotate ciliumnode {node} --overwrite network.cilium.io/wg-pub-key=a"
         ))

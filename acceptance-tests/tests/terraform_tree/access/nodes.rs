@@ -4,9 +4,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rcgen::{CertificateParams, DistinguishedName, DnType, DnValue, KeyPair};
 use serde_json::{Value as Json, json};
-use test_support::api_server::wait_until;
+use test_support::api_server::{Kubectl, wait_until};
 
-use super::cluster::{Cluster, User, assert_refused, wait_until_refused};
+use super::cluster::{Cluster, assert_refused, wait_until_refused};
 
 /// For `i-0123456789abcdef0`, from Go's `x509.CreateCertificateRequest` with the kubelet's template
 /// (`NewKubeletClientCertificateManager`).
@@ -55,7 +55,7 @@ pub(super) fn a_join_token_gets_no_name_of_another_node(cluster: &Cluster) {
         });
         master.send("create", &node).unwrap();
     }
-    let ask = |user: &User, name: &str| submit(user, &request(&subject_of(name)));
+    let ask = |user: &Kubectl, name: &str| submit(user, &request(&subject_of(name)));
 
     wait_until_refused(|| ask(&worker, "rebooting"), CONTROL_PLANE);
     assert_refused(&submit(&worker, FROM_GO), RUNNING);
@@ -181,7 +181,7 @@ pub(super) fn a_pod_gets_no_role_for_its_node_and_no_other_token(cluster: &Clust
     create_secret("Opaque").unwrap();
 }
 
-fn join_token(cluster: &Cluster, id: &str, more_groups: &str) -> User {
+fn join_token(cluster: &Cluster, id: &str, more_groups: &str) -> Kubectl {
     let secret = "0123456789abcdef";
     let object = json!({
         "apiVersion": "v1",
@@ -228,11 +228,11 @@ fn sign(mut parameters: CertificateParams, subject: &[(DnType, DnValue)]) -> Str
     request.unwrap().pem().unwrap()
 }
 
-fn submit(user: &User, pem: &str) -> Result<String, String> {
+fn submit(user: &Kubectl, pem: &str) -> Result<String, String> {
     submit_to(user, "kube-apiserver-client-kubelet", "client auth", pem)
 }
 
-fn submit_to(user: &User, signer: &str, usage: &str, pem: &str) -> Result<String, String> {
+fn submit_to(user: &Kubectl, signer: &str, usage: &str, pem: &str) -> Result<String, String> {
     let object = json!({
         "apiVersion": "certificates.k8s.io/v1",
         "kind": "CertificateSigningRequest",

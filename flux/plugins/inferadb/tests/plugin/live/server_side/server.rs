@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use test_support::program;
+use test_support::api_server::Kubectl;
 
 use super::api::Api;
 use super::definitions::{Definitions, wait_until_served};
@@ -15,6 +15,7 @@ use super::definitions::{Definitions, wait_until_served};
 /// A running API server. It stops when this is dropped.
 pub(crate) struct ApiServer {
     pub(crate) api: Api,
+    kubectl: Kubectl,
     server: test_support::api_server::ApiServer,
 }
 
@@ -47,30 +48,27 @@ impl ApiServer {
             kubeconfig(&server.url(), &token).to_string(),
         )
         .unwrap();
+        let kubectl = server.kubectl([format!("--token={token}")]);
         // The proxy authenticates requests.
-        let mut proxy = kubectl(server.folder());
-        proxy.arg("proxy").arg("--unix-socket").arg(&socket);
+        let mut proxy = kubectl.command("proxy --unix-socket");
+        proxy.arg(&socket);
         server.run(&proxy, "proxy");
         let api = Api::new(socket);
         server.wait("is ready", |_| api.get("/readyz").check());
         wait_until_served(&api);
-        Self { api, server }
+        Self {
+            api,
+            kubectl,
+            server,
+        }
     }
 
     /// Applies all manifests of a folder.
     pub(crate) fn apply_folder(&self, folder: &Path) {
-        let mut kubectl = kubectl(self.server.folder());
-        let output = kubectl
-            .args(["apply", "--server-side", "--recursive", "-f"])
-            .arg(folder)
-            .output()
-            .unwrap();
-        assert!(
-            output.status.success(),
-            "{}: {}",
-            folder.display(),
-            String::from_utf8_lossy(&output.stderr)
-        );
+        let apply = "apply --server-side --recursive -f";
+        if let Err(error) = self.kubectl.run_on(apply, folder) {
+            panic!("{}: {error}", folder.display());
+        }
     }
 
     /// Runs a program that uses the server, until the server stops.
@@ -83,17 +81,6 @@ impl ApiServer {
     pub(crate) fn stop(self) -> TempDir {
         self.server.stop()
     }
-}
-
-fn kubectl(folder: &Path) -> Command {
-    let mut kubectl = Command::new(program("kubectl"));
-    // Ignores the user's settings and clusters.
-    kubectl
-        .env_clear()
-        .env("HOME", folder)
-        .env("KUBECONFIG", folder.join("kubeconfig"))
-        .env("KUBECACHEDIR", folder.join("cache"));
-    kubectl
 }
 
 fn token() -> String {
