@@ -96,7 +96,10 @@ func (s scenario) expectRollback(services ...string) {
 func (b behaviors) testRollback(s scenario) {
 	b.release(s)
 	s.expectRollback(services...)
-	s.record("canary has failed")
+	// Both scenarios end with the same alert, so one recording is enough.
+	if b["engine"] == "refuse" {
+		s.record("canary has failed")
+	}
 	s.expectNoHarm()
 }
 
