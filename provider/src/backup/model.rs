@@ -7,7 +7,6 @@ use tf_provider::{Model, Timeouts, Value};
 use super::validators;
 use crate::cloud_blocks::AwsReplica;
 
-// The defaults of the schema.
 pub(super) const DEFAULT_NONCURRENT_DAYS: i64 = 30;
 pub(super) const DEFAULT_ABORT_DAYS: i64 = 7;
 
@@ -49,7 +48,7 @@ pub(crate) struct BackupModel {
     /// Days to keep replaced and deleted versions of objects, from 1 to 3650. Each version is also
     /// locked for this long after it is written. Use at least the retention of your backups. Not
     /// supported on Docker.
-    #[attr(optional, default = 30, validate = validators::days)]
+    #[attr(optional, default = DEFAULT_NONCURRENT_DAYS, validate = validators::days)]
     pub(crate) noncurrent_days: Value<i64>,
     /// Who can delete a locked version: in `governance` mode only who may bypass the lock, and in
     /// `compliance` mode nobody, including the account's root user. A change applies to new
@@ -58,7 +57,7 @@ pub(crate) struct BackupModel {
     #[attr(optional, validate = validators::lock_mode)]
     pub(crate) lock_mode: Value<String>,
     /// Days to keep incomplete uploads, from 1 to 3650. Not supported on Docker.
-    #[attr(optional, default = 7, validate = validators::days)]
+    #[attr(optional, default = DEFAULT_ABORT_DAYS, validate = validators::days)]
     pub(crate) abort_incomplete_days: Value<i64>,
     /// Days after which objects move to an archive with instant access (`GLACIER_IR` on AWS), from
     /// 1 to 3650. Defaults to never. Only supported on AWS.
