@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
+use backon::Retryable as _;
 use inferadb_recovery::{
     Action, Limit, Name, Observation, Plan, Reason, Refusal, Request, Run, Step,
 };
@@ -161,8 +162,7 @@ impl<'a> Session<'a> {
         &self,
         planner: fn(&Run, &Observation) -> std::result::Result<Plan, Refusal>,
     ) -> Result<(Snapshot, Observation, Plan)> {
-        let mut attempts = 1..MAX_ATTEMPTS;
-        loop {
+        let attempt = || async {
             let snapshot = self.observe().await;
             let observation = snapshot.observation(&self.observer);
             let decision = planner(&self.run, &observation);
@@ -172,23 +172,26 @@ impl<'a> Session<'a> {
                     .as_ref()
                     .map(|plan| (plan.steps.first(), plan.loss))
             );
-            let refusal = match decision {
-                Ok(plan) => return Ok((snapshot, observation, plan)),
-                Err(refusal) => refusal,
-            };
+            match decision {
+                Ok(plan) => Ok((snapshot, observation, plan)),
+                Err(refusal) => Err((snapshot, refusal)),
+            }
+        };
+        let may_pass = |(snapshot, refusal): &(Snapshot, Refusal)| {
             // One failed read must not end a command that has locked a database.
             let can_pass = matches!(
                 refusal.reason,
                 Reason::Unreadable(_) | Reason::PlanChanged | Reason::TooMuchLoss(_)
             );
-            let retries =
-                (can_pass && !self.leases.is_empty()) || may_be_recovery(&snapshot, &refusal);
-            if !retries || attempts.next().is_none() {
-                return Err(self.explain(&snapshot, &refusal));
-            }
-            tokio::time::sleep(RETRY_PAUSE).await;
-            self.regions.forget_silence();
-        }
+            (can_pass && !self.leases.is_empty()) || may_be_recovery(snapshot, refusal)
+        };
+        let pauses = std::iter::repeat_n(RETRY_PAUSE, MAX_ATTEMPTS as usize - 1);
+        attempt
+            .retry(pauses)
+            .when(may_pass)
+            .notify(|_, _| self.regions.forget_silence())
+            .await
+            .map_err(|(snapshot, refusal)| self.explain(&snapshot, &refusal))
     }
 
     async fn take(&mut self, step: Step, snapshot: &Snapshot, plan: &Plan) -> Result<()> {
