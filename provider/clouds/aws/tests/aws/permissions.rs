@@ -56,10 +56,8 @@ fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
         }
         let text = std::fs::read_to_string(path).unwrap();
         let code = text.split("#[cfg(test)]").next().unwrap_or_default();
-        for line in code
-            .lines()
-            .filter(|line| !line.contains("\"Action\":") && !line.contains("\"Condition\":"))
-        {
+        let code = without_policy_actions(code);
+        for line in code.lines().filter(|line| !line.contains("\"Condition\":")) {
             operations.extend(
                 line.split('"')
                     .skip(1)
@@ -69,6 +67,21 @@ fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
             );
         }
     }
+}
+
+/// Removes the actions of the policies that the provider writes. It does not call them.
+fn without_policy_actions(code: &str) -> String {
+    let mut parts = code.split("\"Action\":");
+    let start = parts.next().unwrap_or_default();
+    let rests = parts.map(|part| {
+        let is_list = part.trim_start().starts_with('[');
+        part.split_once(if is_list { ']' } else { '\n' }).unwrap().1
+    });
+    [start]
+        .into_iter()
+        .chain(rests)
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 fn is_operation(literal: &str) -> bool {
