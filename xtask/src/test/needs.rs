@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
-use toolbox::{Toolbox, find, run_quietly};
-use xshell::{Shell, cmd};
+use toolbox::{Toolbox, fetch, find};
+use xshell::Shell;
 
 use crate::flux;
 use crate::workspace::built;
@@ -143,7 +143,10 @@ pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
         ),
         "schemas" => {
             let folder = flux::schemas(sh, &built(sh, "flux-inferadb"))?;
-            download_digitalocean_contract(sh, &folder)?;
+            // Only the tests that read it fail without it.
+            if let Err(error) = download_digitalocean_contract(sh, &folder) {
+                eprintln!("Cannot download DigitalOcean's OpenAPI document: {error:#}");
+            }
             sh.set_var("INFERADB_SCHEMA_DIR", folder);
         }
         "foundationdb" => require_foundationdb(sh)?,
@@ -161,9 +164,10 @@ fn download_digitalocean_contract(sh: &Shell, schemas: &Path) -> Result<()> {
     if file.exists() || file.with_extension("json").exists() {
         return Ok(());
     }
-    let curl = cmd!(sh, "curl --fail --silent --show-error --location {URL}");
-    let document = run_quietly(curl.args(["--connect-timeout", "5", "--max-time", "300"]))?;
-    Ok(sh.write_file(file, document)?)
+    sh.create_dir(schemas.join("digitalocean"))?;
+    let partial = file.with_extension("partial");
+    fetch(sh, URL, &partial)?;
+    Ok(std::fs::rename(partial, file)?)
 }
 
 fn require_foundationdb(sh: &Shell) -> Result<()> {

@@ -12,4 +12,5 @@ mod toolbox;
 
 pub use self::command::run_quietly;
 pub use self::sources::installed::find;
+pub use self::sources::release::fetch;
 pub use self::toolbox::Toolbox;

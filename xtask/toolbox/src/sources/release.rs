@@ -91,7 +91,8 @@ fn expand(template: &str, release: &Release, version: &str) -> String {
         .replace("{platform}", &makers_name(&platform()))
 }
 
-fn fetch(sh: &Shell, url: &str, target: &Path) -> Result<()> {
+/// Downloads a file. A host that does not answer is asked only once.
+pub fn fetch(sh: &Shell, url: &str, target: &Path) -> Result<()> {
     let host = url.split('/').nth(2).context("the URL has no host")?;
     let unreachable = || UNREACHABLE.lock().unwrap_or_else(PoisonError::into_inner);
     ensure!(!unreachable().contains(host), "{host} does not answer");
