@@ -4,13 +4,14 @@
 use std::str::FromStr;
 use std::time::Duration;
 
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{Error, Result};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 pub(crate) struct Pacing {
-    pub(crate) max_retries: u32,
+    max_retries: u32,
     shortest_pause: Duration,
     longest_pause: Duration,
     interval: Duration,
@@ -63,12 +64,16 @@ impl Pacing {
         }
     }
 
-    /// Returns the pause after a number of retries. It doubles, and jitter adds up to a quarter.
-    pub(crate) fn pause(&self, retries: u32) -> Duration {
-        let pause = self.shortest_pause.saturating_mul(1 << retries.min(20));
-        pause
-            .mul_f64(1.0 + 0.25 * rand::random::<f64>())
-            .min(self.longest_pause)
+    /// Returns the pause before each retry.
+    pub(crate) fn pauses(&self) -> impl Iterator<Item = Duration> + use<> {
+        let longest = self.longest_pause;
+        let pauses = ExponentialBuilder::new()
+            .with_jitter()
+            .with_min_delay(self.shortest_pause)
+            .with_max_delay(longest)
+            .with_max_times(self.max_retries as usize);
+        // Jitter comes on top of the limit.
+        pauses.build().map(move |pause| pause.min(longest))
     }
 }
 
@@ -116,10 +121,18 @@ mod tests {
             (pacing.max_retries, pacing.interval),
             (2, Duration::from_millis(500))
         );
-        assert_eq!(
-            [0, 2, 1000].map(|retries| pacing.pause(retries).as_secs()),
-            [2, 7, 7]
-        );
+        let pauses: Vec<u64> = pacing.pauses().map(|pause| pause.as_secs()).collect();
+        assert!(matches!(pauses[..], [2..=4, 4..=7]), "{pauses:?}");
+    }
+
+    #[test]
+    fn no_pause_exceeds_the_limit() {
+        let settings = DigitalOceanSettings {
+            http_retry_max: Some(1000),
+            ..DigitalOceanSettings::default()
+        };
+        let pauses = Pacing::new(&settings, |_| None).unwrap().pauses();
+        assert_eq!(pauses.max(), Some(Duration::from_secs(30)));
     }
 
     #[test]

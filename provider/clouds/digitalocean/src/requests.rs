@@ -179,7 +179,7 @@ impl Sender {
         request: &BuildRequest<'_>,
     ) -> Result<Response<Bytes>, String> {
         let started = Instant::now();
-        let mut pauses = (0..self.pacing.max_retries).map(|retries| self.pacing.pause(retries));
+        let mut pauses = self.pacing.pauses();
         let pause = move |failed: &FailedAttempt, throttled: Option<Duration>| match failed {
             FailedAttempt::Throttled(response) if started.elapsed() < THROTTLE_TIMEOUT => {
                 let pause = throttled? + time_until_reset(response.headers(), SystemTime::now());
