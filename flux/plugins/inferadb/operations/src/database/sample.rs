@@ -22,14 +22,7 @@ pub(crate) struct Sample {
 impl Sample {
     /// Returns the latest sample. There is a new one about every 30 seconds.
     pub(crate) async fn read(api: &Kubernetes) -> Result<Self> {
-        let (key, value) = STATUS.label;
-        let pods = api
-            .list_where(
-                kinds::POD,
-                Some(NAMESPACE),
-                &format!("labelSelector={key}%3D{value}"),
-            )
-            .await?;
+        let pods = api.pods_with(Some(NAMESPACE), STATUS.label).await?;
         let running = pods
             .iter()
             .filter(|pod| pod.text("/status/phase") == Some("Running"));

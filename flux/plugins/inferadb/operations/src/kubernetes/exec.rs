@@ -37,13 +37,8 @@ impl Container<'_> {
 impl Kubernetes {
     /// Returns the pods in which a container runs, the ready ones first.
     pub(crate) async fn pods(&self, container: Container<'_>) -> Result<Vec<Object>> {
-        let (key, value) = container.label;
         let mut pods = self
-            .list_where(
-                kinds::POD,
-                Some(container.namespace),
-                &format!("labelSelector={key}%3D{value}"),
-            )
+            .pods_with(Some(container.namespace), container.label)
             .await?;
         pods.retain(|pod| container.runs_in(pod));
         pods.sort_by_key(|pod| !pod.is_ready());

@@ -116,6 +116,16 @@ impl Kubernetes {
         self.list_where(kind, namespace, "").await
     }
 
+    /// Returns the pods that have a label with this key and value.
+    pub(crate) async fn pods_with(
+        &self,
+        namespace: Option<&str>,
+        (key, value): (&str, &str),
+    ) -> Result<Vec<Object>> {
+        let query = format!("labelSelector={key}%3D{value}");
+        self.list_where(kinds::POD, namespace, &query).await
+    }
+
     /// Like [`Kubernetes::list`], with an encoded query such as `labelSelector=app%3Dweb`.
     pub async fn list_where(
         &self,

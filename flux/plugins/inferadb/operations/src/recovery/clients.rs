@@ -46,11 +46,7 @@ pub(super) async fn reconnect(region: &Region) -> Result<()> {
 async fn restart(region: &Region) -> Result<()> {
     for pod in region
         .api
-        .list_where(
-            kinds::POD,
-            Some(NAMESPACE),
-            &format!("labelSelector={CLIENT_LABEL}%3Dtrue"),
-        )
+        .pods_with(Some(NAMESPACE), (CLIENT_LABEL, "true"))
         .await?
     {
         region

@@ -161,15 +161,8 @@ impl Site<'_> {
         step: &Step,
         timeout: Duration,
     ) -> Result<()> {
-        let selector = format!(
-            "labelSelector=foundationdb.org/fdb-cluster-name%3D{}",
-            database.name()
-        );
-        let list = async || {
-            self.api
-                .list_where(kinds::POD, database.namespace(), &selector)
-                .await
-        };
+        let label = ("foundationdb.org/fdb-cluster-name", database.name());
+        let list = async || self.api.pods_with(database.namespace(), label).await;
         let pods = list().await?;
         let mut nodes: BTreeMap<Option<&str>, Vec<&Object>> = BTreeMap::new();
         for pod in &pods {
