@@ -177,16 +177,6 @@ async fn wait_until_healthy(
             .map_err(|error| cx.wait_error(error))?;
         try_join_all(changed).await?;
     }
-    let kubernetes = async {
-        let (_, names) = tokio::try_join!(
-            operation.wait_for_kubernetes_api(),
-            operation.node_names(&all)
-        )?;
-        operation
-            .wait_for_kubernetes_nodes(&names.values().cloned().collect::<Vec<_>>(), readiness)
-            .await
-            .map(|_| names)
-    };
     let healthy = async {
         if cx.run.is_creating() {
             let workers: Vec<String> = all
@@ -199,12 +189,18 @@ async fn wait_until_healthy(
                 .addresses(|machine| machine.node.is_control_plane());
             Box::pin(operation.wait_for_healthy_cluster(&control_plane, &workers, readiness))
                 .await?;
-            return operation.node_names(&all).await;
+        } else {
+            Box::pin(etcd()).await?;
+            Box::pin(operation.wait_for_api_servers(&control_plane)).await?;
+            Box::pin(operation.wait_for_machines(&all, readiness)).await?;
+            Box::pin(operation.wait_for_kubernetes_api()).await?;
         }
-        Box::pin(etcd()).await?;
-        Box::pin(operation.wait_for_api_servers(&control_plane)).await?;
-        Box::pin(operation.wait_for_machines(&all, readiness)).await?;
-        Box::pin(kubernetes).await
+        let names = operation.node_names(&all).await?;
+        if !cx.run.is_creating() {
+            let nodes: Vec<String> = names.values().cloned().collect();
+            Box::pin(operation.wait_for_kubernetes_nodes(&nodes, readiness)).await?;
+        }
+        Ok(names)
     };
     let names = Box::pin(healthy)
         .await
