@@ -83,8 +83,10 @@ pub(super) async fn plan_steps(
 
     // Reading the zones costs calls, so an unchanged cluster does without.
     let mut target = spec.for_planner(&current_zones(spec, facts))?;
-    let is_unchanged = plan.stored() == *prior
-        && planner::plan(&target, observed).is_ok_and(|steps| steps.steps.is_empty());
+    let unchanged = (plan.stored() == *prior)
+        .then(|| planner::plan(&target, observed))
+        .filter(|result| result.as_ref().is_ok_and(|steps| steps.steps.is_empty()));
+    let is_unchanged = unchanged.is_some();
     let zones = if is_unchanged {
         None
     } else {
@@ -93,7 +95,7 @@ pub(super) async fn plan_steps(
     if let Some(zones) = &zones {
         target = spec.for_planner(zones)?;
     }
-    let steps = match planner::plan(&target, observed) {
+    let steps = match unchanged.unwrap_or_else(|| planner::plan(&target, observed)) {
         Ok(steps) => steps,
         Err(refusal) => return refuse(cx, spec, &refusal, private, prior, plan),
     };
