@@ -7,7 +7,7 @@ use inferadb_go_compat::field_path::visit_values;
 use inferadb_go_compat::yaml;
 use serde_json::Value;
 
-use crate::render::kustomization::kustomization_files;
+use crate::render::kustomization::{fold_case, kustomization_files};
 use crate::repository::tree::{Tree, join, join_secure, parent_of};
 
 /// What a file does in a build. If it does both, the larger value counts.
@@ -135,7 +135,7 @@ impl Walk<'_> {
                 continue;
             };
             for (field, value) in &fields {
-                match field.to_ascii_lowercase().as_str() {
+                match fold_case(field).as_str() {
                     "resources" | "bases" | "components" => {
                         self.add_list(folder, value, Role::Resource);
                     }
@@ -223,5 +223,23 @@ impl Walk<'_> {
                 self.add(&file, Role::Instruction);
             }
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn compares_the_names_of_fields_as_kustomize_does() {
+        let files = [
+            ("apps/kustomization.yaml", "reſources: [../base]"),
+            ("base/claim.yaml", "kind: PersistentVolumeClaim"),
+        ];
+        let tree = Tree::from_memory(files.map(|(path, text)| (path.to_owned(), text.into())));
+        let found = of_kustomization(&tree, &json!({"path": "apps"}));
+        assert_eq!(found.get("base/claim.yaml"), Some(&Role::Resource));
     }
 }

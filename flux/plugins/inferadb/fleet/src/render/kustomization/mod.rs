@@ -23,6 +23,7 @@ pub(crate) use kustomization_file::{
     KUSTOMIZATION_FILE_NAMES, is_kustomization_file, kustomization_files,
 };
 pub(crate) use kustomize::{Kustomize, VERSION};
+pub(crate) use references::fold_case;
 pub(crate) use remote::RemoteReference;
 pub(crate) use rendered::Rendered;
 pub(crate) use renderer::{PreparedBuild, Renderer};

@@ -109,7 +109,7 @@ pub(super) fn of_plugin(config: &mut Value) -> Option<Vec<(Role, &mut String)>> 
 }
 
 /// Returns the name of a field as Go's JSON decoder compares it. For that, `ſ` is an `s`.
-pub(super) fn fold_case(key: &str) -> String {
+pub(crate) fn fold_case(key: &str) -> String {
     key.to_uppercase().to_lowercase()
 }
 
