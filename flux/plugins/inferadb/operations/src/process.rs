@@ -8,7 +8,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use inferadb_terminal::error::{Error, ErrorKind, Result};
-use inferadb_terminal::process::command_line;
+use inferadb_terminal::process::{command_line, find_on_path};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, Command};
 
@@ -24,6 +24,8 @@ const ERROR_LINES: usize = 30;
 #[must_use]
 pub struct Program {
     command: Command,
+    /// False for a name that is not on `PATH`.
+    is_found: bool,
     input: Option<Secret>,
     timeout: Duration,
     parse_error: ErrorParser,
@@ -41,10 +43,18 @@ pub enum Line<'a> {
 }
 
 impl Program {
-    /// Prepares a program, by its path or its name on `PATH`.
+    /// Prepares a program, by its path or its name on `PATH`. The system's own search would also
+    /// follow a relative entry of `PATH` into the repository.
     pub fn new(program: impl AsRef<OsStr>) -> Self {
+        let program = Path::new(&program);
+        let path = if program.parent() == Some(Path::new("")) {
+            find_on_path(program)
+        } else {
+            Some(program.to_owned())
+        };
         Self {
-            command: Command::new(program),
+            command: Command::new(path.as_deref().unwrap_or(program)),
+            is_found: path.is_some(),
             input: None,
             timeout: DEFAULT_TIMEOUT,
             parse_error: |_| None,
@@ -146,13 +156,17 @@ impl Program {
         } else {
             Stdio::null()
         };
-        let child = self
+        let command = self
             .command
             .stdin(input)
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn();
+            .kill_on_drop(true);
+        let child = if self.is_found {
+            command.spawn()
+        } else {
+            Err(std::io::Error::other("it is not on `PATH`"))
+        };
         child.map_err(|error| {
             Error::new(format!(
                 "cannot run `{}`: {error}",

@@ -14,6 +14,7 @@ mod credentials;
 mod database;
 mod help;
 mod live;
+mod programs;
 mod question;
 mod ready_standby;
 mod secrets;

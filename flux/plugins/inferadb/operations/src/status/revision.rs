@@ -61,8 +61,8 @@ pub(super) async fn diagnose(
             // It fails if the checkout has not fetched both commits.
             let commits = before(
                 deadline,
-                git(root)
-                    .args(["rev-list", "--count", &format!("{old}..{latest}")])
+                git(root, "rev-list")
+                    .args(["--count", &format!("{old}..{latest}")])
                     .output(),
             )
             .await;
@@ -135,13 +135,8 @@ async fn head(root: &Path, source: &Object) -> Result<String> {
         .filter(|name| name.starts_with("refs/"));
     let reference = reference.ok_or_else(|| Error::new("Flux follows no branch"))?;
     // The second name is the commit of an annotated tag.
-    let listed = git(root)
-        .args([
-            "ls-remote",
-            "origin",
-            &reference,
-            &format!("{reference}^{{}}"),
-        ])
+    let listed = git(root, "ls-remote")
+        .args(["origin", &reference, &format!("{reference}^{{}}")])
         .output()
         .await?;
     let commit = listed
@@ -154,12 +149,9 @@ async fn head(root: &Path, source: &Object) -> Result<String> {
         .ok_or_else(|| Error::new(format!("`origin` has no `{reference}`")))
 }
 
-/// Git must fail instead of asking for a password.
-fn git(root: &Path) -> Program {
-    Program::new("git")
-        .arg("-C")
-        .arg(root)
-        .env("GIT_TERMINAL_PROMPT", "0")
+/// SSH must not ask for a passphrase either.
+fn git(root: &Path, command: &str) -> Program {
+    Program::git(root, command)
         .env("SSH_ASKPASS", "false")
         .env("SSH_ASKPASS_REQUIRE", "force")
 }
