@@ -16,6 +16,8 @@ use tokio::time::Instant;
 const CHANGE_TIMEOUT: Duration = Duration::from_mins(20);
 /// Attempts of a call that gets a server error or no response.
 const MAX_ATTEMPTS: u32 = 8;
+/// More pages than any list has.
+pub(crate) const MAX_PAGES: usize = 1000;
 
 // Codes of `Error::Api` that callers handle.
 pub(crate) const EXISTS: &str = "alreadyExists";
@@ -225,6 +227,18 @@ pub(crate) fn missing_credentials(cause: &str) -> Error {
     Error::MissingCredentials {
         cloud: "Google Cloud",
         message,
+    }
+}
+
+/// Returns the error for a list that has another page after [`MAX_PAGES`].
+pub(crate) fn endless_list(operation: &'static str, name: &str) -> Error {
+    Error::Failed {
+        operation,
+        object: format!("`{name}`"),
+        message: format!(
+            "the list has not ended after {MAX_PAGES} pages. Check the endpoint and any proxy, and \
+             try again"
+        ),
     }
 }
 

@@ -12,7 +12,7 @@ use reqwest::{Response, Url};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::failure::{Failure, causes, retry};
+use crate::failure::{Failure, MAX_PAGES, causes, endless_list, retry};
 
 /// One API.
 #[derive(Clone)]
@@ -205,7 +205,7 @@ impl Request<'_> {
     pub(crate) async fn pages(self, field: &str) -> Result<Vec<Value>> {
         let mut all = Vec::new();
         let mut request = self.clone();
-        loop {
+        for _ in 0..MAX_PAGES {
             let page = request.send().await?;
             all.extend_from_slice(items(&page[field]));
             match page["nextPageToken"].as_str() {
@@ -213,5 +213,50 @@ impl Request<'_> {
                 Some(token) => request = self.clone().query("pageToken", token),
             }
         }
+        Err(endless_list(self.operation, &self.name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    use std::net::TcpListener;
+
+    use google_cloud_auth::credentials::anonymous;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_list_without_a_last_page_fails() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}/v1/", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            let body = r#"{"nextPageToken": "again"}"#;
+            let response = format!(
+                "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            );
+            for stream in listener.incoming().flatten() {
+                let lines = BufReader::new(&stream)
+                    .lines()
+                    .map_while(std::io::Result::ok);
+                for _ in lines.filter(String::is_empty) {
+                    (&stream).write_all(response.as_bytes()).unwrap();
+                }
+            }
+        });
+        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+        let http = reqwest::Client::builder().no_proxy().build().unwrap();
+        let rest = Rest::new(
+            http,
+            anonymous::Builder::new().build(),
+            url.parse().unwrap(),
+        );
+        let list = rest
+            .request("things.list", Method::GET, "things")
+            .pages("items");
+        let result = timeout(Duration::from_mins(1), list).await.unwrap();
+        let error = result.unwrap_err().to_string();
+        assert!(error.contains("has not ended after 1000 pages"), "{error}");
     }
 }

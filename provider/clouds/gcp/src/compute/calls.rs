@@ -85,7 +85,11 @@ macro_rules! pages {
     ($compute:expr, $operation:expr, $name:expr, $field:ident of $($request:tt)*) => {{
         let mut all = Vec::new();
         let mut token = None::<String>;
+        let mut pages = 0..$crate::failure::MAX_PAGES;
         loop {
+            if pages.next().is_none() {
+                break Err($crate::failure::endless_list($operation, $name));
+            }
             match $crate::compute::read!($compute, $operation, $name, $($request)*.set_or_clear_page_token(token)) {
                 Ok(page) => {
                     all.extend(page.$field);
