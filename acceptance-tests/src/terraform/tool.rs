@@ -3,6 +3,7 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
+use test_support::repository;
 use toolbox::Toolbox;
 
 use super::{Error, Result};
@@ -88,12 +89,6 @@ impl Kind {
             Self::OpenTofu => "registry.opentofu.org",
         }
     }
-}
-
-/// Returns the root of the repository.
-pub fn repository() -> &'static Path {
-    let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-    here.parent().unwrap_or(here)
 }
 
 fn named_by(variable: &str) -> Option<PathBuf> {

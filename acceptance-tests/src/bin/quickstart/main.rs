@@ -12,11 +12,11 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::process::ExitCode;
 
-use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::{Install, LIMIT};
 use acceptance_tests::terraform::{Outcome, Tool, Workspace};
 use clap::Parser as _;
 use sandbox::{Object, cli_config};
+use test_support::repository;
 
 use crate::cloud::Cloud;
 use crate::console::Console;

@@ -3,9 +3,9 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Workspace};
+use test_support::repository;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::kubernetes;

@@ -15,10 +15,10 @@ use std::fs;
 use std::path::Path;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Workspace};
 use regex::Regex;
+use test_support::repository;
 
 use crate::harness::world::{World, tool};
 

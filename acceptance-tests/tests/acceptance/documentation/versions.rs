@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use acceptance_tests::terraform::tool::repository;
 use serde_json::Value as Json;
 use talos::version::{KubernetesVersion, TalosVersion};
+use test_support::repository;
 
 fn read(path: &str) -> String {
     fs::read_to_string(repository().join(path)).unwrap()

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use acceptance_tests::terraform::tool::repository;
 use serde_json::{Value as Json, json};
+use test_support::repository;
 
 use super::world::World;
 

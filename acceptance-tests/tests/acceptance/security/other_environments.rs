@@ -3,8 +3,8 @@
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::tool::repository;
 use serde_json::{Value as Json, json};
+use test_support::repository;
 
 use crate::harness::policies::{
     BACKUPS, BOUNDARY, DNS, IMAGES, INTEGRATION, NETWORKS, POOLS, PRIVATE, SNAPSHOTS,

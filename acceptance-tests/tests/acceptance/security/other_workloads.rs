@@ -2,8 +2,8 @@
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::tool::repository;
 use serde_json::{Value as Json, json};
+use test_support::repository;
 
 use super::other_environments::boundary;
 use crate::harness::policies::{IMAGES, INTEGRATION, POOLS, policy_with_boundary};

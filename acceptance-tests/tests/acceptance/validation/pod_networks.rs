@@ -2,7 +2,7 @@
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::tool::repository;
+use test_support::repository;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::kubernetes;
