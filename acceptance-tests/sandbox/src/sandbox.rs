@@ -96,13 +96,6 @@ impl Sandbox {
         })
     }
 
-    /// Stops the sandbox.
-    pub async fn stop(self) {
-        drop(self);
-        // Lets tasks end that hold a part of it.
-        tokio::task::yield_now().await;
-    }
-
     /// Applies pending tag changes, so that reads show them.
     pub async fn settle(&self) {
         self.aws.settle().await;

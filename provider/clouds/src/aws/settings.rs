@@ -19,7 +19,7 @@ pub struct AwsSettings {
     /// Roles to assume, each with the credentials of the previous one.
     pub assume_role: Vec<AssumeRole>,
     /// Endpoint URLs by service: `autoscaling`, `ebs`, `ec2`, `elbv2`, `iam`, `route53`, `s3`,
-    /// `servicequotas`, `sts`, or an alias from [`AwsSettings::ENDPOINT_NAMES`].
+    /// `secretsmanager`, `servicequotas`, `sts`, or an alias that [`AwsSettings::endpoint`] knows.
     ///
     /// Services without an entry use `AWS_ENDPOINT_URL_*`, then `AWS_ENDPOINT_URL`.
     pub endpoints: BTreeMap<String, String>,
@@ -81,23 +81,6 @@ impl AwsSettings {
             .find_map(|name| self.endpoints.get(*name))
             .map(String::as_str)
     }
-
-    /// Valid keys of [`AwsSettings::endpoints`].
-    pub const ENDPOINT_NAMES: &[&str] = &[
-        "autoscaling",
-        "ebs",
-        "ec2",
-        "elb",
-        "elbv2",
-        "elasticloadbalancing",
-        "elasticloadbalancingv2",
-        "iam",
-        "route53",
-        "s3",
-        "s3api",
-        "servicequotas",
-        "sts",
-    ];
 }
 
 #[cfg(test)]

@@ -105,11 +105,6 @@ impl KubernetesClient {
         })
     }
 
-    /// Returns the URL of the API server.
-    pub fn server(&self) -> &str {
-        &self.server
-    }
-
     /// Checks `/readyz`.
     pub async fn ready(&self) -> Result<(), Error> {
         let call = || "readyz".to_owned();

@@ -123,7 +123,7 @@ async fn does_not_retry_if_the_api_rejects_the_certificate() {
         .unwrap_err()
         .to_string();
     assert!(
-        error.contains("returned 401") && error.contains(api.client.server()),
+        error.contains("returned 401") && error.contains(&api.url),
         "{error}"
     );
 }

@@ -56,6 +56,7 @@ pub(crate) struct State {
 }
 
 pub(crate) struct FakeKubernetesApi {
+    pub(crate) url: String,
     pub(crate) client: KubernetesClient,
     pub(crate) state: Arc<Mutex<State>>,
     listener: JoinHandle<()>,
@@ -107,6 +108,7 @@ impl FakeKubernetesApi {
         });
         let client = KubernetesClient::new(&server, identity).unwrap();
         Self {
+            url: server,
             client,
             state,
             listener,

@@ -51,15 +51,24 @@ impl Account {
 
     /// Returns a new client, which has cached nothing.
     pub(crate) async fn connect(&self) -> Arc<dyn Cloud> {
-        let endpoints = AwsSettings::ENDPOINT_NAMES
-            .iter()
-            .chain(&["secretsmanager"])
-            .map(|name| ((*name).to_owned(), self.sandbox.aws().endpoint()));
+        let services = [
+            "autoscaling",
+            "ebs",
+            "ec2",
+            "elbv2",
+            "iam",
+            "route53",
+            "s3",
+            "secretsmanager",
+            "servicequotas",
+            "sts",
+        ];
+        let endpoints = services.map(|name| (name.to_owned(), self.sandbox.aws().endpoint()));
         let settings = AwsSettings {
             profile: Some("sandbox".to_owned()),
             shared_config_files: vec!["/dev/null".into()],
             shared_credentials_files: vec![self.credentials_file.path().to_owned()],
-            endpoints: endpoints.collect(),
+            endpoints: endpoints.into(),
             ..AwsSettings::default()
         };
         clouds_aws::connect(REGION, settings)

@@ -66,11 +66,6 @@ impl Format {
     }
 }
 
-/// Whether SOPS has encrypted a file.
-pub fn is_encrypted_file(path: &str, content: &[u8]) -> bool {
-    mask_file(content, Format::from_path(path)).is_some()
-}
-
 /// Returns a file with placeholders, or `None` if it is not encrypted.
 pub(crate) fn mask_file(bytes: &[u8], format: Format) -> Option<Vec<u8>> {
     let text = std::str::from_utf8(bytes).ok()?;
