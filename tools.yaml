@@ -133,6 +133,15 @@ cargo-deny:
 check-jsonschema:
   installed: { arguments: [--version], accepts: ">=0.35" }
   conda: { package: "check-jsonschema=0.35" }
+
+cargo-machete:
+  version: 0.9.1
+  installed: { arguments: [--version] }
+  conda:
+    package: cargo-machete==0.9.1
+    pins:
+      linux_amd64: { build: hb17b654_0, sha256: 6518233532c927a7b20dd22b8727ded255347657f3ab7b3e4a805b8f500c912d }
+
 # The makers of these two publish no checksums.
 lychee:
   version: 0.23.0

@@ -24,6 +24,7 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("Vale", &["vale"], words),
     ("links", &["lychee"], links),
     ("cargo-deny", &["cargo-deny"], dependencies),
+    ("cargo-machete", &["cargo-machete"], unused_dependencies),
     ("clippy", &[], clippy),
     ("provider documentation", docs::TOOLS, docs::check),
 ];
@@ -128,4 +129,10 @@ fn shell(sh: &Shell) -> Result<()> {
 fn dependencies(sh: &Shell) -> Result<()> {
     let deny = cmd!(sh, "cargo-deny --locked check --hide-inclusion-graph");
     Ok(deny.args(["bans", "licenses", "sources"]).quiet().run()?)
+}
+
+/// It does not check dev-dependencies: with `--with-metadata`, it takes eight times as long.
+fn unused_dependencies(sh: &Shell) -> Result<()> {
+    let machete = cmd!(sh, "cargo-machete --skip-target-dir").quiet().run();
+    machete.ok().context("dependencies are unused")
 }
