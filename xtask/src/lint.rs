@@ -25,6 +25,7 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("links", &["lychee"], markdown_links),
     ("site", site::TOOLS, site::build),
     ("cargo-deny", &["cargo-deny"], dependencies),
+    ("cargo-machete", &["cargo-machete"], unused_dependencies),
     ("clippy", &[], clippy),
     ("provider documentation", docs::TOOLS, docs::check),
 ];
@@ -118,4 +119,10 @@ fn shell(sh: &Shell) -> Result<()> {
 fn dependencies(sh: &Shell) -> Result<()> {
     let deny = cmd!(sh, "cargo-deny --locked check --hide-inclusion-graph");
     Ok(deny.args(["bans", "licenses", "sources"]).quiet().run()?)
+}
+
+/// It does not check dev-dependencies: with `--with-metadata`, it takes eight times as long.
+fn unused_dependencies(sh: &Shell) -> Result<()> {
+    let machete = cmd!(sh, "cargo-machete --skip-target-dir").quiet().run();
+    machete.ok().context("dependencies are unused")
 }

@@ -10,7 +10,8 @@
 //! (`controllers/secrets/api.go`). So the control plane always changes first. Otherwise, workers
 //! would keep accepting the old credentials.
 
-use crate::observation::{Machine, Observation, Trust};
+use crate::identity::Trust;
+use crate::observation::{Machine, Observation};
 use crate::spec::NodeName;
 
 /// How far a rotation has come.

@@ -81,6 +81,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         extensions: Support::Supported,
         groups: Support::Supported,
         root_disks: Support::Supported,
+        disk_encryption: Support::Supported,
         cloud_integration: Support::Supported,
         zones: Support::Supported,
         spot_max_price: Support::Supported,
@@ -142,6 +143,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     // Its DNS name and new targets take a few minutes (Network Load Balancer user guide).
     balancer_delay: Duration::from_mins(5),
     default_group_role: Some(DEFAULT_GROUP_ROLE),
+    group_name: None,
     archive: Some(ArchiveClass {
         name: "GLACIER_IR",
         minimum_days: 90,

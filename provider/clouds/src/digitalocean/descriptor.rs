@@ -83,6 +83,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         extensions: Support::Supported,
         groups: NO_GROUPS,
         root_disks: NO_ROOT_DISKS,
+        disk_encryption: Support::Supported,
         cloud_integration: Support::Supported,
         zones: Support::Unsupported(
             "A region of DigitalOcean is one data center. To survive its loss, add a second \
@@ -131,6 +132,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     ],
     balancer_delay: Duration::ZERO,
     default_group_role: None,
+    group_name: None,
     archive: None,
     talos_installer: Some(TalosInstaller {
         platform: "digital-ocean",

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::controller::CLOUD_CONTROLLER;
-use super::naming::CLUSTER_LABEL;
+use super::naming::{self, CLUSTER_LABEL};
 use crate::capabilities::{Capabilities, Support};
 use crate::cloud_region::ProviderType;
 use crate::descriptor::{
@@ -80,6 +80,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "A zonal managed instance group has one machine type. Add a pool for each type.",
         ),
         root_disks: Support::Supported,
+        disk_encryption: Support::Supported,
         disk_type_changes: Support::Unsupported("Google cannot change the type of a disk."),
         cloud_integration: Support::Supported,
         late_integration: Support::Unsupported(
@@ -133,6 +134,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     // to propagate.
     balancer_delay: Duration::from_mins(10),
     default_group_role: None,
+    group_name: Some(|scope, cluster, pool, zone| {
+        naming::group(&naming::cluster_id(scope, cluster), pool, zone)
+    }),
     archive: Some(ArchiveClass {
         name: ARCHIVE_CLASS,
         minimum_days: 90,
