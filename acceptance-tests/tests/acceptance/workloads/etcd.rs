@@ -42,6 +42,21 @@ async fn a_full_etcd_can_get_a_larger_quota(kind: Kind) {
 }
 
 #[acceptance(slow)]
+async fn a_stranded_learner_joins_a_full_etcd(kind: Kind) {
+    let cluster = three_members(kind).await;
+    let learner = cluster.instance("control-plane-1");
+    cluster.world.nodes().unwrap().strand_learner(learner).await;
+    cluster.on(learner, |kubernetes, _| kubernetes.set_etcd_full(true));
+    cluster
+        .apply()
+        .await
+        .succeeds()
+        .warns(&["Reboot 1 node to join etcd again: control-plane-1"]);
+    etcd_kept_its_quorum(&cluster.world);
+    cluster.plan().await.is_empty_plan();
+}
+
+#[acceptance(slow)]
 async fn names_the_restore_if_most_members_hang(kind: Kind) {
     let cluster = three_members(kind).await;
     for node in ["control-plane-1", "control-plane-2"] {

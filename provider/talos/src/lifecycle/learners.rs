@@ -56,13 +56,10 @@ impl Operation<'_> {
         .await
     }
 
-    /// Drains a node, deletes its etcd data, reboots it and uncordons it. It then joins etcd again.
-    /// It keeps its machine config.
+    /// Deletes the etcd data of a node, and reboots it. It then joins etcd again. It keeps its
+    /// machine config.
     pub async fn rejoin_etcd(&self, node: &str) -> Result<(), Error> {
         const STEP: &str = "Resetting etcd on a node that cannot vote";
-        let names = self.node_names(&[node.to_owned()]).await?;
-        let name = names.get(node).map(String::as_str).unwrap_or_default();
-        self.drain(name).await?;
         let boot_id = &self.boot_id(node).await?;
         let client = &self.talos.node(node).with_timeout(REBOOT_POLL_TIMEOUT);
         let is_requested = &Mutex::new(false);
@@ -77,8 +74,7 @@ impl Operation<'_> {
             }
             Ok(Check::Pending(format!("`{node}` reboots")))
         })
-        .await?;
-        self.uncordon(name).await
+        .await
     }
 }
 

@@ -10,6 +10,7 @@ use tf_provider::Diagnostics;
 
 use super::configure::{check_health, set_labels};
 use super::controller::not_initialized;
+use super::disruption::while_drained;
 use super::reachability;
 use crate::cluster::execute::controller_token::apply_token;
 use crate::cluster::execute::errors::lifecycle_error;
@@ -236,11 +237,14 @@ pub(crate) async fn rejoin_etcd(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
 ) -> Result<(), Diagnostics> {
-    let operation = cx.within(cx.run.spec.drain_timeout + BOOT_TIMEOUT);
-    operation
-        .rejoin_etcd(&node.address()?)
-        .await
-        .map_err(|error| cx.wait_error(error))?;
+    let reboot = async {
+        cx.within(BOOT_TIMEOUT)
+            .rejoin_etcd(&node.address()?)
+            .await
+            .map_err(|error| cx.wait_error(error))
+    };
+    // The rules of every reboot apply. A drain of its own would fail while etcd is full.
+    while_drained(cx, node, Box::pin(reboot)).await?;
     cx.run.recorder.count_reboot(node.machine);
     // The node is no member for a moment. If it still counted as verified, the next observation
     // would conclude that it has left etcd, and the planner would replace it.
