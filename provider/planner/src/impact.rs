@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::observation::{Group, Machine, Observation, Task};
+use crate::observation::{Group, Machine, Observation, Phase, Task};
 use crate::spec::{PoolName, Spec};
 use crate::step::{Action, Step};
 use crate::workloads::{Affinity, Host, Volume};
@@ -170,6 +170,34 @@ pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible:
         Step::RollGroups { .. } | Step::RemoveGroups { .. } => true,
         _ => false,
     }
+}
+
+/// Returns whether a step has to wait until the workloads can be read.
+///
+/// Unknown workloads look like none. So the step could delete a local volume, or pass a point of no
+/// return before a blocked drain.
+pub(crate) fn needs_workloads(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
+    let leads_to_deletion = match step {
+        // A drain waits for the API. If only the observation has missed the API, the removal would
+        // continue without anybody having seen the volumes.
+        Step::Nodes {
+            action: Action::Remove(_),
+            targets,
+            ..
+        } => targets
+            .iter()
+            .filter_map(|target| before.machine(&target.id))
+            .any(|machine| before.drains_for_removal(machine)),
+        Step::RollGroups { .. } | Step::RemoveGroups { .. } => true,
+        // If the apply only stopped at the removal of the old machine, etcd would be left with an
+        // even number of members.
+        Step::Create { .. } => before.api_responds && needs_evictions(before, step),
+        _ => false,
+    };
+    // Without the API, an irreversible step goes ahead, because an upgrade of the control plane may
+    // be what brings the API back.
+    before.phase == Phase::Running
+        && (leads_to_deletion || (is_irreversible && before.api_responds))
 }
 
 /// Returns whether a step has to change Kubernetes objects, which a full etcd refuses.

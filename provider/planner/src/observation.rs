@@ -362,6 +362,14 @@ impl Observation {
         !node.is_control_plane() || (self.voters() != 1 && !self.is_etcd_full)
     }
 
+    /// Returns whether a machine is drained before its removal.
+    ///
+    /// A broken control-plane node may be why the API is down. A drain needs the API, so it would
+    /// block the removal that repairs it.
+    pub fn drains_for_removal(&self, machine: &Machine) -> bool {
+        self.api_responds || !machine.is_control_plane() || machine.is_healthy_voter()
+    }
+
     /// Returns whether most members of etcd are healthy.
     pub fn has_quorum(&self) -> bool {
         self.healthy_voters() > self.voters() / 2

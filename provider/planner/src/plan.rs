@@ -35,6 +35,8 @@ pub struct PlannedStep {
     pub interrupts_api: bool,
     /// Whether the previous configuration can no longer be applied afterwards.
     pub is_irreversible: bool,
+    /// Whether it must not begin while the volumes and disruption budgets cannot be read.
+    pub needs_workloads: bool,
     /// The budgets that block this step or a later one, if it must not begin while they do.
     pub awaited_budgets: BTreeSet<String>,
 }
@@ -67,6 +69,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
         let interrupts_api = interrupts_api(&result, &step);
         let loses_data = impact::delete_local_data(spec, &mut result, &step);
         let is_irreversible = loses_data || is_irreversible(spec, &result, &step);
+        let needs_workloads = impact::needs_workloads(&result, &step, is_irreversible);
         budget_checks.push((
             impact::blocking_budgets(&result, &step),
             impact::awaits_budgets(&result, &step, is_irreversible),
@@ -76,6 +79,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
             step,
             interrupts_api,
             is_irreversible,
+            needs_workloads,
             awaited_budgets: BTreeSet::new(),
         });
     }
@@ -100,6 +104,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
                 step: Step::Task(Task::Snapshot),
                 interrupts_api: false,
                 is_irreversible: false,
+                needs_workloads: false,
                 awaited_budgets: BTreeSet::new(),
             },
         );

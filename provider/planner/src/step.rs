@@ -164,15 +164,15 @@ impl Target {
 }
 
 impl Step {
-    /// Returns whether it can delete workers.
-    pub fn deletes_workers(&self) -> bool {
-        match self {
+    /// Returns whether it can delete nodes of a running cluster.
+    pub fn deletes_nodes(&self) -> bool {
+        matches!(
+            self,
             Self::Nodes {
                 action: Action::Remove(_),
-                targets,
                 ..
-            } => targets.iter().any(|target| !target.node.is_control_plane()),
-            step => matches!(step, Self::RollGroups { .. } | Self::RemoveGroups { .. }),
-        }
+            } | Self::RollGroups { .. }
+                | Self::RemoveGroups { .. }
+        )
     }
 }

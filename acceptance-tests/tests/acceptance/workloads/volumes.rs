@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::kube_api::PodKind;
+use sandbox::ledger::{Fault, Injection, Matcher};
 use serde_json::json;
 
 use crate::harness::kubernetes;
@@ -69,6 +70,32 @@ async fn local_volumes_go_only_if_their_loss_is_accepted(kind: Kind) {
             .machines()
             .contains(cluster.instance("general-1"))
     );
+}
+
+#[acceptance(slow)]
+async fn the_control_plane_stays_while_its_volumes_cannot_be_read(kind: Kind) {
+    let cluster = Running::create(kind, |it| it.workers = 0).await;
+    let machines = cluster.world.inventory().await.machines();
+    let fault = Fault::Refuse {
+        code: "Forbidden".to_owned(),
+        message: "the list is forbidden".to_owned(),
+    };
+    cluster.world.ledger().inject(
+        Matcher::action("list persistentvolumes"),
+        Injection::Fault(fault),
+        None,
+    );
+    cluster
+        .configure(|it| {
+            it.control_plane_type = "large".into();
+            it.extra = "timeouts {\nupdate = \"30s\"\n}".into();
+        })
+        .apply()
+        .await
+        .fails()
+        .says(&["Cannot read the volumes and disruption budgets"])
+        .warns(&["Cannot check the volumes and disruption budgets"]);
+    assert_eq!(cluster.world.inventory().await.machines(), machines);
 }
 
 #[acceptance(zones)]

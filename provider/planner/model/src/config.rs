@@ -29,7 +29,7 @@ pub enum Defect {
     Boot,
 }
 
-/// A pod on the last worker of a cluster.
+/// A pod on the last worker of a cluster, or on the last control-plane node if it has no workers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Pod {
     /// Its PodDisruptionBudget allows no disruption.
@@ -38,6 +38,8 @@ pub enum Pod {
     Stuck,
     /// Its volume is on the disk of its machine.
     LocalVolume,
+    /// The same, but the API refuses to list the volumes.
+    UnlistedVolume,
     /// Its volume is in the zone of its machine, and it runs only in the main pool.
     ZonalVolume,
 }

@@ -230,7 +230,7 @@ impl Provider {
     }
 
     fn workloads(&self, world: &World) -> Workloads {
-        if !world.api_responds() {
+        if !world.lists_workloads() {
             return Workloads::default();
         }
         let local = world

@@ -3,7 +3,7 @@
 
 use planner::Refusal;
 
-use crate::apply::{DISRUPTIONS, EVICTION, SPACE, Stop};
+use crate::apply::{DISRUPTIONS, EVICTION, SPACE, Stop, VOLUMES};
 use crate::config::{Config, Pod, minor, supported_kubernetes};
 use crate::machine::{Machine, Member, Status};
 use crate::properties::{Property, Violation};
@@ -157,6 +157,14 @@ fn unblock(stop: &Stop, world: &mut World, config: &mut Config) -> Option<&'stat
                     .take_if(|pod| matches!(pod, Pod::Protected | Pod::Stuck));
             }
             "the user allows the eviction"
+        }
+        Stop::Lacks(VOLUMES) => {
+            for machine in &mut world.machines {
+                if machine.pod == Some(Pod::UnlistedVolume) {
+                    machine.pod = Some(Pod::LocalVolume);
+                }
+            }
+            "the user repairs the list of volumes"
         }
         Stop::Refused(Refusal::StrandedVolumes(_)) => {
             config.accepts_volume_loss = true;

@@ -20,7 +20,7 @@ pub(crate) fn check_disruption(
         (is_deleted || operation == Operation::Reboot) && old.is_target,
         "a node stops while the load balancer sends it connections",
     )?;
-    let loses_data = is_deleted && old.pod == Some(Pod::LocalVolume);
+    let loses_data = is_deleted && matches!(old.pod, Some(Pod::LocalVolume | Pod::UnlistedVolume));
     Property::Volumes.forbids(
         loses_data && !config.accepts_volume_loss,
         "a local volume is deleted",

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use planner::Limits;
 
-use crate::config::{Config, Pool, Zone};
+use crate::config::{Config, Pod, Pool, Zone};
 use crate::machine::{Id, Machine, Member, Operation, Status, Template, UNNAMED};
 
 /// Everything that outlasts an apply. The default has no cluster.
@@ -103,6 +103,10 @@ impl World {
 
     pub(crate) fn api_responds(&self) -> bool {
         self.has_quorum() && self.any(|machine| machine.votes() && machine.runs_kubelet())
+    }
+
+    pub(crate) fn lists_workloads(&self) -> bool {
+        self.api_responds() && !self.any(|machine| machine.pod == Some(Pod::UnlistedVolume))
     }
 
     pub(crate) fn oldest_api_server(&self) -> Option<u8> {

@@ -29,12 +29,6 @@ impl Preconditions {
     ) -> Result<bool, Diagnostic> {
         let spec = cx.run.spec;
         let cluster = &spec.id.name;
-        let facts = &cx.observed.facts;
-        // Unknown workloads look like none to the planner, so it could delete a local volume or
-        // pass a point of no return before a blocked drain. Without the API, an irreversible step
-        // goes ahead, because an upgrade of the control plane may be what brings the API back.
-        let needs_workloads =
-            planned.step.deletes_workers() || (planned.is_irreversible && facts.api_responds);
         let (limit, activity, error) = if !planned.awaited_budgets.is_empty() {
             let names = Vec::from_iter(planned.awaited_budgets.clone()).join(", ");
             let error = Diagnostic::error(format!(
@@ -46,7 +40,7 @@ impl Preconditions {
                 format!("Waiting for disruption budgets: {names}"),
                 error,
             )
-        } else if needs_workloads && facts.workloads.is_none() && !cx.run.is_creating() {
+        } else if planned.needs_workloads && cx.observed.facts.workloads.is_none() {
             let error = Diagnostic::error(format!(
                 "Cannot read the volumes and disruption budgets of cluster `{cluster}`"
             ))

@@ -16,6 +16,8 @@ use crate::world::World;
 pub(crate) const EVICTION: &str = "the eviction of pods";
 /// What a step lacks if it does not begin because of a budget.
 pub(crate) const DISRUPTIONS: &str = "a budget that allows disruptions";
+/// What a step lacks if it does not begin because the workloads cannot be read.
+pub(crate) const VOLUMES: &str = "the list of volumes";
 /// What a step lacks if etcd refuses its writes.
 pub(crate) const SPACE: &str = "space in etcd";
 

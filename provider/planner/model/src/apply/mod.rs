@@ -10,8 +10,8 @@ use std::rc::Rc;
 
 use planner::{Action, Approval, Plan, Refusal, Step};
 
-use self::executor::Executor;
-pub(crate) use self::executor::{DISRUPTIONS, EVICTION, SPACE};
+pub(crate) use self::executor::{DISRUPTIONS, EVICTION, SPACE, VOLUMES};
+use self::executor::{Executor, require};
 pub use self::executor::{Moment, Pace, Stop};
 use crate::config::{Config, Pod};
 use crate::fault::Fault;
@@ -129,6 +129,10 @@ impl Apply {
             return Ok(());
         };
         Property::Foresight.forbids(what == SPACE, "a drain begins although etcd is full")?;
+        Property::Foresight.forbids(
+            what == VOLUMES && before.voters() % 2 > world.voters() % 2,
+            "unreadable volumes leave etcd with an even number of members",
+        )?;
         if ![EVICTION, DISRUPTIONS].contains(&what) {
             return Ok(());
         }
@@ -234,6 +238,11 @@ impl Apply {
                 executor.world.promise(&config);
                 return Ok(());
             };
+            if first.needs_workloads && !executor.world.lists_workloads() {
+                executor.wait_for_api()?;
+                require(executor.world.lists_workloads(), VOLUMES)?;
+                continue;
+            }
             executor.begin(&plan)?;
             executor.settle_at(Pace::Racing)?;
             executor.run_step(&first.step)?;
@@ -286,7 +295,9 @@ impl World {
             Provider::refresh(&mut world, config);
         }
         world = world.scaled_up(&config);
-        if let Some(last) = world.machines.iter_mut().rfind(|it| it.id.pool.is_main()) {
+        let has_workers = world.any(|it| it.id.pool.is_main());
+        let can_run_pod = |it: &&mut Machine| it.id.pool.is_main() || !has_workers;
+        if let Some(last) = world.machines.iter_mut().rfind(can_run_pod) {
             last.pod = config.pod;
             world.volume_zone = (config.pod == Some(Pod::ZonalVolume)).then_some(last.zone);
         }

@@ -52,6 +52,12 @@ fn each_change_with_workloads() {
 }
 
 #[test]
+fn each_change_while_the_volumes_cannot_be_read() {
+    let bases = [servers(3, 0), servers(1, 1)].map(|base| with_pod(Pod::UnlistedVolume, base));
+    holds(&[updates(&bases, &singles(), UNDISTURBED)]);
+}
+
+#[test]
 #[ignore = "slow"]
 fn workloads_with_a_second_change_an_interruption_or_a_fault() {
     let bases = [with_pods(servers(3, 2)), with_pods(autoscaling())].concat();

@@ -36,6 +36,30 @@ fn overlooking_volumes() {
 }
 
 #[test]
+fn changing_the_control_plane_while_the_volumes_cannot_be_read() {
+    let base = with_pod(Pod::UnlistedVolume, servers(3, 0));
+    let change = &["control-plane type"];
+    finds(
+        Property::Volumes,
+        base,
+        change,
+        UNDISTURBED,
+        |spec, observed| altering(spec, observed, |it| it.needs_workloads = false),
+    );
+    finds(
+        Property::Foresight,
+        base,
+        change,
+        UNDISTURBED,
+        |spec, observed| {
+            altering(spec, observed, |it| {
+                it.needs_workloads &= it.step.deletes_nodes();
+            })
+        },
+    );
+}
+
+#[test]
 fn counting_a_worker_on_which_the_pod_cannot_run() {
     let base = with_pod(
         Pod::ZonalVolume,

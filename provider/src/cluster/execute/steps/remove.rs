@@ -22,15 +22,10 @@ pub(crate) async fn remove_node(
 ) -> Result<(), Diagnostics> {
     cx.report("Removing");
     let member = Box::pin(etcd_member(cx, node)).await;
-    // A broken control-plane node may be why the API is down. A drain needs the API, so it would
-    // block the removal that repairs it.
-    let skips_drain = node.is_control_plane()
-        && !node.state.is_healthy_voter()
-        && !cx.observed.facts.api_responds;
-    let objects = if skips_drain {
-        BTreeMap::new()
-    } else {
+    let objects = if cx.observed.observation.drains_for_removal(node.state) {
         cx.kubernetes_nodes().await?
+    } else {
+        BTreeMap::new()
     };
     let object = kubernetes_node(node.machine, &objects);
     if let Some(object) = object {

@@ -165,10 +165,11 @@ pub(super) fn warn_about_workloads(
         && plan
             .steps
             .iter()
-            .any(|planned| planned.step.deletes_workers())
+            .any(|planned| planned.step.deletes_nodes())
     {
         let detail = "The Kubernetes API does not return them. The apply checks them before it \
-                      deletes a worker.";
+                      deletes a node. Only while the API is down, it replaces a broken \
+                      control-plane node without that check.";
         warn(
             format!("Cannot check the volumes and disruption budgets of cluster `{cluster}`"),
             detail.to_owned(),
