@@ -97,6 +97,8 @@ pub enum Action {
     Restore(Operation),
     /// Lets the pods activate the restored data, with at least this counter.
     Delegate(u32),
+    /// Undoes `Delegate`.
+    Withdraw,
     /// Waits until the restore has ended.
     AwaitRestore,
     /// Runs `fdbrestore abort`, which also unlocks.

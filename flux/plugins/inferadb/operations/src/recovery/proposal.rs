@@ -213,6 +213,9 @@ pub(super) fn describe(regions: &Regions, step: Step) -> String {
         ),
         Action::Restore(_) => format!("Empty {own}, and start the restore"),
         Action::Delegate(_) => format!("Let {own} finish the restore without this terminal"),
+        Action::Withdraw => {
+            format!("Keep {own} from serving the backup, because another region has taken over")
+        }
         Action::AwaitRestore => format!("Wait until {own} has all data"),
         Action::AbortRestore => format!("Stop the agents' work in {own}"),
         Action::Park(_) => format!("Lock {own} until `flux inferadb failover` promotes it"),

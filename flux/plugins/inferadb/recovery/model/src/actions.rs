@@ -87,6 +87,7 @@ impl World {
                 self.sites[site].keys.restore = RestoreState::Running;
             }
             Action::Delegate(counter) => it.delegated = Some(counter),
+            Action::Withdraw => it.delegated = None,
             Action::AwaitRestore => self.complete_restore(site),
             Action::AbortRestore => {
                 it.keys.restore = RestoreState::Aborted;

@@ -198,7 +198,12 @@ impl Command {
                 ..
             }
         );
-        if matches!(step.action, Action::Activate(_)) && !skips_lock {
+        let activates = match step.action {
+            Action::Activate(_) => !skips_lock,
+            Action::AwaitRestore => world.sites[site].delegated.is_some(),
+            _ => false,
+        };
+        if activates {
             world.check_is_alone(site)?;
         }
         let guarded = is_guarded(step.action)
@@ -277,4 +282,13 @@ pub fn run(world: &mut World, request: &Request, bug: Bug) -> Checked<End> {
             return Ok(end);
         }
     }
+}
+
+/// Runs a command, and kills it before it takes this action.
+pub fn kill_before(world: &mut World, request: &Request, action: Action) {
+    let mut command = Command::start(world, request, u8::MAX, Bug::None).unwrap();
+    while command.pending().is_none_or(|step| step.action != action) {
+        assert_eq!(command.advance(world, Bug::None).unwrap(), None);
+    }
+    command.exit(world);
 }

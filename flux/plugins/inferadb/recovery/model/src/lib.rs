@@ -20,7 +20,7 @@ mod way_out;
 mod world;
 
 pub use bug::Bug;
-pub use command::{End, run};
+pub use command::{End, kill_before, run};
 pub use event::Event;
 pub use properties::{Rule, Violation};
 pub use search::{Bounds, Counterexample, check};

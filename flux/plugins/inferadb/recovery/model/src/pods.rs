@@ -90,7 +90,7 @@ impl World {
         }
     }
 
-    /// `seen` has the histories that the person has chosen to replace.
+    /// `seen` has the histories that the person has chosen to replace. The pods see none.
     pub(crate) fn activate(&mut self, site: usize, counter: u32, seen: u64) {
         if let Some(content) = self.sites[site].content {
             let direct = seen | 1 << content.history;
@@ -105,6 +105,17 @@ impl World {
                 ..History::default()
             });
             self.sites[site].content = Some(Content { history, ..content });
+            // A promotion also replaces the result of a restore that was left to the pods.
+            let is_by_pods = seen == 0;
+            if let Some(later) = self.sites[site].overtaken_by.filter(|_| is_by_pods) {
+                self.histories[later].replaces |= 1 << history;
+            }
+            for other in self.all().filter(|other| *other != site) {
+                let other = &mut self.sites[other];
+                if !other.is_up && other.delegated.is_some() {
+                    other.overtaken_by = Some(history);
+                }
+            }
         }
         let version = self.version(site);
         let it = &mut self.sites[site];
@@ -128,6 +139,7 @@ impl World {
         it.keys.seal = None;
         it.keys.restore = RestoreState::NotStarted;
         it.delegated = None;
+        it.overtaken_by = None;
     }
 
     pub(crate) fn fence(&mut self, site: usize, stamp: Stamp) {

@@ -37,6 +37,8 @@ pub struct Site {
     pub(crate) keys: Database,
     pub(crate) owner: Option<u8>,
     pub(crate) delegated: Option<u32>,
+    /// The history that has begun elsewhere while its restore was delegated.
+    pub(crate) overtaken_by: Option<usize>,
     /// `None` unless it has the whole data of one moment.
     pub(crate) content: Option<Content>,
     /// What a backup in its bucket has.
@@ -111,6 +113,7 @@ impl Site {
             keys,
             owner: None,
             delegated: None,
+            overtaken_by: None,
             content: Some(Content { history, writes: 0 }),
             saved: None,
             is_abandoned: false,

@@ -10,6 +10,13 @@ use crate::refusal::{Reason, Refusal};
 use crate::request::{Method, Request};
 use crate::stamp::{Identity, Name, Stamp};
 
+/// How many counters a promotion skips if a region does not answer.
+///
+/// Each restore in that region raises its counter by one, and no standby learns of it. Its pods
+/// can even finish a restore after the promotion. Without the margin, the restored data could have
+/// the higher epoch when the region returns, and would fence the live data.
+const SKIPPED_COUNTERS: u32 = 100;
+
 pub(super) fn plan(
     context: &mut Context<'_>,
     to: Name,
@@ -88,14 +95,26 @@ fn activate(
             context.lease(database)?;
         }
     }
-    let above_all = seen.highest_counter(Some(target.name)).saturating_add(1);
+    let has_switched = has_switched(seen, target);
+    let source = switch_source(seen, target).filter(|_| method == Method::Best);
+    // A switch keeps its announced counter, because the reverse agents only run for that one.
+    let skips_counters = !has_switched && source.is_none() && seen.silent().next().is_some();
+    let increase = 1 + if skips_counters { SKIPPED_COUNTERS } else { 0 };
+    let above_all = seen
+        .highest_counter(Some(target.name))
+        .saturating_add(increase);
     // A resumed failover never goes below its stored counter, which can have skipped an epoch on
-    // purpose.
-    let counter = above_all.max(target.promised_counter().unwrap_or(0));
+    // purpose. Nor below the announced one, or the target would look as if it was never promoted.
+    let announced = seen.databases().filter_map(Database::successor);
+    let counter = announced
+        .filter(|stamp| stamp.epoch.region == target.name)
+        .map(|stamp| stamp.epoch.counter)
+        .chain(target.promised_counter())
+        .fold(above_all, u32::max);
     let next = data.in_epoch(counter, target.name);
-    let counter = if has_switched(seen, target) {
+    let counter = if has_switched {
         finish_switch(context, target, data, next)
-    } else if let Some(source) = switch_source(seen, target).filter(|_| method == Method::Best) {
+    } else if let Some(source) = source {
         switch(context, target, source, data, next);
         counter
     } else {

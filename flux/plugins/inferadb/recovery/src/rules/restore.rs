@@ -23,6 +23,11 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     // This restore has finished, but nobody has seen its result. Clients may already use the data,
     // and restoring again would delete their commits.
     if database.operation.is_none() && database.is_unreported && database.has_same_restore {
+        // The pods cannot know that another region was promoted meanwhile. Without the fence, the
+        // command would report success and leave two regions that accept writes.
+        if let Some(newer) = seen.newer_copy(database).and_then(Database::data) {
+            context.fence(database, newer, &[]);
+        }
         context.reconnect(name);
         if let Some(stamp) = database.stamp.filter(|_| database.is_writer()) {
             for other in seen.others(name) {
@@ -42,6 +47,14 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         }) => (Some(stage), was_writer, may_serve),
         _ => (None, database.is_writer(), is_active(seen, database)),
     };
+    // Restored data gets the highest epoch. Activating it in a standby, or after another region has
+    // taken over, would fence the region with the live data.
+    let serves = may_serve && !has_rival(seen, database);
+    // Otherwise, the pods would activate the data before `Park`, and two regions would accept
+    // writes.
+    if !serves && database.is_delegated {
+        context.plan.add(name, Action::Withdraw);
+    }
     let operation = |stage| Operation::Restore {
         stage,
         was_writer,
@@ -81,9 +94,6 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         RestoreState::Running | RestoreState::Completed => context.reconnect(name),
     }
 
-    // Restored data gets the highest epoch. Activating it in a standby, or after another region has
-    // taken over, would fence the region with the live data.
-    let serves = may_serve && !has_rival(seen, database);
     let counter = seen.highest_counter(None).saturating_add(1);
     if progress != RestoreState::Completed {
         // Without this, a closed terminal would leave the region down after the restore has ended.

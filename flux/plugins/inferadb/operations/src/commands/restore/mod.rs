@@ -130,7 +130,13 @@ async fn report(args: &RestoreArgs, region: &Region, endpoint: &Target) -> Resul
         restored_time: time.map(|time| time.to_string()),
         ..Outcome::default()
     };
-    if state.is_locked {
+    if state.fence.is_some() {
+        outcome.next_steps.push(format!(
+            "Another region has taken over, so {name} does not serve this data. To make it a \
+             standby, run `flux inferadb failback {environment} --region {}`.",
+            region.cluster.region
+        ));
+    } else if state.is_locked {
         outcome.next_steps.push(format!(
             "To serve this data, run `flux inferadb failover {environment} --to {}`.",
             region.cluster.region

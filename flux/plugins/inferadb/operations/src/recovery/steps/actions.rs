@@ -44,6 +44,7 @@ impl Context<'_> {
             Action::Delegate(counter) => {
                 changes.set("finish", format!("{}.{counter}", self.details()?.tag()))
             }
+            Action::Withdraw => changes.clear(&["finish"]),
             Action::Park(counter) => locked()?
                 .set("stamp", self.stamp()?.in_epoch(counter, self.step.region))
                 .set("restored", 1)

@@ -2,7 +2,7 @@
 
 use inferadb_recovery_model::{Bounds, Bug, check, check_drill};
 
-use crate::starts::starts;
+use crate::starts::{overtaken_restore, starts};
 
 fn holds(sites: usize, commands: u8, disturbances: u8) {
     let bounds = Bounds {
@@ -29,6 +29,17 @@ fn two_regions_with_two_commands_and_a_disturbance() {
 #[test]
 fn three_regions_with_a_command_and_a_disturbance() {
     holds(3, 1, 1);
+}
+
+#[test]
+fn a_restore_that_a_promotion_has_overtaken() {
+    let bounds = Bounds {
+        commands: 1,
+        disturbances: 2,
+    };
+    if let Err(counterexample) = check(&overtaken_restore(Bug::None), bounds, Bug::None) {
+        panic!("{counterexample}");
+    }
 }
 
 #[test]

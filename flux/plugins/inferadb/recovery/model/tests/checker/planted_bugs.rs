@@ -5,7 +5,7 @@ use std::time::Duration;
 use inferadb_recovery::{Action, Advice, Database, Observation, Observed, Plan, Refusal};
 use inferadb_recovery_model::{Bounds, Bug, Rule, check};
 
-use crate::starts::starts;
+use crate::starts::{overtaken_restore, starts};
 
 #[track_caller]
 fn finds(rule: Rule, start: &str, bug: Bug) {
@@ -75,6 +75,38 @@ fn a_promotion_that_does_not_lock_the_old_region() {
         });
     });
     finds(Rule::OneWriter, "a cut link", bug);
+}
+
+#[track_caller]
+fn finds_after_an_overtaken_restore(detail: &str, bug: Bug) {
+    let bounds = Bounds {
+        commands: 0,
+        disturbances: 1,
+    };
+    let counterexample =
+        check(&overtaken_restore(bug), bounds, bug).expect_err("the bug was not found");
+    assert!(
+        counterexample.violation.detail.starts_with(detail),
+        "{counterexample}"
+    );
+}
+
+#[test]
+fn a_promotion_that_skips_no_counters() {
+    let bug = Bug::Decision(|decision| {
+        for step in decision.iter_mut().flat_map(|plan| &mut plan.steps) {
+            if let Action::Activate(counter) = &mut step.action {
+                *counter %= 100;
+            }
+        }
+    });
+    finds_after_an_overtaken_restore("the newer region yields to the older one", bug);
+}
+
+#[test]
+fn a_restore_that_stays_delegated_beside_another_writer() {
+    let bug = Bug::Decision(|decision| skip(decision, |action| action == Action::Withdraw));
+    finds_after_an_overtaken_restore("a region is activated although", bug);
 }
 
 #[test]

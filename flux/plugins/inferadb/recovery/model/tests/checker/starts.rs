@@ -1,7 +1,7 @@
 //! The situations from which the search begins.
 
-use inferadb_recovery::{Method, Request};
-use inferadb_recovery_model::{Bug, End, Event, World, name, run};
+use inferadb_recovery::{Action, Method, Request};
+use inferadb_recovery_model::{Bug, End, Event, World, kill_before, name, run};
 
 fn after_command(world: &World, request: &Request) -> World {
     let mut world = world.clone();
@@ -44,4 +44,16 @@ pub(crate) fn starts(sites: usize) -> Vec<(&'static str, World)> {
         ("a lost region", lost),
         ("a returned region", returned),
     ]
+}
+
+/// sfo1 was lost while its pods had a restore to finish, nyc1 was promoted, and sfo1 has returned.
+/// With equal counters, sfo1 would win. `bug` is in the promotion.
+pub(crate) fn overtaken_restore(bug: Bug) -> World {
+    let healthy = after_command(&World::new(2), &Request::failback(name(1)));
+    let mut world = after_command(&healthy, &Request::failover(name(1), Method::Best));
+    kill_before(&mut world, &Request::Restore(name(1)), Action::AwaitRestore);
+    world.happen(Event::Outage(1), Bug::None);
+    let promotion = Request::failover(name(0), Method::Best);
+    assert_eq!(run(&mut world, &promotion, bug).unwrap(), End::Done);
+    after(&world, Event::Return(1))
 }

@@ -295,3 +295,15 @@ fn chaos_in_production_needs_a_flag() {
             .says("`--allow-production`");
     }
 }
+
+#[test]
+fn a_resumed_promotion_keeps_the_epoch_that_it_has_announced() {
+    let world = World::replicating(3);
+    let promote = format!("{PROMOTE} --promote");
+    world.set_running(LON1, false);
+    world.kill_before("Commit", &promote);
+    world.set_running(LON1, true);
+    world.run(&promote).exits(0);
+    let stamp = world.databases().sites[SFO1].stamp().unwrap();
+    assert_eq!(stamp.epoch.to_string(), "102.sfo1");
+}

@@ -1,6 +1,6 @@
 //! `restore` and `backup list`.
 
-use super::world::{NYC1, PROMOTE, RESTORE, SFO1, World};
+use super::world::{LON1, NYC1, PROMOTE, RESTORE, SFO1, World};
 
 fn restore() -> String {
     format!("{RESTORE} --yes")
@@ -139,6 +139,49 @@ fn ends_without_its_terminal() {
         .exits(0)
         .says("To get the replaced data back");
     assert_eq!(world.writes(NYC1), [0, 2]);
+}
+
+/// nyc1 was lost during a restore, and has returned. lon1 was promoted meanwhile, and has minute 2.
+/// With equal counters, nyc1 would win.
+fn overtaken() -> &'static World {
+    let world = World::replicating(3);
+    world.databases().sites[NYC1].is_stalled = true;
+    world.run(&restore()).exits(2).says("no progress");
+    world.set_running(NYC1, false);
+    world
+        .run("failover production --to lon1 --yes --max-loss 1h")
+        .exits(0);
+    world.pass(1);
+    world.set_running(NYC1, true);
+    world
+}
+
+#[test]
+fn a_restore_that_the_pods_finish_yields_to_a_promotion() {
+    let world = overtaken();
+    world.databases().sites[NYC1].is_stalled = false;
+    world.databases().catch_up();
+    assert_eq!(world.writers(), [NYC1, LON1]);
+    world
+        .run(&restore())
+        .exits(0)
+        .says("Another region has taken over");
+    assert_eq!(world.writers(), [LON1]);
+    world.databases().exchange_epochs();
+    assert_eq!(world.writers(), [LON1]);
+    world
+        .run("failback production --region nyc1 --yes")
+        .exits(0);
+    assert_eq!(world.writes(NYC1), [0, 1, 2]);
+}
+
+#[test]
+fn the_pods_do_not_activate_a_restore_that_was_resumed_after_a_promotion() {
+    let world = overtaken();
+    world.run(&restore()).exits(2).says("no progress");
+    world.databases().sites[NYC1].is_stalled = false;
+    world.databases().catch_up();
+    assert_eq!(world.writers(), [LON1]);
 }
 
 #[test]
