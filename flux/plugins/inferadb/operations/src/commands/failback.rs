@@ -78,7 +78,7 @@ pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
     let standby = regions.get(standby).await?;
     let active = regions.get(data.epoch.region).await?;
     // An outdated checkout may not know the region with the newest data.
-    current_branch(&fleet, active).await?;
+    roles_in_git(&fleet, active).await?;
     // A bucket that cannot be read would otherwise only fail the command after it has locked the
     // database and ended its replication.
     if proposal.has(|action| action == Action::Save) {
@@ -102,19 +102,25 @@ pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
     })?;
     // The branch can have changed during the copy. Unpinning the roles while Git names another
     // active region would let Flux stop the services.
-    if let Ok(Some(branch)) = current_branch(&fleet, active).await {
-        for region in [active, standby] {
-            branch
-                .hand_over(region, args.common.timeout)
-                .await
-                .map_err(resumable)?;
+    let region = &active.cluster.region;
+    let failover = format!("flux inferadb failover {} --to {region}", args.environment);
+    match roles_in_git(&fleet, active).await {
+        Ok(RolesInGit::Same(branch)) => {
+            for region in [active, standby] {
+                branch
+                    .hand_over(region, args.common.timeout)
+                    .await
+                    .map_err(resumable)?;
+            }
         }
-    } else {
-        print_warning(&format!(
-            "Git does not confirm these roles. When it answers, run `flux inferadb failover {} \
-             --to {}`.",
-            args.environment, active.cluster.region
-        ));
+        Ok(RolesInGit::Different) => print_warning(&format!(
+            "Git does not name {region} as the active region. To correct that, run `{failover}`."
+        )),
+        Ok(RolesInGit::Unreadable(error)) | Err(error) => print_warning(&format!(
+            "cannot check that Git names {region} as the active region: {}. When that is fixed, \
+             run `{failover}`.",
+            error.problem()
+        )),
     }
     Ok(Status::Success)
 }
@@ -136,14 +142,21 @@ impl FailbackArgs {
     }
 }
 
-/// Returns the branch, if Git answers and names the same active region as the data. Fails if the
-/// checkout is behind the branch, because it may not know all regions.
-async fn current_branch(fleet: &Fleet, active: &Region) -> Result<Option<Branch>> {
-    let Ok(branch) = Branch::synced_by(fleet, active).await else {
-        return Ok(None);
+/// Whether Git names the same active region as the data.
+enum RolesInGit {
+    Same(Branch),
+    Different,
+    Unreadable(Error),
+}
+
+/// Fails if the checkout is behind the branch, because it may not know all regions.
+async fn roles_in_git(fleet: &Fleet, active: &Region) -> Result<RolesInGit> {
+    let branch = match Branch::synced_by(fleet, active).await {
+        Ok(branch) => branch,
+        Err(error) => return Ok(RolesInGit::Unreadable(error)),
     };
     if !branch.is_active(&active.cluster).await? {
-        return Ok(None);
+        return Ok(RolesInGit::Different);
     }
     if active.cluster.is_standby() {
         return Err(Error::new(format!(
@@ -153,7 +166,7 @@ async fn current_branch(fleet: &Fleet, active: &Region) -> Result<Option<Branch>
         ))
         .next("Run `git pull`."));
     }
-    Ok(Some(branch))
+    Ok(RolesInGit::Same(branch))
 }
 
 impl Report for Outcome<'_> {

@@ -137,7 +137,7 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     let limit = args.limit(proposal.plan.loss);
     if let (Loss::AtMost(_), Limit::AtMost(limit)) = (proposal.plan.loss, limit) {
         let warning = format!(
-            "It measures again before it decides, and stops above {}.",
+            "The command measures the loss again before the promotion, and stops if it exceeds {}.",
             short(limit)
         );
         proposal.text.warnings.push(warning);
@@ -343,7 +343,8 @@ impl Report for Outcome {
         let environment = &self.environment;
         format!(
             "\n{smoke}\n{table}\n\
-             To be sure of a standby again, run `flux inferadb failback {environment}`.\n"
+             To check the standby, and start its replication if needed, run \
+             `flux inferadb failback {environment}`.\n"
         )
     }
 }

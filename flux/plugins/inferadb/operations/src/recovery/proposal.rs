@@ -198,7 +198,9 @@ pub(super) fn describe(regions: &Regions, step: Step) -> String {
             format!("Wait until the DR agents of {own} reach {}", title(source))
         }
         Action::AwaitReverse => format!("Wait for the replication into {own}"),
-        Action::Commit(_) => format!("Decide for {own}. `--abort` works until here"),
+        Action::Commit(_) => {
+            format!("Record the failover to {own}. After this step, `--abort` no longer works")
+        }
         Action::Switch(source) => format!(
             "Lock {}, wait for its last commit, and reverse the replication",
             title(source)
@@ -217,7 +219,7 @@ pub(super) fn describe(regions: &Regions, step: Step) -> String {
             format!("Keep {own} from serving the backup, because another region has taken over")
         }
         Action::AwaitRestore => format!("Wait until {own} has all data"),
-        Action::AbortRestore => format!("Stop the agents' work in {own}"),
+        Action::AbortRestore => format!("Stop the running restore in {own}"),
         Action::Park(_) => format!("Lock {own} until `flux inferadb failover` promotes it"),
         Action::Finish => format!("Leave {own} locked"),
         Action::RemoveStandbys => format!("End the replication from {own}"),
@@ -241,7 +243,7 @@ fn warning(regions: &Regions, stake: Stake) -> Option<String> {
             title(name)
         )),
         Stake::Deletes(name, _) => Some(format!(
-            "This deletes all data in {}. `--abort` works until then.",
+            "This deletes all data in {}. After that, `--abort` cannot bring it back.",
             title(name)
         )),
         Stake::StaysIncomplete(_) => Some(

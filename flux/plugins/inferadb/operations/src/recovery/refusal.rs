@@ -77,7 +77,10 @@ impl Wording<'_> {
             Reason::HasNewestData(name) => {
                 format!("{} has the newest data ({})", title(name), self.stamps())
             }
-            Reason::NoStandbyChosen => "there is not exactly one standby".to_owned(),
+            Reason::NoStandbyChosen if self.snapshot.0.len() > 2 => {
+                "several regions could become the standby".to_owned()
+            }
+            Reason::NoStandbyChosen => "the environment has no second region".to_owned(),
             Reason::TooLate(name) => format!(
                 "cannot abort: {} is past the step that cannot be undone",
                 title(name)

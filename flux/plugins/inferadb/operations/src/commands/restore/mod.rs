@@ -177,7 +177,7 @@ fn selection<'a>(
         // restore the empty database.
         "latest" if bucket.is_own && args.backup.is_none() => {
             return Err(Error::new(format!(
-                "the latest backup of {} has the data that it has now",
+                "`--to latest` would only restore the data that {} already has",
                 cluster.name
             ))
             .next(format!(

@@ -25,7 +25,7 @@ impl Context<'_> {
         let _ = until(
             self.progress,
             self.patience.min(LAST_COMMITS),
-            "some are missing",
+            "the last commits have not arrived",
             has_arrived,
         )
         .await;
@@ -86,7 +86,7 @@ impl Context<'_> {
         until(
             self.progress,
             self.patience,
-            "they reach another database",
+            &format!("the DR agents still reach another database than that of {source}"),
             is_linked,
         )
         .await
@@ -118,7 +118,7 @@ impl Context<'_> {
         let _ = until(
             self.progress,
             self.patience.min(AGENT_TAKEOVER),
-            "it has not started",
+            "the reverse replication has not started",
             has_started,
         )
         .await;

@@ -106,9 +106,25 @@ fn a_region_gets_a_standby_without_the_git_host() {
         .says("prod-sfo1 is active, but not in Git");
     world.pass(1);
     world.set_running(NYC1, true);
-    world.run(FAILBACK).exits(0).says("Git does not confirm");
+    world
+        .run(FAILBACK)
+        .exits(0)
+        .says("cannot check that Git names sfo1");
     assert_eq!(world.writers(), [SFO1]);
     assert_eq!(world.writes(NYC1), [0, 1, 2]);
+}
+
+#[test]
+fn advises_how_to_correct_the_roles_in_git() {
+    let world = World::replicating(2);
+    world.set_running(NYC1, false);
+    world.kill_before("Acknowledge", PROMOTE);
+    world.set_running(NYC1, true);
+    world.commit_roles(NYC1);
+    world
+        .run(FAILBACK)
+        .exits(0)
+        .says("Git does not name sfo1 as the active region");
 }
 
 #[test]

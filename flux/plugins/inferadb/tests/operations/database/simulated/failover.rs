@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::world::{NYC1, PROMOTE, SFO1, World};
+use super::world::{LON1, NYC1, PROMOTE, SFO1, World};
 use crate::database::cluster::SETTINGS;
 
 const SWITCH: &str = "failover production --to sfo1 --yes";

@@ -41,7 +41,7 @@ fn checks_before_it_deletes() {
             "no backup in `test-production-nyc1-fdb-backup` matches",
         ),
         ("--to latest --backup other", "no backup in"),
-        ("--to latest", "has the data that it has now"),
+        ("--to latest", "the data that prod-nyc1 already has"),
         ("--to 09:30", "invalid time"),
     ] {
         world
