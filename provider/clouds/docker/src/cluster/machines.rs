@@ -167,19 +167,23 @@ pub(crate) async fn create(
     let name = naming::machine(&cluster.scope, &cluster.name, &machine_name);
     let object = format!("machine `{machine_name}` of cluster `{}`", cluster.name);
     let existing = containers::find(docker, &name).await?;
-    if existing.is_none()
+    let outdated = existing
+        .as_ref()
+        .filter(|existing| Some(&existing.id) == spec.replaces.as_ref());
+    // Also if the rebuild has already created the new container. Only starting that one would leave
+    // the previous container behind, with the old secrets in its user data.
+    if outdated.is_none()
         && let Some(previous) = containers::find(docker, &naming::replaced(&name)).await?
     {
-        images::pull_once(docker, &spec.image_id).await?;
+        if existing.is_none() {
+            images::pull_once(docker, &spec.image_id).await?;
+        }
         let container_spec =
             container_spec(docker, cluster, spec, &machine_name, name, object).await?;
         return Box::pin(replace(docker, &previous, container_spec)).await;
     }
-    if let Some(previous) = existing
-        .as_ref()
-        .filter(|previous| Some(&previous.id) == spec.replaces.as_ref())
-    {
-        terminate(docker, std::slice::from_ref(&previous.id)).await?;
+    if let Some(outdated) = outdated {
+        terminate(docker, std::slice::from_ref(&outdated.id)).await?;
     }
     let keeps_disks = existing.is_none() && spec.replaces.is_none() && {
         let volumes = docker.volumes(FRESH).await?;
@@ -189,7 +193,7 @@ pub(crate) async fn create(
                 && without_container(volume, &[]).is_some()
         })
     };
-    if existing.is_none_or(|previous| Some(&previous.id) == spec.replaces.as_ref()) {
+    if existing.is_none() || outdated.is_some() {
         images::pull_once(docker, &spec.image_id).await?;
         // A deleted machine may have left volumes, and Talos would boot from their contents.
         if !keeps_disks {
