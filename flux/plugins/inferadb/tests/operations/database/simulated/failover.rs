@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::world::{NYC1, PROMOTE, SFO1, World};
+use super::world::{LON1, NYC1, PROMOTE, SFO1, World};
 use crate::database::cluster::SETTINGS;
 
 const SWITCH: &str = "failover production --to sfo1 --yes";
@@ -294,4 +294,16 @@ fn chaos_in_production_needs_a_flag() {
             .exits(2)
             .says("`--allow-production`");
     }
+}
+
+#[test]
+fn a_resumed_promotion_keeps_the_epoch_that_it_has_announced() {
+    let world = World::replicating(3);
+    let promote = format!("{PROMOTE} --promote");
+    world.set_running(LON1, false);
+    world.kill_before("Commit", &promote);
+    world.set_running(LON1, true);
+    world.run(&promote).exits(0);
+    let stamp = world.databases().sites[SFO1].stamp().unwrap();
+    assert_eq!(stamp.epoch.to_string(), "102.sfo1");
 }
