@@ -4,7 +4,11 @@ use std::fmt::Write as _;
 
 use serde_json::{Map, Value};
 
+use super::json::emit_json;
 use super::scalar;
+
+/// `go-yaml` marks longer keys with `?`. Without that, no reader accepts more than 1024 characters.
+const MAX_SIMPLE_KEY: usize = 128;
 
 /// Returns a document as YAML. It ends with a line feed.
 pub fn emit(value: &Value) -> String {
@@ -31,7 +35,14 @@ fn object(out: &mut String, map: &Map<String, Value>, depth: usize, inline: bool
         if position > 0 || !inline {
             indent(out, depth);
         }
-        text(out, key, None);
+        if key.len() > MAX_SIMPLE_KEY {
+            out.push_str("? ");
+            text(out, key, None);
+            out.push('\n');
+            indent(out, depth);
+        } else {
+            text(out, key, None);
+        }
         out.push(':');
         entry_value(out, value, depth);
     }
@@ -110,7 +121,7 @@ fn text(out: &mut String, value: &str, block: Option<usize>) {
         out.push_str(&value.replace('\'', "''"));
         out.push('\'');
     } else {
-        out.push_str(&Value::String(value.to_owned()).to_string());
+        out.push_str(&emit_json(&Value::String(value.to_owned())));
     }
 }
 
@@ -189,6 +200,30 @@ mod tests {
             emit(&value),
             "a: |\n  one\n  two\nb:\n- x: \"yes\"\n  \"y\": 1\n- - 1\n  - \"2\"\nc: {}\n"
         );
+    }
+
+    fn assert_is_read_back(value: &Value) {
+        let text = emit(value);
+        let read = parse_one(&text).map(|node| node.to_json());
+        assert_eq!(read.as_ref(), Ok(value), "{text}");
+    }
+
+    #[test]
+    fn escapes_characters_that_json_allows_but_yaml_does_not() {
+        for letter in "\u{7f}\u{85}\u{9f}\u{2028}\u{2029}\u{feff}\u{fffe}\u{ffff}".chars() {
+            let value = json!({ format!("a{letter}"): format!("/l{letter}*") });
+            assert!(!emit(&value).contains(letter), "{letter:?}");
+            assert_is_read_back(&value);
+        }
+    }
+
+    #[test]
+    fn keys_can_have_any_length() {
+        for key in ["a".repeat(1100), "\0".repeat(200), "\0".repeat(128)] {
+            for value in [json!("x"), json!("x\ny"), json!([1]), json!({ &key: 1 })] {
+                assert_is_read_back(&json!({ &key: value, "z": [{ &key: value, "z": 1 }] }));
+            }
+        }
     }
 
     fn values() -> impl Strategy<Value = Value> {
