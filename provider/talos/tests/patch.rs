@@ -397,3 +397,37 @@ fn finds_patches_that_set_credential_providers() {
         assert!(!sets("v1.11.5", text), "{text}");
     }
 }
+
+/// Applies JSON operations to a free-form value `a`, which is written as `@` in their paths.
+fn apply_operations(start: &str, operations: &str) -> Result<MachineConfig, String> {
+    let config =
+        format!("version: v1alpha1\nmachine: {{kubelet: {{extraConfig: {{a: {start}}}}}}}");
+    let patch = operations.replace('@', "/machine/kubelet/extraConfig/a");
+    apply(&config, &[&patch], &TalosVersion::parse("v1.11.5").unwrap())
+}
+
+#[test]
+fn json_patches_cannot_fill_the_memory_with_copies() {
+    let double =
+        |times| apply_operations("[1]", &"- {op: copy, from: @, path: @/-}\n".repeat(times));
+    assert!(double(8).is_ok());
+    let error = double(18).err().unwrap();
+    assert!(error.contains("copies more than 1 MiB"), "{error}");
+}
+
+#[test]
+fn json_patches_nest_values_only_as_deeply_as_a_config_can_be_read() {
+    let nested = |depth| format!("{}1{}", "{a: ".repeat(depth), "}".repeat(depth));
+    for operation in ["copy", "add", "replace"] {
+        let nest = |depth| {
+            let (path, value) = (format!("@{}", "/a".repeat(depth)), nested(50));
+            let patch = format!("- {{op: {operation}, from: @, path: {path}, value: {value}}}");
+            apply_operations(&value, &patch)
+        };
+        // With the 4 levels of `@` and the 50 of the value, these are 100.
+        let deepest = nest(46).unwrap();
+        assert!(yaml::parse(deepest.to_yaml()).is_ok(), "{operation}");
+        let error = nest(47).err().unwrap();
+        assert!(error.contains("nested too deeply"), "{operation}: {error}");
+    }
+}

@@ -4,12 +4,15 @@ use crate::config::Documents;
 use crate::schema::{self, FieldType, Problem, Schema};
 use crate::value::ConfigValue;
 use crate::version::TalosVersion;
-use crate::yaml::{Node, Value};
+use crate::yaml::{self, Node, Value};
 
 use super::{ApplyError, PatchError, error};
 
 /// The type of the main document, the only one that JSON patches can change.
 const MAIN_DOCUMENT: &str = "@v1alpha1.Config";
+/// How much one patch can copy, as YAML. Each copy of a value into itself doubles its size, so a
+/// few dozen operations would fill the memory.
+const MAX_COPIED_BYTES: usize = 1 << 20;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Operation {
@@ -237,9 +240,10 @@ pub(super) fn apply(
     let [document] = documents.all_mut().as_mut_slice() else {
         return Err(ApplyError::SeveralDocuments(count));
     };
+    let mut copied_bytes = 0;
     for (index, operation) in operations.iter().enumerate() {
         operation
-            .apply(document)
+            .apply(document, &mut copied_bytes)
             .map_err(|reason| ApplyError::Operation {
                 index,
                 op: operation.op.name(),
@@ -259,7 +263,11 @@ pub(super) fn apply(
 const MISSING: &str = "the path does not exist";
 
 impl Operation {
-    fn apply(&self, document: &mut ConfigValue) -> Result<(), &'static str> {
+    fn apply(
+        &self,
+        document: &mut ConfigValue,
+        copied_bytes: &mut usize,
+    ) -> Result<(), &'static str> {
         match &self.op {
             Op::Add(value) => add(document, &self.path, value.clone()),
             Op::Remove => remove(document, &self.path).map(|_| ()),
@@ -272,6 +280,10 @@ impl Operation {
                 let value = find_mut(document, &from.parts)
                     .ok_or("the path in `from` does not exist")?
                     .clone();
+                *copied_bytes += yaml::estimated_bytes(&value, 0);
+                if *copied_bytes > MAX_COPIED_BYTES {
+                    return Err("the patch copies more than 1 MiB. Copy smaller values.");
+                }
                 add(document, &self.path, value)
             }
             Op::Test(value) => match find_mut(document, &self.path.parts) {
@@ -291,7 +303,27 @@ fn find_mut<'d>(document: &'d mut ConfigValue, parts: &[String]) -> Option<&'d m
     })
 }
 
+/// Operations can nest values without end. The config could then not be read again, or would
+/// overflow the stack.
+fn check_depth(path: &Pointer, value: &ConfigValue) -> Result<(), &'static str> {
+    if path.parts.len() + depth(value) > yaml::LIMITS.depth {
+        return Err("the config would be nested too deeply. Use a shorter path.");
+    }
+    Ok(())
+}
+
+/// Returns the number of lists and mappings around the innermost part of a value.
+fn depth(value: &ConfigValue) -> usize {
+    let deepest = match value {
+        ConfigValue::List(list) => list.iter().map(depth).max(),
+        ConfigValue::Map(map) => map.iter().map(|(_, value)| depth(value)).max(),
+        _ => None,
+    };
+    deepest.map_or(0, |depth| depth + 1)
+}
+
 fn add(document: &mut ConfigValue, path: &Pointer, value: ConfigValue) -> Result<(), &'static str> {
+    check_depth(path, &value)?;
     let (key, parents) = path.split();
     match find_mut(document, parents) {
         Some(ConfigValue::Map(map)) => map.insert(key, value),
@@ -311,6 +343,7 @@ fn replace(
     path: &Pointer,
     value: ConfigValue,
 ) -> Result<(), &'static str> {
+    check_depth(path, &value)?;
     let (key, parents) = path.split();
     match find_mut(document, parents) {
         Some(ConfigValue::Map(map)) => map.insert(key, value),

@@ -8,6 +8,8 @@ use super::scalar;
 
 /// The indentation of `talosctl`.
 const INDENT: usize = 4;
+/// Talos marks longer keys with `?`. Without that, no reader accepts more than 1024 characters.
+const MAX_SIMPLE_KEY: usize = 128;
 
 /// Writes documents in block style, with `---` between them.
 pub fn emit<'a>(documents: impl IntoIterator<Item = &'a ConfigValue>) -> Zeroizing<String> {
@@ -36,7 +38,7 @@ pub fn emit<'a>(documents: impl IntoIterator<Item = &'a ConfigValue>) -> Zeroizi
 
 /// Estimates the size of a value as YAML. The estimate is too low only if very many characters need
 /// an escape.
-fn estimated_bytes(value: &ConfigValue, indent: usize) -> usize {
+pub(crate) fn estimated_bytes(value: &ConfigValue, indent: usize) -> usize {
     const PUNCTUATION: usize = 16;
     // One in eight characters can need an escape.
     let text = |text: &str| text.len() + text.len() / 8 + PUNCTUATION;
@@ -52,7 +54,8 @@ fn estimated_bytes(value: &ConfigValue, indent: usize) -> usize {
         }
         ConfigValue::Map(map) => {
             let entry = |(key, value): (&str, &ConfigValue)| {
-                indent + text(key) + estimated_bytes(value, indent + INDENT)
+                let lines = if key.len() > MAX_SIMPLE_KEY { 2 } else { 1 };
+                lines * indent + text(key) + estimated_bytes(value, indent + INDENT)
             };
             map.iter().map(entry).sum::<usize>() + PUNCTUATION
         }
@@ -67,7 +70,14 @@ fn write_map(out: &mut String, map: &Map, indent: usize) {
 }
 
 fn write_entry(out: &mut String, key: &str, value: &ConfigValue, indent: usize) {
-    write_text(out, key);
+    if key.len() > MAX_SIMPLE_KEY {
+        out.push_str("? ");
+        write_text(out, key);
+        out.push('\n');
+        pad(out, indent);
+    } else {
+        write_text(out, key);
+    }
     out.push(':');
     match value {
         ConfigValue::Map(map) if !map.is_empty() => {
@@ -314,6 +324,24 @@ mod tests {
             let documents = parse(&out).unwrap();
             assert_eq!(documents.len(), 1);
             assert!(read(&documents[0]) == document, "{text:?} became\n{}", *out);
+        }
+    }
+
+    #[test]
+    fn keys_can_have_any_length() {
+        for key in ["a".repeat(1100), "\0".repeat(300), "\0".repeat(128)] {
+            let with_key = |value: ConfigValue| {
+                let mut map = Map::new();
+                map.insert(key.as_str(), value);
+                map.insert("after", ConfigValue::Null);
+                ConfigValue::Map(map)
+            };
+            for text in ["x", "x\ny"] {
+                let item = with_key(with_key(text.into()));
+                let document = with_key(ConfigValue::List(vec![item]));
+                let out = emit([&document]);
+                assert!(read(&parse(&out).unwrap()[0]) == document, "{}", *out);
+            }
         }
     }
 

@@ -8,6 +8,8 @@ mod parse;
 mod scalar;
 
 pub use emit::emit;
+pub(crate) use emit::estimated_bytes;
+pub(crate) use parse::LIMITS;
 pub use parse::{YamlError, parse};
 pub(crate) use scalar::{infer_type, is_integer, is_number, parse_bool_field};
 

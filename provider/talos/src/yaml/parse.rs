@@ -7,7 +7,7 @@ use zeroize::Zeroizing;
 use super::{Entry, Node, Scalar, Value};
 
 /// Much larger than any machine config.
-const LIMITS: Limits = Limits {
+pub(crate) const LIMITS: Limits = Limits {
     nodes: 500_000,
     depth: 100,
     repeated_bytes: 16 << 20,
