@@ -55,6 +55,10 @@ test-cloud: ## Test a region's life cycle in a real account, which costs money (
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)
 
+fuzz: ## Fuzz the parsers, each for ten CPU minutes; needs Linux (TARGET=yaml, CPU_SECONDS=60)
+	@$(call require,cargo,Rust: https://rustup.rs)$(call require,c++,a C++ compiler such as GCC or Clang)
+	@acceptance-tests/fuzz/run $(or $(CPU_SECONDS),600) $(TARGET)
+
 # The sandbox uses all of 127.0.0.0/8, and /proc.
 linux:
 	@$(if $(filter Linux,$(shell uname -s)),:,$(error The sandbox needs Linux. Run this command in a container or VM))

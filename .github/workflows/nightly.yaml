@@ -1,4 +1,4 @@
-# Runs the suites of `make test-all` that Validate leaves out.
+# Runs the suites of `make test-all` that Validate leaves out, and the fuzz targets.
 name: Nightly
 on:
   schedule:
@@ -45,3 +45,20 @@ jobs:
           OPTIONS: ${{ matrix.options }}
       - if: always() # the cache is saved without root
         run: sudo chown -R "$USER" "$HOME"
+
+  fuzz:
+    if: github.repository == 'inferadb/deploy'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: make fuzz
+      - if: failure()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: fuzz-findings
+          path: .build/fuzz
+          include-hidden-files: true

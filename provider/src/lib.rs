@@ -54,6 +54,11 @@ pub use cloud_settings::{Connector, Connectors};
 /// MiB.
 const THREAD_STACK: usize = 16 << 20;
 
+/// Returns the managed resources, so that `make fuzz` can use their schemas and validators.
+pub fn resources() -> Vec<Box<dyn tf_provider::ErasedResource<impl Sized>>> {
+    <provider::Inferadb as tf_provider::Provider>::resources()
+}
+
 /// Serves Terraform, or runs the command in the program's arguments.
 pub fn run(connectors: Connectors) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_multi_thread()

@@ -78,9 +78,11 @@ pub use timeouts::{DefaultTimeouts, Timeouts, format_duration, parse_duration, v
 pub use tokio_util::sync::CancellationToken;
 pub use value::Value;
 
-/// Used by the code that the derive macros generate.
+/// Used by the code that the derive macros generate, and by fuzz targets.
 #[doc(hidden)]
 pub mod __private {
+    pub use tf_provider_protocol::tfplugin5::DynamicValue;
+
     pub use crate::cty::{Cty, Type};
     pub use crate::diagnostics::{Diagnostic, Diagnostics};
     pub use crate::model::arguments::ParameterField;
@@ -89,4 +91,5 @@ pub mod __private {
     };
     pub use crate::path::Path;
     pub use crate::schema::{Attribute, Block, NestedBlock, Nesting, Signature, description};
+    pub use crate::service::convert::{decode_value, encode_value};
 }

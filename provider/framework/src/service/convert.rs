@@ -9,7 +9,7 @@ use crate::provider::Provider;
 use crate::schema::{Attribute, Block, NestedBlock, Nesting};
 
 /// Decodes the value of a block.
-pub(super) fn decode_value(
+pub fn decode_value(
     value: Option<tfplugin5::DynamicValue>,
     block: &Block,
 ) -> Result<Cty, Diagnostics> {
@@ -47,7 +47,7 @@ pub(super) fn decode_json(bytes: &[u8], block: &Block) -> Result<Cty, Diagnostic
 }
 
 /// Encodes a value of type `ty`.
-pub(super) fn encode_value(value: &Cty, ty: &Type) -> Result<tfplugin5::DynamicValue, Diagnostics> {
+pub fn encode_value(value: &Cty, ty: &Type) -> Result<tfplugin5::DynamicValue, Diagnostics> {
     match msgpack::encode(value, ty) {
         Ok(msgpack) => Ok(tfplugin5::DynamicValue {
             msgpack,

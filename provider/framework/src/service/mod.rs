@@ -1,7 +1,7 @@
 //! The provider service of protocol 5. `rpc` has its methods; the other modules dispatch them to
 //! the provider's types, which are in `registry`. `convert` translates messages.
 
-mod convert;
+pub(crate) mod convert;
 mod ephemeral;
 mod functions;
 mod identity;
