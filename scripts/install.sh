@@ -172,7 +172,7 @@ build() {
   describe_checkout
 }
 
-# Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/0120).
+# Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/0025).
 install_for_terraform() {
   local home=$HOME/.terraform.d name=${provider}_v$version package
   package=$home/plugins/$(cat "$store/$release/address")/$version/$platform

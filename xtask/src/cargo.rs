@@ -1,5 +1,5 @@
 //! The two builds of the workspace. They share all dependencies with each other and with the
-//! quickstart (docs/architecture-decisions/0095).
+//! quickstart (docs/architecture-decisions/0042).
 
 use anyhow::Result;
 use xshell::{Shell, cmd};

@@ -1,4 +1,4 @@
-//! Root on a worker has the tokens of its pods. None of them may lead to an admin (ADR 0158).
+//! Root on a worker has the tokens of its pods. None of them may lead to an admin (ADR 0030).
 
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -425,7 +425,7 @@ replace k8s.io/pod-security-admission => github.com/kyverno/pod-security-admissi
 // Kyverno requires this version, which is not approved for use here.
 exclude github.com/sigstore/cosign/v3 v3.1.2
 
-// With these versions, Go would compile Kubernetes' client libraries a second time (ADR 0027). Keep the libraries at the versions
+// With these versions, Go would compile Kubernetes' client libraries a second time (ADR 0042). Keep the libraries at the versions
 // of ../../tools/kubernetes/go.mod.
 exclude (
 	github.com/go-logr/logr v1.4.4

@@ -25,7 +25,7 @@ resource "google_secret_manager_secret" "marker" {
   }
 }
 
-# A region's state is in its own cloud region, so that Terraform works there while another is down (ADR 0127).
+# A region's state is in its own cloud region, so that Terraform works there while another is down (ADR 0021).
 resource "google_storage_bucket" "states" {
   for_each = var.state_regions
 

@@ -1,7 +1,7 @@
 //! The secrets of an environment in Secret Manager.
 //!
 //! Google replicates them to several regions. A version is added unconditionally, so a writer first
-//! claims the next version number in an annotation, which an etag protects (ADR 0166).
+//! claims the next version number in an annotation, which an etag protects (ADR 0020).
 
 use std::time::{Duration, SystemTime};
 

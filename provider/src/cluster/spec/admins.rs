@@ -1,4 +1,4 @@
-//! The Kubernetes group of a cluster's admins (docs/architecture-decisions/0146).
+//! The Kubernetes group of a cluster's admins (docs/architecture-decisions/0030).
 
 use serde_json::json;
 use talos::version::TalosVersion;

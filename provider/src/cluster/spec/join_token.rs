@@ -1,4 +1,4 @@
-//! The token with which workers join Kubernetes (docs/architecture-decisions/0158).
+//! The token with which workers join Kubernetes (docs/architecture-decisions/0030).
 
 use serde_json::json;
 use talos::secrets::SecretsBundle;

@@ -28,7 +28,7 @@ fn descriptions_of_the_simulator_name_the_recorded_versions() {
         "ARCHITECTURE.md",
         "acceptance-tests/sandbox/recordings/README.md",
         "acceptance-tests/sandbox/tests/integration/talos_observed/mod.rs",
-        "docs/architecture-decisions/0006-strict-sandbox.md",
+        "docs/architecture-decisions/0041-sandbox.md",
     ] {
         assert!(
             read(file).contains(&statement),

@@ -48,7 +48,7 @@ spec:
     bpf:
       hostLegacyRouting: true
 
-    # Traffic between pods on different nodes (ADR 0051). Cilium derives the MTU.
+    # Traffic between pods on different nodes (ADR 0027). Cilium derives the MTU.
     encryption:
       enabled: true
       type: wireguard

@@ -30,7 +30,7 @@ spec:
     noCrossNamespaceRefs: true
     selectorLabels: app.kubernetes.io/name
     podPriorityClassName: infrastructure
-    # Its role can read every Secret (ADR 0158).
+    # Its role can read every Secret (ADR 0030).
     nodeSelector:
       node-role.kubernetes.io/control-plane: ""
     tolerations:

@@ -28,7 +28,7 @@ spec:
     mode: enabled
   values:
     priorityClassName: background
-    # It can create Jobs in every namespace (ADR 0158).
+    # It can create Jobs in every namespace (ADR 0030).
     nodeSelector:
       node-role.kubernetes.io/control-plane: ""
     tolerations:

@@ -43,7 +43,7 @@ spec:
       podLabels:
         app.kubernetes.io/name: tailscale-operator
       priorityClassName: infrastructure
-      # It can create privileged pods (ADR 0158).
+      # It can create privileged pods (ADR 0030).
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       tolerations:

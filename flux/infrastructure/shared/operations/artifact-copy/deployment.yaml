@@ -18,7 +18,7 @@ spec:
     spec:
       serviceAccountName: artifact-copy
       priorityClassName: service
-      # Flux applies what it saves (ADR 0158).
+      # Flux applies what it saves (ADR 0030).
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       tolerations:

@@ -130,7 +130,7 @@ impl Environment {
     }
 
     /// Returns the Terraform root with the state buckets and the DNS zone. Docker has none, and on
-    /// DigitalOcean the plugin creates them (ADR 0163).
+    /// DigitalOcean the plugin creates them (ADR 0020).
     pub fn account_folder(&self) -> Option<String> {
         self.home()?
             .has_account_root()

@@ -34,7 +34,7 @@ impl Environment {
     }
 
     /// Returns the images that a region verifies while it is a standby. It starts them without
-    /// another check, or a failover would need the registry and Sigstore (ADR 0126).
+    /// another check, or a failover would need the registry and Sigstore (ADR 0029).
     pub(crate) fn held_images(&self, region: &Region) -> Vec<String> {
         if !self.settings().requires_signatures() {
             return Vec::new();

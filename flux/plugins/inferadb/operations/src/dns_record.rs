@@ -1,5 +1,5 @@
 //! The public record of an environment whose home has no health checks. It points to the ingress
-//! of the active region, and only `failover` moves it (ADR 0163).
+//! of the active region, and only `failover` moves it (ADR 0020).
 
 use std::net::Ipv4Addr;
 use std::time::Duration;

@@ -19,7 +19,8 @@ impl Version {
     }
 }
 
-/// The state of a database that has answered. `docs/fencing.md` lists the keys behind the fields.
+/// The state of a database that has answered. `docs/operate/fencing.md` lists the keys behind the
+/// fields.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Database {
     /// Its region.

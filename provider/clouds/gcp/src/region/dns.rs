@@ -2,7 +2,7 @@
 //! before it is created.
 //!
 //! Regions with `failover` share one record set. Each changes only its own target in it, and Cloud
-//! DNS refuses a change if another region's came first (ADR 0165).
+//! DNS refuses a change if another region's came first (ADR 0018).
 
 use async_trait::async_trait;
 use clouds::{DnsApi, DnsSpec, DnsState, DnsZone, Error, Failover, Result};

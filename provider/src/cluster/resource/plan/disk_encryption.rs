@@ -1,4 +1,4 @@
-//! Checks of Talos' disk encryption (docs/architecture-decisions/0170).
+//! Checks of Talos' disk encryption (docs/architecture-decisions/0011).
 
 use clouds::ProviderType;
 use tf_provider::{Diagnostic, Diagnostics, path};

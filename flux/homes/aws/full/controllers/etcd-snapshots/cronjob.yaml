@@ -17,7 +17,7 @@ spec:
         spec:
           serviceAccountName: etcd-snapshots
           priorityClassName: infrastructure
-          # It can read all of etcd (ADR 0158).
+          # It can read all of etcd (ADR 0030).
           nodeSelector:
             node-role.kubernetes.io/control-plane: ""
           tolerations:

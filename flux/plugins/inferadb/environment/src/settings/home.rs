@@ -1,4 +1,4 @@
-//! The cloud that has an environment's states, secrets, DNS zone and buckets (ADR 0162).
+//! The cloud that has an environment's states, secrets, DNS zone and buckets (ADR 0020).
 
 use std::fmt;
 

@@ -115,7 +115,7 @@ fn patches(environment: &Environment, region: &Region) -> Body {
 }
 
 /// Two routers in different zones. They also relay the replication, for which they need public
-/// addresses (ADR 0104).
+/// addresses (ADR 0034).
 fn routers(environment: &Environment, region: &Region) -> Body {
     let is_on_aws = region.cloud == ProviderType::Aws;
     let (name, subnets) = if is_on_aws {

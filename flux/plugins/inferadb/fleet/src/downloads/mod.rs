@@ -1,4 +1,4 @@
-//! Downloads what a repository refers to: Git and OCI sources, charts, and single files (ADR 0160).
+//! Downloads what a repository refers to: Git and OCI sources, charts, and single files (ADR 0040).
 //!
 //! Every request goes through `RepositoryClient`, and no other program gets the network. Within one
 //! command, each name is looked up once, so that both revisions of a `diff` see the same branch, tag

@@ -220,7 +220,7 @@ const PRELUDE: &str = r#"
 "#;
 
 /// Returns a chart that sees only the `count` APIs of `--api-versions`. Helm puts them after every
-/// version that Kubernetes ever had, and has no option to remove those (ADR 0156).
+/// version that Kubernetes ever had, and has no option to remove those (ADR 0038).
 pub(super) fn hide_defaults(chart: &Tree, count: usize) -> Tree {
     // The replacement for `KubeVersion` has its fields, but prints differently.
     let prints_version = |text: &str| {

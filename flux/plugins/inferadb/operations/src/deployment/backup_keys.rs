@@ -1,5 +1,5 @@
 //! The HMAC keys with which FoundationDB reaches Cloud Storage. They go from Google straight into
-//! the secret store, so that no state has them (ADR 0166).
+//! the secret store, so that no state has them (ADR 0020).
 
 use inferadb_environment::{Home, Region};
 use inferadb_terminal::error::Result;

@@ -14,7 +14,7 @@ use super::lock_file::{self, ADDRESS};
 /// configuration.
 const MIRROR: &str = "terraform.d/plugins";
 /// The script that Terraform runs as the provider. The installer uses the same one, so that both
-/// have the same checksum (ADR 0120).
+/// have the same checksum (ADR 0025).
 const LAUNCHER: &str = include_str!("../../../../../../provider/package/launcher.sh");
 
 /// The only provider that a root module can gain or lose.

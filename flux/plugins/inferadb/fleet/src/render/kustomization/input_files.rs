@@ -3,7 +3,7 @@
 //!
 //! A confined kustomize cannot read other files, whatever is missed here. One that is not confined
 //! only runs if every reference is resolved, and gets each file with references as the plugin has
-//! parsed it (ADR 0044).
+//! parsed it (ADR 0040).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

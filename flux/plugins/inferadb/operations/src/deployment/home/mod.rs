@@ -1,5 +1,5 @@
 //! The buckets, Spaces keys and DNS zone of an environment whose home is DigitalOcean. Their names
-//! follow from the environment's file, so they need no Terraform state (ADR 0163).
+//! follow from the environment's file, so they need no Terraform state (ADR 0020).
 //!
 //! `desired` lists them, `plan` creates what is missing, and `leftovers` deletes them.
 

@@ -1,5 +1,5 @@
 //! The store of a home that has none: a SOPS file for each key, on the branch that the clusters
-//! sync (ADR 0164). The user's checkout is never read, so an old one cannot bring back a secret.
+//! sync (ADR 0020). The user's checkout is never read, so an old one cannot bring back a secret.
 
 mod files;
 
