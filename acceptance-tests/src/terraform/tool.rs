@@ -1,7 +1,7 @@
 //! Finds Terraform and OpenTofu.
 
 use std::env;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use test_support::repository;
 use toolbox::Toolbox;
