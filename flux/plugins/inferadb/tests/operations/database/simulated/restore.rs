@@ -169,6 +169,7 @@ fn a_restore_that_the_pods_finish_yields_to_a_promotion() {
     assert_eq!(world.writers(), [LON1]);
     world.databases().exchange_epochs();
     assert_eq!(world.writers(), [LON1]);
+    world.fork.pull();
     world
         .run("failback production --region nyc1 --yes")
         .exits(0);
