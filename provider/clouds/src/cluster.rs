@@ -49,7 +49,7 @@ pub trait ClusterApi: Send + Sync {
         volumes: VolumePolicy,
     ) -> Result<()>;
 
-    /// Makes these machines the only targets of the target groups, besides the machines of groups.
+    /// Makes these machines the only targets of a cluster's API target groups.
     ///
     /// If the cloud drains removed targets, waits for that: the caller may terminate those machines
     /// next.

@@ -9,6 +9,8 @@ use crate::{Error, Result};
 /// Paces the repeated checks of something that takes time, until a deadline.
 pub struct Poll {
     pause: Duration,
+    /// The factor from one pause to the next.
+    growth: f64,
     longest: Duration,
     timeout: Duration,
     deadline: Instant,
@@ -19,9 +21,20 @@ impl Poll {
     pub fn new(timeout: Duration, longest: Duration) -> Self {
         Self {
             pause: Duration::from_millis(200),
+            growth: 1.5,
             longest,
             timeout,
             deadline: Instant::now() + timeout,
+        }
+    }
+
+    /// Like [`Poll::new`], but ends sooner after the awaited event, for twice as many early checks.
+    /// Use it where a rolling update waits for each node, because those delays add up.
+    pub fn frequent(timeout: Duration, longest: Duration) -> Self {
+        Self {
+            pause: Duration::from_millis(100),
+            growth: 1.2,
+            ..Self::new(timeout, longest)
         }
     }
 
@@ -31,7 +44,7 @@ impl Poll {
             return false;
         }
         tokio::time::sleep(self.pause.mul_f64(0.75 + 0.5 * rand::random::<f64>())).await;
-        self.pause = self.pause.mul_f64(1.5).min(self.longest);
+        self.pause = self.pause.mul_f64(self.growth).min(self.longest);
         true
     }
 

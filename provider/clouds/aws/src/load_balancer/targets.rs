@@ -11,13 +11,11 @@ use futures_util::future::try_join_all;
 
 use crate::call::{Api, Poll};
 use crate::client::Aws;
-use crate::cluster::groups::GROUP;
-use crate::inventory::FRESH;
 
 /// Timeout for draining: the deregistration delay, plus time for AWS to notice.
 const DRAIN_TIMEOUT: Duration = Duration::from_mins(2);
 
-/// Makes these machines the only targets of each group, besides those that Auto Scaling registers.
+/// Makes these machines the only targets of each group.
 pub(crate) async fn set_targets(aws: &Aws, groups: &[String], machines: &[String]) -> Result<()> {
     try_join_all(
         groups
@@ -97,8 +95,7 @@ async fn registered_in(aws: &Aws, group: &str) -> Result<BTreeMap<String, Target
         .collect())
 }
 
-/// Sets the targets of one group. Without `own`, the caller owns all targets that no Auto Scaling
-/// group has launched.
+/// Sets the targets of one group. Without `own`, the caller owns all of them.
 async fn set_group_targets(
     aws: &Aws,
     group: &str,
@@ -122,17 +119,13 @@ async fn set_group_targets(
         })
         .await?;
     let desired: BTreeSet<&str> = machines.iter().map(String::as_str).collect();
-    let health = match own {
-        Some(own) => {
-            let is_own = |id: &str| desired.contains(id) || own.iter().any(|own| own == id);
-            health
-                .target_health_descriptions()
-                .iter()
-                .filter(|target| target_id(target).is_some_and(is_own))
-                .collect()
-        }
-        None => without_groups(aws, health.target_health_descriptions(), &desired).await?,
-    };
+    let is_own =
+        |id: &str| desired.contains(id) || own.is_none_or(|own| own.iter().any(|own| own == id));
+    let health: Vec<&TargetHealthDescription> = health
+        .target_health_descriptions()
+        .iter()
+        .filter(|target| target_id(target).is_some_and(is_own))
+        .collect();
     let actual: BTreeSet<&str> = health
         .iter()
         .copied()
@@ -203,32 +196,6 @@ fn target_id(target: &TargetHealthDescription) -> Option<&str> {
     target.target()?.id()
 }
 
-/// Returns the targets that no Auto Scaling group has launched.
-async fn without_groups<'t>(
-    aws: &Aws,
-    targets: &'t [TargetHealthDescription],
-    desired: &BTreeSet<&str>,
-) -> Result<Vec<&'t TargetHealthDescription>> {
-    if targets
-        .iter()
-        .filter_map(target_id)
-        .all(|id| desired.contains(id))
-    {
-        return Ok(targets.iter().collect());
-    }
-    let instances = aws.instances(FRESH).await?;
-    let launched = instances
-        .iter()
-        .filter(|instance| instance.tags().iter().any(|tag| tag.key() == Some(GROUP)));
-    let launched: BTreeSet<&str> = launched
-        .filter_map(aws_sdk_ec2::types::Instance::instance_id)
-        .collect();
-    Ok(targets
-        .iter()
-        .filter(|target| target_id(target).is_none_or(|id| !launched.contains(id)))
-        .collect())
-}
-
 fn is_draining(target: &TargetHealthDescription) -> bool {
     target.target_health().and_then(|health| health.state())
         == Some(&TargetHealthStateEnum::Draining)
@@ -238,7 +205,7 @@ fn is_draining(target: &TargetHealthDescription) -> bool {
 /// traffic.
 async fn wait_drained(aws: &Aws, group: &str, deregistered: &BTreeSet<&str>) -> Result<()> {
     let client = &aws.clients().elb;
-    let mut poll = Poll::new(DRAIN_TIMEOUT, Duration::from_secs(5));
+    let mut poll = Poll::frequent(DRAIN_TIMEOUT, Duration::from_secs(5));
     loop {
         let health = aws
             .call(

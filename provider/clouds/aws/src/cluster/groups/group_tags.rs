@@ -10,7 +10,7 @@ use crate::tags::{self, Tags};
 /// Set while a cluster has groups or launch templates. On its anchor.
 pub(super) const HAS_GROUPS: &str = "inferadb.com/groups";
 /// Name of the group that has launched an instance.
-pub(crate) const GROUP: &str = "inferadb.com/group";
+pub(super) const GROUP: &str = "inferadb.com/group";
 /// The revision of an instance. On a group, that of new instances.
 pub(super) const REVISION: &str = "inferadb.com/revision";
 /// The instance's own ID, once the provider detaches it. A copy of the instance has another ID.

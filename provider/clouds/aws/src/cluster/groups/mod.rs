@@ -20,7 +20,6 @@ use clouds::{
 };
 use zeroize::Zeroizing;
 
-pub(crate) use self::group_tags::GROUP;
 pub(super) use self::remove::delete_all;
 pub(super) use self::state::{drift, instance_ids, launched_in, list};
 use crate::client::Aws;
