@@ -26,7 +26,7 @@ use cluster::{CONTROL_PLANE_NODES, MAX_UNAVAILABLE, configuration};
 
 const WORKERS: usize = 50;
 /// The upgrade may take at most this many times as long as the critical path.
-const MAX_RATIO: f64 = 1.15;
+const MAX_RATIO: f64 = 1.10;
 
 #[tokio::main]
 async fn main() -> ExitCode {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
-use clouds::{Machine, Topology};
+use clouds::{Groups, Machine, Topology};
 use planner::{Action, Approval, Observation, Phase, Plan, Step, Warning};
 use talos::lifecycle::Operation;
 use tf_provider::{Diagnostic, Diagnostics};
@@ -53,7 +53,8 @@ pub(crate) async fn converge(
     // After a failed creation, the other replacements of its step are completed.
     let mut deferred = Diagnostics::new();
     loop {
-        let machines = list_machines(run).await?;
+        // At the same time, so that both can share one list of the cloud's instances.
+        let (machines, groups) = tokio::try_join!(list_machines(run), run.groups())?;
         // Once a machine stores the new CAs, the state must record them, and the clients must use
         // them. With the old ones, the apply would lock itself out when the nodes drop those.
         if keyring.commit(&machines) {
@@ -65,6 +66,7 @@ pub(crate) async fn converge(
             &keyring,
             &operation,
             machines,
+            groups,
             previous.as_ref(),
         ))
         .await?;
@@ -199,6 +201,7 @@ async fn observe(
     keyring: &Keyring,
     operation: &Operation<'_>,
     machines: Vec<Machine>,
+    groups: Groups,
     previous: Option<&Facts>,
 ) -> Result<Observed, Diagnostics> {
     let spec = run.spec;
@@ -229,7 +232,7 @@ async fn observe(
         };
         let impaired = checks.impaired_machines().await;
         impaired.map_err(|error| {
-            diagnostics::apply_error("Cannot read the status checks of the nodes", &error).into()
+            diagnostics::apply_error("Cannot read the status checks of the nodes", &error)
         })
     };
     let has_targets = spec.ingress || run.cluster.allows_ingress;
@@ -240,7 +243,7 @@ async fn observe(
             BTreeMap::new()
         })
     };
-    let (groups, impaired, targets) = tokio::try_join!(run.groups(), impaired, targets)?;
+    let (impaired, targets) = tokio::try_join!(impaired, targets)?;
     let records = &run.recorder.records();
     let booting = &run.journal().booting.clone();
     let survey = Survey {

@@ -33,7 +33,8 @@ use super::steps::upgrade_talos::{keep_installation, upgrade_talos};
 use super::steps::verify::{contact_nodes, rejoin_etcd, verify_nodes};
 use crate::cluster::spec::planning::talos_component;
 
-const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// How often to check whether the other workers are ready again. That only reads a running watch.
+const RECHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(crate) async fn run_step(
     cx: &Context<'_>,

@@ -271,11 +271,15 @@ impl Operation<'_> {
         let client = &self.talos.node(node).with_timeout(CALL_TIMEOUT);
         let operation = self.with_deadline(self.deadline.min(Instant::now() + LEADERSHIP_TIMEOUT));
         let moved = operation.poll_node("Moving etcd's leadership", || async move {
-            let status = client.etcd_status().await?;
+            let mut status = client.etcd_status().await?;
+            if status.leader == status.member {
+                // The call returns when the leadership has moved, so no pause is needed.
+                client.etcd_forfeit_leadership().await?;
+                status = client.etcd_status().await?;
+            }
             if status.leader != status.member && status.leader != 0 {
                 return Ok(Check::Ready(()));
             }
-            client.etcd_forfeit_leadership().await?;
             Ok(Check::Pending(if status.leader == 0 {
                 "etcd has no leader".to_owned()
             } else {

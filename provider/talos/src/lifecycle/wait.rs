@@ -14,8 +14,8 @@ const SHORTEST_INTERVAL: Duration = Duration::from_millis(250);
 const LONGEST_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The polling interval is the time that has passed, divided by this. A wait then ends at most
-/// about 5 % later than it could. That matters, because a rolling update waits for every node.
-const INTERVAL_DIVISOR: u32 = 20;
+/// about 2 % later than it could. That matters, because a rolling update waits for every node.
+const INTERVAL_DIVISOR: u32 = 60;
 
 /// A status that was reported within this time is not reported again.
 const REPORT_INTERVAL: Duration = Duration::from_mins(1);

@@ -232,7 +232,7 @@ pub(crate) async fn tag(aws: &Aws, id: &str, key: &str, value: &str) -> Result<(
         &Tags::from([(key.to_owned(), value.to_owned())]),
     )
     .await?;
-    let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
+    let mut poll = Poll::frequent(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     loop {
         // An upgrade tags every node, so listing all of them would be quadratic.
         let instance = by_id(aws, id).await?;

@@ -247,7 +247,7 @@ impl<'a> Membership<'a> {
         }
         cx.report("Waiting for the health checks of the load balancer");
         let id = current_id(cx, successor);
-        let mut poll = Poll::new(HEALTHY_TIMEOUT, Duration::from_secs(5));
+        let mut poll = Poll::frequent(HEALTHY_TIMEOUT, Duration::from_secs(5));
         while read_targets(cx, self.target_groups).await?.get(&id) == Some(&TargetHealth::Unhealthy)
         {
             // This is no error. With `externalTrafficPolicy: Local`, only nodes with a pod of the
