@@ -21,7 +21,8 @@ pub fn search_path() -> Vec<PathBuf> {
         .collect()
 }
 
-/// Returns the first program with this name on `PATH`.
+/// Returns the first program with this name on `PATH`. Like a shell, it skips files that are not
+/// executable.
 pub fn find_on_path(name: impl AsRef<Path>) -> Option<PathBuf> {
     let mut name = OsString::from(name.as_ref());
     if Path::new(&name).extension().is_none() {
@@ -30,7 +31,18 @@ pub fn find_on_path(name: impl AsRef<Path>) -> Option<PathBuf> {
     search_path()
         .into_iter()
         .map(|folder| folder.join(&name))
-        .find(|path| path.is_file())
+        .find(|path| is_executable(path))
+}
+
+fn is_executable(path: &Path) -> bool {
+    let Ok(metadata) = path.metadata() else {
+        return false;
+    };
+    #[cfg(unix)]
+    if std::os::unix::fs::MetadataExt::mode(&metadata) & 0o111 == 0 {
+        return false;
+    }
+    metadata.is_file()
 }
 
 /// Returns the program that the user has `chosen` or set in `variable`, or else `name`. As in a
