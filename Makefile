@@ -109,7 +109,7 @@ bench: ## Measure the speed of the provider and the Flux plugin; the first build
 	$(if $(filter startup upgrade scale,$(BENCH)),$(BUILD) --release $(BENCH_FEATURES) --bin terraform-provider-inferadb)
 	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --no-fail-fast $(BENCH_FEATURES) $(addprefix --bench=,$(BENCH))
 
-release: ## Package both programs for this platform, the modules and the GitOps tree into .build/release
+release: ## Package both programs for this platform, the modules and the GitOps tree into .build/release; needs 12 GB of memory
 	@$(XTASK) release build
 	@$(XTASK) release package
 	@$(XTASK) release artifact
