@@ -42,13 +42,18 @@ fn drains(before: &Observation, step: &Step, host: &Host) -> bool {
     }
 }
 
-/// Returns whether a step may delete a machine.
+/// Returns whether a step may delete the local volumes of a machine.
 ///
 /// A group that shrinks can lose any of its machines, so all of them count. Otherwise, a plan could
 /// accept a step that deletes a local volume.
-fn may_delete(spec: &Spec, before: &Observation, step: &Step, host: &Host) -> bool {
+fn may_wipe(spec: &Spec, before: &Observation, step: &Step, host: &Host) -> bool {
     match (step, host) {
-        (Step::Nodes { action, .. }, _) => action.deletes() && drains(before, step, host),
+        (
+            Step::Nodes {
+                action, targets, ..
+            },
+            Host::Named(id),
+        ) => action.wipes() && targets.iter().any(|target| target.id == *id),
         (Step::RollGroups { pool: rolled, .. }, Host::Launched { pool, zone, .. })
             if rolled == pool =>
         {
@@ -64,7 +69,7 @@ fn may_delete(spec: &Spec, before: &Observation, step: &Step, host: &Host) -> bo
     }
 }
 
-/// Removes the machines that a step deletes from the hosts of the local volumes. Returns whether a
+/// Removes the machines that a step wipes from the hosts of the local volumes. Returns whether a
 /// volume loses its last host.
 pub(crate) fn delete_local_data(spec: &Spec, observed: &mut Observation, step: &Step) -> bool {
     let mut volumes = std::mem::take(&mut observed.workloads.volumes);
@@ -73,7 +78,7 @@ pub(crate) fn delete_local_data(spec: &Spec, observed: &mut Observation, step: &
         if let Affinity::Local(hosts) = &mut volume.affinity
             && !hosts.is_empty()
         {
-            hosts.retain(|host| !may_delete(spec, observed, step, host));
+            hosts.retain(|host| !may_wipe(spec, observed, step, host));
             loses_data |= hosts.is_empty();
         }
     }
@@ -179,12 +184,11 @@ pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible:
 pub(crate) fn needs_workloads(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
     let leads_to_deletion = match step {
         // A drain waits for the API. If only the observation has missed the API, the removal would
-        // continue without anybody having seen the volumes.
+        // continue without anybody having seen the volumes. A stranded learner has the exception
+        // of a broken member, because it may be the replacement that brings the API back.
         Step::Nodes {
-            action: Action::Remove(_),
-            targets,
-            ..
-        } => targets
+            action, targets, ..
+        } if action.wipes() => targets
             .iter()
             .filter_map(|target| before.machine(&target.id))
             .any(|machine| before.drains_for_removal(machine)),

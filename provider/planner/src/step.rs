@@ -114,7 +114,8 @@ pub enum Action {
     KeepInstallation,
     /// Reboots it as a new machine on the same disks, with the specified image and user data.
     Rebuild,
-    /// Reboots it without its etcd data, so that it joins again.
+    /// Reboots it without its etcd data, so that it joins again. That wipes its local volumes too,
+    /// unless etcd has a partition of its own.
     RejoinEtcd,
     /// Drains it, takes it out of the load balancers and of etcd, terminates it, and deletes its
     /// Node object.
@@ -151,6 +152,11 @@ impl Action {
     /// Returns whether the machine is deleted with its disks.
     pub fn deletes(self) -> bool {
         matches!(self, Self::Remove(_) | Self::Discard)
+    }
+
+    /// Returns whether the machine may lose its local volumes.
+    pub(crate) fn wipes(self) -> bool {
+        self.deletes() || self == Self::RejoinEtcd
     }
 }
 

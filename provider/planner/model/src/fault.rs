@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::config::Zone;
-use crate::machine::{Id, Status};
+use crate::machine::{Id, Member, Status};
 use crate::world::World;
 
 /// A fault. It lasts until an apply or the user ends it.
@@ -27,6 +27,8 @@ pub enum Fault {
     Reset(Id),
     /// etcd raises the alarm NOSPACE.
     EtcdFull,
+    /// The member of etcd has joined again, and Talos has not promoted it.
+    Stranded(Id),
 }
 
 impl Fault {
@@ -49,10 +51,13 @@ impl Fault {
         };
         let workers = serving().filter(|it| !it.is_control_plane());
         let rotated = serving().filter(|it| it.stored_accepted_ca < world.ca.0);
+        // Other faults strand only new machines, and those have no pod.
+        let with_pod = serving().filter(|it| it.votes() && it.pod.is_some() && world.voters() > 1);
         of_machines
             .chain(zones)
             .chain(workers.map(|it| Self::Cordoned(it.id)))
             .chain(rotated.map(|it| Self::Reset(it.id)))
+            .chain(with_pod.map(|it| Self::Stranded(it.id)))
             .chain(world.applied.map(|_| Self::EtcdFull))
             .chain([Self::NoCapacity, Self::BlockedDrains])
             .collect()
@@ -87,6 +92,7 @@ impl Fault {
                 world.update(id, |it| it.config.cas.accepted = it.stored_accepted_ca);
             }
             Self::EtcdFull => world.is_etcd_full = true,
+            Self::Stranded(id) => world.update(id, |it| it.member = Member::Stranded),
         }
         world
     }
@@ -104,6 +110,7 @@ impl fmt::Display for Fault {
             Self::Cordoned(id) => write!(formatter, "a user cordons {id}"),
             Self::Reset(id) => write!(formatter, "a user resets {id}"),
             Self::EtcdFull => formatter.write_str("etcd runs out of space"),
+            Self::Stranded(id) => write!(formatter, "{id} becomes a stranded learner"),
         }
     }
 }

@@ -318,6 +318,10 @@ impl Machine {
         self.serves() && !self.is_cordoned_by_user
     }
 
+    pub(crate) fn has_local_volume(&self) -> bool {
+        matches!(self.pod, Some(Pod::LocalVolume | Pod::UnlistedVolume))
+    }
+
     /// Returns whether its budget refuses the eviction of a pod.
     pub(crate) fn is_protected(&self) -> bool {
         self.pod == Some(Pod::Protected) && self.is_ready()

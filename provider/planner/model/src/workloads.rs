@@ -3,7 +3,7 @@
 
 use planner::{Plan, Warning};
 
-use crate::config::{Config, Pod};
+use crate::config::Config;
 use crate::machine::{Machine, Operation};
 use crate::properties::{Property, Violation};
 use crate::world::World;
@@ -20,7 +20,8 @@ pub(crate) fn check_disruption(
         (is_deleted || operation == Operation::Reboot) && old.is_target,
         "a node stops while the load balancer sends it connections",
     )?;
-    let loses_data = is_deleted && matches!(old.pod, Some(Pod::LocalVolume | Pod::UnlistedVolume));
+    let loses_data =
+        old.has_local_volume() && !after.machine(old.id).is_some_and(Machine::has_local_volume);
     Property::Volumes.forbids(
         loses_data && !config.accepts_volume_loss,
         "a local volume is deleted",

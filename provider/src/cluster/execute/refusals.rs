@@ -49,9 +49,10 @@ pub(crate) fn how_to_regain_quorum(spec: &Spec) -> String {
 fn stranded_volumes(claims: &[String]) -> String {
     format!(
         "After the changes, no node could run the pods of these PersistentVolumeClaims:\n{}\n\n\
-         A local volume is deleted with its node. Other volumes need a node in their zone whose \
-         labels and taints fit their pod. Keep such a node, or move the data and delete the claims. \
-         To continue without these volumes, list the claims in `accept_volume_loss`.",
+         A local volume is deleted with its node, and when a control-plane node is reset to join \
+         etcd again. Other volumes need a node in their zone whose labels and taints fit their \
+         pod. Keep such a node, or move the data and delete the claims. To continue without these \
+         volumes, list the claims in `accept_volume_loss`.",
         bullets(claims)
     )
 }

@@ -139,6 +139,10 @@ impl Executor {
                 self.provider.started.push(id);
                 self.reboot(id, |it| {
                     it.member = Member::No;
+                    // Talos wipes the partition that has both etcd's data and the local volumes.
+                    if it.has_local_volume() {
+                        it.pod = None;
+                    }
                     it.record.config = None;
                 })
             }

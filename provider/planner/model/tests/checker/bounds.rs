@@ -58,6 +58,12 @@ fn each_change_while_the_volumes_cannot_be_read() {
 }
 
 #[test]
+fn a_fault_while_a_control_plane_node_has_a_local_volume() {
+    let bases = [Pod::LocalVolume, Pod::UnlistedVolume].map(|pod| with_pod(pod, servers(3, 0)));
+    holds(&[updates(&bases, &[Vec::new()], AFTER_A_FAULT)]);
+}
+
+#[test]
 #[ignore = "slow"]
 fn workloads_with_a_second_change_an_interruption_or_a_fault() {
     let bases = [with_pods(servers(3, 2)), with_pods(autoscaling())].concat();

@@ -60,6 +60,28 @@ fn changing_the_control_plane_while_the_volumes_cannot_be_read() {
 }
 
 #[test]
+fn rejoining_etcd_without_regard_to_volumes() {
+    finds(
+        Property::Volumes,
+        with_pod(Pod::LocalVolume, servers(3, 0)),
+        &[],
+        AFTER_A_FAULT,
+        |spec, observed| overlooking(spec, observed, |it| it.workloads.volumes.clear()),
+    );
+    finds(
+        Property::Volumes,
+        with_pod(Pod::UnlistedVolume, servers(3, 0)),
+        &[],
+        AFTER_A_FAULT,
+        |spec, observed| {
+            altering(spec, observed, |it| {
+                it.needs_workloads &= it.step.deletes_nodes();
+            })
+        },
+    );
+}
+
+#[test]
 fn counting_a_worker_on_which_the_pod_cannot_run() {
     let base = with_pod(
         Pod::ZonalVolume,
