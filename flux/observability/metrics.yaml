@@ -95,6 +95,7 @@ kube-state-metrics:
     kube_canary_applied_info: [name, phase, spec] # from `customResourceState`
     kube_canary_promoted_info: [name, spec]
     kube_cronjob_created: [namespace, cronjob]
+    kube_cronjob_spec_suspend: [namespace, cronjob]
     kube_cronjob_status_active: [namespace, cronjob]
     kube_cronjob_status_last_schedule_time: [namespace, cronjob]
     kube_cronjob_status_last_successful_time: [namespace, cronjob]

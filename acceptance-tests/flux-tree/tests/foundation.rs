@@ -92,7 +92,6 @@ fn external_secrets_can_use_the_store_of_their_cluster() {
 fn nothing_waits_for_optional_secrets() {
     let objects = built_objects();
     let optional = BTreeSet::from([
-        "etcd-snapshots",
         "heartbeat",
         "pagerduty",
         "slack",

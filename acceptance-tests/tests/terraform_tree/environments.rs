@@ -195,7 +195,7 @@ pub(crate) async fn enable_etcd_snapshots(tree: &Tree) {
     ))
     .await;
     let key = "arn:aws:kms:us-east-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab";
-    let snapshots = json!({ "bucket": SNAPSHOTS, "kms_key_arn": key });
+    let snapshots = json!({ "bucket": SNAPSHOTS, "region": "us-east-1", "kms_key_arn": key });
     tree.configure("production", &json!({ "etcd_snapshots": snapshots }));
 }
 

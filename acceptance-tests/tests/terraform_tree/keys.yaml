@@ -35,9 +35,12 @@ cases:
     dns_record: [authz, inferadb_region/dns/record]
     domain: [example.org, inferadb_region/dns/zone]
     drain_timeout: [30m, inferadb_cluster/drain_timeout]
-    etcd_snapshots: [{ bucket: acme-staging-etcd, prefix: nightly, keep: 4 }, inferadb_cluster/etcd_snapshots]
+    etcd_snapshots.bucket: [acme-staging-etcd, inferadb_cluster/etcd_snapshots/bucket]
     etcd_snapshots.expected_bucket_owner: ["345678901234", inferadb_cluster/etcd_snapshots/aws]
+    etcd_snapshots.keep: [4, inferadb_cluster/etcd_snapshots/keep]
     etcd_snapshots.kms_key_arn: [&key "arn:aws:kms:eu-west-2:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab", inferadb_cluster/etcd_snapshots/aws]
+    etcd_snapshots.prefix: [nightly, inferadb_cluster/etcd_snapshots/prefix]
+    etcd_snapshots.region: [eu-west-2, null]
     extensions: [[siderolabs/iscsi-tools], inferadb_cluster/extensions]
     firewall_rules: [[{ protocol: udp, from_port: 5000, to_port: 5001, cidr_blocks: [203.0.113.0/24] }], inferadb_cluster/firewall_rules]
     kubernetes_version: [1.36.1, inferadb_cluster/kubernetes_version]
@@ -150,6 +153,7 @@ elsewhere:
     - backup.restorable_days
     - backup.snapshot_seconds
     - database
+    - etcd_snapshots.region
     - image_repository
     - image_signer
     - image_signer_issuer

@@ -1,5 +1,4 @@
-# Observability, and the credentials for alerts, snapshots and Tailscale. Nothing depends on it, so a missing secret blocks
-# nothing else.
+# Observability, and the credentials for alerts and Tailscale. Nothing depends on it, so a missing secret blocks nothing else.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:

@@ -68,7 +68,7 @@ EtcdRefusesWrites:
   silent: apiserver_request_total{code="500"} = 100 for 30s
 EtcdSnapshotOverdue:
   fires: kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots"} = absent
-  silent: kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots"} = now-2h
+  silent: kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots"} = absent; kube_cronjob_spec_suspend = 1
 ExternalSecretNotSynced:
   fires: externalsecret_status_condition = 1
   silent: externalsecret_status_condition = 1 for 10m

@@ -6,7 +6,7 @@ metadata:
   name: ${SECRET_STORE}
 spec:
   conditions:
-    - namespaces: [cert-manager, etcd-snapshots, fdb-dr, flux-system, inferadb, monitoring, tailscale]
+    - namespaces: [cert-manager, fdb-dr, flux-system, inferadb, monitoring, tailscale]
   provider:
     aws:
       service: SecretsManager

@@ -1,7 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - etcd-snapshots.yaml
   - pod-identity-webhook.yaml
 patches:
   - path: loki.yaml

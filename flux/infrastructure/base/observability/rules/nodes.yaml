@@ -123,11 +123,13 @@ spec:
             description: Slow disks cause elections.
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/control-plane.md
+        # The CronJob is suspended in an environment without `etcd_snapshots`. Flux ends any other suspension.
         - alert: EtcdSnapshotOverdue
           expr: |
             time() - max(
               kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots"} or kube_cronjob_created{cronjob="etcd-snapshots"}
             ) > 3 * 3600
+            unless max(kube_cronjob_spec_suspend{cronjob="etcd-snapshots"}) == 1
           for: 15m
           labels:
             severity: warning

@@ -5,6 +5,7 @@ metadata:
   namespace: etcd-snapshots
 spec:
   schedule: 17 * * * *
+  suspend: ${ETCD_SNAPSHOTS_SUSPENDED} # while the environment has no bucket
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -40,15 +41,16 @@ spec:
               env:
                 - name: CLUSTER_NAME
                   value: ${CLUSTER_NAME}
+                - name: BUCKET
+                  value: ${ETCD_SNAPSHOTS_BUCKET}
+                - name: AWS_REGION
+                  value: ${ETCD_SNAPSHOTS_REGION}
                 - name: DISABLE_ENCRYPTION # the bucket encrypts with a KMS key
                   value: "true"
                 - name: AWS_ROLE_ARN
                   value: arn:aws:iam::${ACCOUNT_ID}:role/${ENVIRONMENT}-${REGION}-etcd-snapshots
                 - name: AWS_WEB_IDENTITY_TOKEN_FILE
                   value: /var/run/secrets/aws/token
-              envFrom:
-                - secretRef:
-                    name: bucket # BUCKET and AWS_REGION
               resources:
                 requests:
                   cpu: 50m

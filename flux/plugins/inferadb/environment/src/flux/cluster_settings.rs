@@ -44,6 +44,7 @@ pub(crate) fn settings_text(environment: &Environment, region: &Region) -> Resul
         role(environment, region)?,
         platform(environment, region),
         home(environment, region),
+        etcd_snapshots(settings),
         retention(settings),
         images(settings),
         services(settings),
@@ -226,6 +227,15 @@ fn group_prefix(name: String) -> String {
         return name;
     }
     format!("{name:.46}-{:.8}", hex::encode(Sha256::digest(&name)))
+}
+
+fn etcd_snapshots(settings: &Settings) -> Values {
+    let snapshots = settings.etcd_snapshots.as_ref();
+    vec![
+        ("ETCD_SNAPSHOTS_SUSPENDED", json!(snapshots.is_none())),
+        ("ETCD_SNAPSHOTS_BUCKET", json!(snapshots.map(|it| &it.bucket))),
+        ("ETCD_SNAPSHOTS_REGION", json!(snapshots.map(|it| &it.region))),
+    ]
 }
 
 /// The stores must drop their data no later than the buckets do, or queries would fail.

@@ -195,6 +195,8 @@ fn check_storage(name: &str, settings: &Settings) -> Checked {
         )?;
     }
     if let (Some(snapshots), Some(prefix)) = (&settings.etcd_snapshots, settings.bucket_prefix()) {
+        check_region_name(ProviderType::Aws, &snapshots.region)
+            .map_err(|why| Problem::new(&["etcd_snapshots", "region"], why))?;
         let start = format!("{prefix}-{name}-");
         require(
             settings.permissions_boundary.is_some() || snapshots.bucket.starts_with(&start),

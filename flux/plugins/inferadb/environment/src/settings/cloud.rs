@@ -129,6 +129,9 @@ pub struct EtcdSnapshots {
     /// Name of the bucket. It must start with `BUCKET_PREFIX-ENVIRONMENT-`.
     #[schemars(pattern(formats::BUCKET))]
     pub bucket: String,
+    /// AWS region of the bucket.
+    #[schemars(pattern(formats::NAME), example = &"us-west-2")]
+    pub region: String,
     /// Folder in the bucket.
     pub prefix: Option<String>,
     /// Number of snapshots to keep. Defaults to 10.

@@ -34,9 +34,19 @@ pub(super) fn arguments(call: Body, environment: &Environment, region: &Region) 
         "control_plane": region.control_plane,
         "worker_pools": region.worker_pools,
     });
+    // The provider finds the region of the bucket itself.
+    let snapshots = settings.etcd_snapshots.as_ref().map(|snapshots| {
+        json!({
+            "bucket": snapshots.bucket,
+            "prefix": snapshots.prefix,
+            "keep": snapshots.keep,
+            "kms_key_arn": snapshots.kms_key_arn,
+            "expected_bucket_owner": snapshots.expected_bucket_owner,
+        })
+    });
     let data = json!({
         "deletion_protection": settings.deletion_protection && !region.drill,
-        "etcd_snapshots": settings.etcd_snapshots,
+        "etcd_snapshots": snapshots,
     });
     let call = call
         .values(&identity)

@@ -75,11 +75,6 @@ pub static SECRETS: &[Entry] = &[
         "Tailscale OAuth client of the DR agents",
     ),
     asked(
-        "etcd-snapshots",
-        &["bucket", "region"],
-        "bucket for snapshots of etcd",
-    ),
-    asked(
         "dns",
         &["token"],
         "DigitalOcean token with which cert-manager changes DNS records",

@@ -1,6 +1,7 @@
 //! A user's own repository: what `init` writes, and what Flux builds from it with a release.
 
 mod committed;
+mod etcd_snapshots;
 mod file;
 mod generated;
 mod google;

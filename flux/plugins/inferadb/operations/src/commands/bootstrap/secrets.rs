@@ -137,7 +137,6 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let settings = run.deployment.settings();
     let (need, is_used) = match key {
         "engine" | "control" | "fdb-dr" if !settings.inferadb => return Ok(Need::Unused),
-        "etcd-snapshots" if settings.home() != Some(Home::Aws) => return Ok(Need::Unused),
         "dns" | "tailscale-router" if settings.home() == Some(Home::DigitalOcean) => {
             (Need::Required, key == "dns" && settings.profile.is_full())
         }
@@ -165,7 +164,7 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
         // For the region of a drill.
         "fdb-dr" => (Need::Optional, settings.has_tailscale()),
         "registry" => (Need::Required, settings.private_registry),
-        "tailscale" | "etcd-snapshots" => (Need::Optional, settings.profile.is_full()),
+        "tailscale" => (Need::Optional, settings.profile.is_full()),
         "slack" | "pagerduty" | "heartbeat" | "tailnet" => {
             (Need::Optional, settings.profile == Profile::Production)
         }
@@ -183,16 +182,6 @@ async fn collect(
     need: Need,
 ) -> Result<Option<Properties>> {
     let settings = run.deployment.settings();
-    if entry.key == "etcd-snapshots" {
-        let properties = |bucket| {
-            [("bucket", bucket), ("region", store.place())]
-                .map(|(name, value)| (name.to_owned(), value.to_owned().into()))
-        };
-        return Ok(settings
-            .etcd_snapshots
-            .as_ref()
-            .map(|snapshots| properties(snapshots.bucket.as_str()).into()));
-    }
     let is_wanted = need == Need::Required
         || !(run.args.yes || (entry.key == "tailscale" && !settings.has_tailscale()));
     let mut properties = catalog::generate(entry.key)?;

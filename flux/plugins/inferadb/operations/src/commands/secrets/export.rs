@@ -20,9 +20,6 @@ use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;
 use crate::secret_store::{Properties, SecretStore, expose};
 
-/// This key names a bucket of the account, so `bootstrap` derives it again in a new account.
-const NOT_EXPORTED: &str = "etcd-snapshots";
-
 /// Write the secrets of an environment to a file that only the recipients can decrypt.
 ///
 /// Backups are useless without control's master key, so keep this file outside the cloud account. The
@@ -64,7 +61,7 @@ struct Exported<'a> {
 pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
     let store = open_store(&args.repository, &args.environment).await?;
     let mut secrets = BTreeMap::new();
-    for entry in SECRETS.iter().filter(|entry| entry.key != NOT_EXPORTED) {
+    for entry in SECRETS {
         let properties = store.get(entry.key).await?.unwrap_or_default();
         // Nobody would notice an incomplete export until the account is lost.
         if let Some(missing) = entry
