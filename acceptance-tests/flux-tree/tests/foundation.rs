@@ -91,13 +91,7 @@ fn external_secrets_can_use_the_store_of_their_cluster() {
 #[ignore = "needs flux-oracle"]
 fn nothing_waits_for_optional_secrets() {
     let objects = built_objects();
-    let optional = BTreeSet::from([
-        "heartbeat",
-        "pagerduty",
-        "slack",
-        "tailnet",
-        "tailscale",
-    ]);
+    let optional = BTreeSet::from(["heartbeat", "pagerduty", "slack", "tailnet", "tailscale"]);
     let mut seen = BTreeSet::new();
     for cluster in clusters() {
         let kustomizations = of_kind(objects, cluster, "Kustomization");

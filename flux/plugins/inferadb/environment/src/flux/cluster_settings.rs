@@ -233,8 +233,14 @@ fn etcd_snapshots(settings: &Settings) -> Values {
     let snapshots = settings.etcd_snapshots.as_ref();
     vec![
         ("ETCD_SNAPSHOTS_SUSPENDED", json!(snapshots.is_none())),
-        ("ETCD_SNAPSHOTS_BUCKET", json!(snapshots.map(|it| &it.bucket))),
-        ("ETCD_SNAPSHOTS_REGION", json!(snapshots.map(|it| &it.region))),
+        (
+            "ETCD_SNAPSHOTS_BUCKET",
+            json!(snapshots.map(|it| &it.bucket)),
+        ),
+        (
+            "ETCD_SNAPSHOTS_REGION",
+            json!(snapshots.map(|it| &it.region)),
+        ),
     ]
 }
 

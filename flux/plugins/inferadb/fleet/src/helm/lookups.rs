@@ -4,18 +4,14 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::served_apis::templates;
 use crate::error::Error;
 use crate::repository::tree::Tree;
 
-/// Returns whether a template of a chart or of its subcharts calls `lookup`.
-pub(super) fn is_used(chart: &Tree) -> bool {
-    templates(chart).any(|text| is_called_in(&text))
-}
-
-fn is_called_in(template: &str) -> bool {
-    static CALL: LazyLock<Option<Regex>> =
-        LazyLock::new(|| Regex::new(r#"\blookup\s+["$.(]"#).ok());
+/// Returns whether the text of a template calls `lookup`. The word alone can also be in a comment.
+pub(crate) fn is_called_in(template: &str) -> bool {
+    static CALL: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        Regex::new(r#"(\{\{-?|[(=|]|\b(if|with|range)\s)\s*lookup\s+["`$.(]"#).ok()
+    });
     CALL.as_ref().is_some_and(|call| call.is_match(template))
 }
 
@@ -41,5 +37,25 @@ pub(super) fn explain(message: String, chart: &Tree) -> Error {
              Review the release by hand."
         )),
         None => Error::Helm(message),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_called_in;
+
+    #[test]
+    fn tells_calls_from_comments() {
+        for (template, is_call) in [
+            (r#"{{- lookup "v1" "Secret" "a" "b" }}"#, true),
+            ("{{ $old := lookup `v1` `Secret` `a` `b` }}", true),
+            (r#"{{ (lookup $version "Secret" "a" "b").data }}"#, true),
+            (r#"{{ .name | lookup "v1" "Secret" "a" }}"#, true),
+            ("{{ else if\n  lookup .api .kind .namespace .name }}", true),
+            ("# The DNS lookup (see above) can fail.", false),
+            ("- lookup table", false),
+        ] {
+            assert_eq!(is_called_in(template), is_call, "{template}");
+        }
     }
 }

@@ -4,10 +4,11 @@
 //! (`values`), runs `helm template` (`template`), and processes its output (`objects`).
 
 mod chart_source;
+mod chart_templates;
 mod charts;
 mod dependencies;
 mod go_value;
-mod lookups;
+pub(crate) mod lookups;
 mod names;
 mod objects;
 mod release_renderer;

@@ -9,11 +9,12 @@ use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 use super::chart_source;
+use super::chart_templates::Questions;
 use super::charts::Charts;
 use super::lookups;
 use super::names::{self, MAX_RELEASE_NAME};
 use super::objects::{self, ReleaseObjects};
-use super::served_apis::{self, Questions};
+use super::served_apis;
 use super::template::{Helm, Request};
 use super::values::{ComposedValues, SecretValues, compose_values};
 use crate::builder::{Applier, Built, Cluster, Input};
@@ -146,6 +147,7 @@ impl ReleaseRenderer {
         let apis_of =
             |cluster| ClusterApis::new(cluster, kubernetes(cluster), &self.settings.api_versions);
         let apis: Vec<ClusterApis> = clusters.iter().map(apis_of).collect();
+        let questions = parallel_map(jobs, |(_, _, chart)| Questions::of(chart));
         let progress = Progress::new("releases");
         let render = |indices: &[usize], added: &[BTreeSet<String>]| {
             progress.add_total(indices.len());
@@ -154,12 +156,14 @@ impl ReleaseRenderer {
                 let apis = (&apis[job.cluster], &added[*index]);
                 let outcome = self.render_release(&clusters[job.cluster], apis, job, chart, input);
                 progress.increment();
-                outcome
+                outcome.map(|built| Built {
+                    uses_lookup: questions[*index].uses_lookup,
+                    ..built
+                })
             })
         };
         let mut added = vec![BTreeSet::new(); jobs.len()];
         let mut outcomes = render(&(0..jobs.len()).collect::<Vec<_>>(), &added);
-        let questions = parallel_map(jobs, |(_, _, chart)| Questions::of(chart));
         for _ in 0..MAX_REPETITIONS {
             let mut stale = Vec::new();
             for (index, (_, job, _)) in jobs.iter().enumerate() {
@@ -238,7 +242,7 @@ impl ReleaseRenderer {
         let checks_schema = spec["install"]["disableSchemaValidation"] != true;
         if !is_secret {
             return render(&values, &values.integers, release, checks_schema)
-                .map(|objects| built(chart, objects, |_| None));
+                .map(|objects| built(objects, |_| None));
         }
         let decoy = job
             .decoy
@@ -262,13 +266,13 @@ impl ReleaseRenderer {
         };
         let rendered = render(&values, &public, release, checks_schema);
         if !self.settings.decoys && rendered.is_ok() {
-            return rendered.map(|objects| built(chart, objects, |_| None));
+            return rendered.map(|objects| built(objects, |_| None));
         }
         let decoys =
             decoy_values.and_then(|values| render(&values, &values.integers, &decoy, false));
         match rendered {
             Ok(rendered) => Ok(match decoys {
-                Ok(decoys) => built(chart, rendered, |object| {
+                Ok(decoys) => built(rendered, |object| {
                     let same = |other: &&Object| {
                         other.id() == object.id() && other.api_version() == object.api_version()
                     };
@@ -280,7 +284,7 @@ impl ReleaseRenderer {
                     (decoy != object.0).then_some(decoy)
                 }),
                 // Null marks the whole object as secret.
-                Err(_) => built(chart, rendered, |_| Some(Value::Null)),
+                Err(_) => built(rendered, |_| Some(Value::Null)),
             }),
             // Helm's message may quote secret values, so report the error of the run with decoys.
             Err(Error::Helm(_) | Error::PostRender(_)) => Err(decoys.err().unwrap_or_else(|| {
@@ -361,11 +365,7 @@ fn jobs(clusters: &[Cluster]) -> Vec<Job> {
     jobs
 }
 
-fn built(
-    chart: &Tree,
-    rendered: ReleaseObjects,
-    decoy: impl Fn(&Object) -> Option<Value>,
-) -> Built {
+fn built(rendered: ReleaseObjects, decoy: impl Fn(&Object) -> Option<Value>) -> Built {
     let decoys = rendered.objects.iter().map(decoy).collect();
     Built {
         objects: rendered.objects,
@@ -373,7 +373,7 @@ fn built(
         used_variables: BTreeSet::new(),
         kept: rendered.kept,
         gaps: Vec::new(),
-        uses_lookup: lookups::is_used(chart),
+        uses_lookup: false,
     }
 }
 

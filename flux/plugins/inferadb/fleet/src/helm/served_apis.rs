@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 
 use serde_json::Value;
 
+use super::chart_templates::templates;
 use super::names::is_api_version;
 use crate::kubernetes::object::Object;
 use crate::repository::tree::Tree;
@@ -169,34 +170,6 @@ pub(super) fn added_by<'o>(objects: impl IntoIterator<Item = &'o Object>) -> BTr
     }
     apis.retain(|api| is_api_version(api));
     apis
-}
-
-/// The lines of a chart that ask for APIs.
-pub(super) struct Questions(Vec<String>);
-
-impl Questions {
-    pub(super) fn of(chart: &Tree) -> Self {
-        let asks = |line: &&str| line.contains("APIVersions") || line.contains("apiVersions");
-        let mut lines = Vec::new();
-        for text in templates(chart) {
-            lines.extend(text.lines().filter(asks).map(str::to_owned));
-        }
-        Questions(lines)
-    }
-
-    /// Whether the chart asks for the group of an API.
-    pub(super) fn include(&self, api: &str) -> bool {
-        let group = api.split('/').next().unwrap_or(api);
-        self.0.iter().any(|line| line.contains(group))
-    }
-}
-
-/// Returns the text of each template of a chart and of its subcharts.
-pub(super) fn templates(chart: &Tree) -> impl Iterator<Item = String> {
-    let files = chart.files_below("").into_iter();
-    files
-        .filter(|path| path.split('/').any(|part| part == "templates"))
-        .filter_map(|path| chart.text(path).ok())
 }
 
 /// Replaces `.Capabilities` in a chart and its subcharts. `slice` keeps the type of the list, with

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::analysis::referenced_files::{self, Files, Role};
 use crate::builder::{Applier, Cluster, namespaced_name, source_of};
 use crate::commands::diff::side::Side;
-use crate::helm::{self, ChartOrigin};
+use crate::helm::{self, ChartOrigin, lookups};
 use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, Object};
 use crate::render::sources::source_name;
 use crate::repository::tree::{Tree, join_secure};
@@ -146,9 +146,8 @@ fn reader<'c>(
 
 /// Whether a template can have objects that `helm template` does not show.
 fn depends_on_cluster(tree: &Tree, file: &str) -> bool {
-    static STATE: LazyLock<Option<Regex>> = LazyLock::new(|| {
-        Regex::new(r"\.(IsUpgrade|IsInstall|Release\.Revision)\b|[{(=|-]\s*lookup\s|(if|with|range|not) lookup\s").ok()
-    });
+    static STATE: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r"\.(IsUpgrade|IsInstall|Release\.Revision)\b").ok());
     let is_hook = |line: &str| {
         let has = |event: &str| {
             ["pre-", "post-"]
@@ -160,9 +159,11 @@ fn depends_on_cluster(tree: &Tree, file: &str) -> bool {
     let has_hook =
         |text: &str| text.contains("helm.sh/hook") && text.to_lowercase().lines().any(is_hook);
     file.split('/').any(|part| part == "templates")
-        && tree
-            .text(file)
-            .is_ok_and(|text| STATE.iter().any(|state| state.is_match(&text)) || has_hook(&text))
+        && tree.text(file).is_ok_and(|text| {
+            STATE.iter().any(|state| state.is_match(&text))
+                || lookups::is_called_in(&text)
+                || has_hook(&text)
+        })
 }
 
 /// Returns the files that a Kustomization would read in a cluster, including those of its
