@@ -23,15 +23,17 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     // This restore has finished, but nobody has seen its result. Clients may already use the data,
     // and restoring again would delete their commits.
     if database.operation.is_none() && database.is_unreported && database.has_same_restore {
-        // The pods cannot know that another region was promoted meanwhile. Without the fence, the
-        // command would report success and leave two regions that accept writes.
         if let Some(newer) = seen.newer_copy(database).and_then(Database::data) {
+            // The pods cannot know that another region was promoted meanwhile. Without the fence,
+            // the command would report success and leave two regions that accept writes.
             context.fence(database, newer, &[]);
-        }
-        context.reconnect(name);
-        if let Some(stamp) = database.stamp.filter(|_| database.is_writer()) {
-            for other in seen.others(name) {
-                context.fence(other, stamp, &[]);
+            context.reconnect(name);
+        } else {
+            context.reconnect(name);
+            if let Some(stamp) = database.stamp.filter(|_| database.is_writer()) {
+                for other in seen.others(name) {
+                    context.fence(other, stamp, &[]);
+                }
             }
         }
         return Ok(());

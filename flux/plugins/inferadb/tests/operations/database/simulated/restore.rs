@@ -165,7 +165,9 @@ fn a_restore_that_the_pods_finish_yields_to_a_promotion() {
     world
         .run(&restore())
         .exits(0)
-        .says("Another region has taken over");
+        .says("Another region has taken over")
+        .says("Keep prod-nyc1 locked")
+        .hides(&["Keep prod-sfo1 locked"]);
     assert_eq!(world.writers(), [LON1]);
     world.databases().exchange_epochs();
     assert_eq!(world.writers(), [LON1]);
