@@ -5,10 +5,13 @@
 //! replaces aliases with the nodes that they refer to, limits the size and depth of a document, and
 //! rejects unknown tags. Create [`Events`] and call [`Events::next_event`] until it returns
 //! [`Event::End`].
+//!
+//! Both also have their own writers, which share only [`write_key`].
 
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "tests"))]
 
 mod key_index;
+mod written_keys;
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -17,6 +20,7 @@ use std::ops::Range;
 use granit_parser::{Options, Parser, ScalarStyle, StrInput, Tag};
 
 pub use key_index::KeyIndex;
+pub use written_keys::{is_explicit_key, write_key};
 
 /// A part of a text.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,5 +1,6 @@
 //! Writes YAML.
 
+use yaml_events::{is_explicit_key, write_key};
 use zeroize::Zeroizing;
 
 use crate::value::{ConfigValue, Map};
@@ -8,8 +9,6 @@ use super::scalar;
 
 /// The indentation of `talosctl`.
 const INDENT: usize = 4;
-/// Talos marks longer keys with `?`. Without that, no reader accepts more than 1024 characters.
-const MAX_SIMPLE_KEY: usize = 128;
 
 /// Writes documents in block style, with `---` between them.
 pub fn emit<'a>(documents: impl IntoIterator<Item = &'a ConfigValue>) -> Zeroizing<String> {
@@ -54,7 +53,7 @@ pub(crate) fn estimated_bytes(value: &ConfigValue, indent: usize) -> usize {
         }
         ConfigValue::Map(map) => {
             let entry = |(key, value): (&str, &ConfigValue)| {
-                let lines = if key.len() > MAX_SIMPLE_KEY { 2 } else { 1 };
+                let lines = if is_explicit_key(key) { 2 } else { 1 };
                 lines * indent + text(key) + estimated_bytes(value, indent + INDENT)
             };
             map.iter().map(entry).sum::<usize>() + PUNCTUATION
@@ -70,15 +69,7 @@ fn write_map(out: &mut String, map: &Map, indent: usize) {
 }
 
 fn write_entry(out: &mut String, key: &str, value: &ConfigValue, indent: usize) {
-    if key.len() > MAX_SIMPLE_KEY {
-        out.push_str("? ");
-        write_text(out, key);
-        out.push('\n');
-        pad(out, indent);
-    } else {
-        write_text(out, key);
-    }
-    out.push(':');
+    write_key(out, key, indent, write_text);
     match value {
         ConfigValue::Map(map) if !map.is_empty() => {
             out.push('\n');

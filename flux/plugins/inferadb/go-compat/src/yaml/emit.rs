@@ -7,9 +7,6 @@ use serde_json::{Map, Value};
 use super::json::emit_json;
 use super::scalar;
 
-/// `go-yaml` marks longer keys with `?`. Without that, no reader accepts more than 1024 characters.
-const MAX_SIMPLE_KEY: usize = 128;
-
 /// Returns a document as YAML. It ends with a line feed.
 pub fn emit(value: &Value) -> String {
     let mut out = String::new();
@@ -35,15 +32,7 @@ fn object(out: &mut String, map: &Map<String, Value>, depth: usize, inline: bool
         if position > 0 || !inline {
             indent(out, depth);
         }
-        if key.len() > MAX_SIMPLE_KEY {
-            out.push_str("? ");
-            text(out, key, None);
-            out.push('\n');
-            indent(out, depth);
-        } else {
-            text(out, key, None);
-        }
-        out.push(':');
+        yaml_events::write_key(out, key, 2 * depth, |out, key| text(out, key, None));
         entry_value(out, value, depth);
     }
 }
