@@ -30,6 +30,7 @@ data:
   ALLOWED_CLIENT_CIDRS: "[\"10.5.0.0/16\",\"10.105.0.0/16\"]"
   TLS_ISSUER: "self-signed"
   SECRET_STORE: "local"
+  MONTHLY_BUDGET: ""
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
   HOME_CLOUD: ""
   BUCKET_REGION: ""

@@ -30,6 +30,7 @@ data:
   ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
   TLS_ISSUER: "letsencrypt-production"
   SECRET_STORE: "production"
+  MONTHLY_BUDGET: "2450"
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
   HOME_CLOUD: "aws"
   BUCKET_REGION: "us-west-2"

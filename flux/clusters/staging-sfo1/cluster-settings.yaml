@@ -30,6 +30,7 @@ data:
   ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
   TLS_ISSUER: "letsencrypt-staging"
   SECRET_STORE: "staging"
+  MONTHLY_BUDGET: "1100"
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
   HOME_CLOUD: "aws"
   BUCKET_REGION: "us-west-2"

@@ -32,12 +32,12 @@ spec:
             dashboard_url: http://localhost:3000/d/cost?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/costs.md
         - alert: SpotFallbackOverBudget
-          expr: 730 * cluster:spot_fallback_dollars:hourly > 0.5 * 500
+          expr: 730 * cluster:spot_fallback_dollars:hourly > 0.1 * ${MONTHLY_BUDGET}
           for: 2h
           labels:
             severity: warning
           annotations:
-            summary: Services outside spot nodes cost {{ $value | humanize }} dollars a month, of a budget of 500.
+            summary: Services outside spot nodes cost {{ $value | humanize }} dollars a month, of the region's budget of ${MONTHLY_BUDGET}.
             description: The pool `stateless` gets too little spot capacity.
             dashboard_url: http://localhost:3000/d/cost?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/costs.md

@@ -106,6 +106,13 @@ impl Environment {
         self.regions().iter().filter(|region| !region.drill)
     }
 
+    /// Returns the part of the monthly budget for this number of regions, in US dollars.
+    pub(crate) fn monthly_budget(&self, regions: usize) -> Option<usize> {
+        let total = usize::try_from(self.settings().costs.as_ref()?.monthly_limit).ok()?;
+        let all = self.permanent_regions().count();
+        Some((total * regions).div_ceil(all.max(1)))
+    }
+
     /// Returns a region by its name.
     pub fn region(&self, name: &str) -> Result<&Region> {
         let regions = || self.regions().iter();

@@ -163,6 +163,7 @@ fn platform(environment: &Environment, region: &Region) -> Values {
         ("ALLOWED_CLIENT_CIDRS", clients),
         ("TLS_ISSUER", json!(issuer)),
         ("SECRET_STORE", json!(store)),
+        ("MONTHLY_BUDGET", json!(environment.monthly_budget(1))),
         (
             "RUNBOOKS_URL",
             json!(format!("{repository}/blob/{revision}/docs/runbooks")),

@@ -114,13 +114,11 @@ fn on_aws(environment: &Environment) -> Body {
 /// Returns the part of the monthly budget for a cloud's regions, and at least that of one region.
 /// The region of a drill does not count.
 fn monthly_limit(environment: &Environment, cloud: ProviderType) -> Option<usize> {
-    let total = usize::try_from(environment.settings().costs.as_ref()?.monthly_limit).ok()?;
-    let all = environment.permanent_regions().count();
     let on_cloud = environment
         .permanent_regions()
         .filter(|region| region.cloud == cloud)
         .count();
-    Some((total * on_cloud.max(1)).div_ceil(all.max(1)))
+    environment.monthly_budget(on_cloud.max(1))
 }
 
 fn ci(settings: &Settings) -> Option<Json> {
