@@ -112,33 +112,24 @@ fn printed(output: &Output) -> String {
 }
 
 #[test]
-#[ignore = "needs jq"]
-fn a_copy_must_have_the_keys_that_have_not_changed() {
+fn a_copy_must_have_the_expected_keys() {
     for (live, copy, expected) in [
         (
+            "a=secret c=3",
             "a=secret b=2 c=3",
-            "a=secret b=between c=3",
             "All 2 compared keys are equal",
         ),
-        (
-            "a=secret b=2 c=3",
-            "a=other b=2 c=3",
-            "1 of 2 keys are missing",
-        ),
-        ("a=secret b=2 c=3", "", "2 of 2 keys are missing"),
-        ("", "", "no unchanged keys"),
+        ("a=secret c=3", "a=other b=2 c=3", "1 of 2 keys are missing"),
+        ("a=secret c=3", "", "2 of 2 keys are missing"),
+        ("", "", "no keys to compare"),
     ] {
         let folder = Folder::new();
-        for (name, pairs) in [
-            ("before", live),
-            ("after", &live.replace("b=2", "b=changed")),
-            ("copy", copy),
-        ] {
-            folder.write(name, &pairs.replace(' ', "\n"));
+        for (name, pairs) in [("live", live), ("copy", copy)] {
+            let lines = pairs.split_whitespace().flat_map(|pair| [pair, "\n"]);
+            folder.write(name, &lines.collect::<String>());
         }
-        let output = folder.bash(
-            r#"source "$flux/database/scripts/compare.sh" && compare_samples before after copy"#,
-        );
+        let output = folder
+            .bash(r#"source "$flux/database/scripts/compare.sh" && compare_samples live copy"#);
         assert!(
             printed(&output).contains(expected) && !printed(&output).contains("secret"),
             "{}",
@@ -149,21 +140,93 @@ fn a_copy_must_have_the_keys_that_have_not_changed() {
 }
 
 #[test]
+fn a_sample_reads_the_prefixes_of_keys_as_fdbcli_prints_them() {
+    let folder = Folder::new();
+    let keys = [r"\x15\x01", r"\x15\x02", r"\\x41", "a", " b", "'", "*"];
+    let lines = keys.map(|key| format!("`{key}' is `value'\n"));
+    folder.write("keys", &lines.concat());
+    let output = folder.bash(r#"source "$flux/database/scripts/compare.sh" && prefixes_of keys"#);
+    let mut prefixes: Vec<u8> = printed(&output)
+        .lines()
+        .map(|it| it.parse().unwrap())
+        .collect();
+    prefixes.sort_unstable();
+    assert_eq!(prefixes, b"\x15 '*\\a");
+}
+
+/// Runs a script with an `fdbcli` whose databases have the keys `fixed` and `flag`. Its version
+/// rises with each transaction. `flag` is shell code that prints the value of that key, from
+/// `$database`, `$version` and `$samples`, the number of times that it was read there. If it fails,
+/// so does `fdbcli`.
+fn compare_with(script: &str, flag: &str) -> Output {
+    Folder::new().bash(&format!(
+        r#"fdbcli() {{
+             local database=$2 commands command version samples value is_open=
+             IFS=';' read -ra commands <<<"${{*: -1}}"
+             version=$(cat version)
+             for command in "${{commands[@]}}"; do
+               [ -n "$is_open" ] || version=$((version + 1))
+               case $command in
+                 *begin) is_open=1 ;;
+                 *getversion) echo "$version" | tee asked ;;
+                 *'get inferadb'*) echo "\`inferadb-deploy/heartbeat' is \`9999999999999'" ;;
+                 *'getrange \x66'*)
+                   echo >>"${{database##*/}}.samples"
+                   samples=$(wc -l <"${{database##*/}}.samples")
+                   value=$({flag}) || return
+                   printf "\`%s' is \`%s'\n" fixed 1 flag "$value" ;;
+               esac
+             done
+             echo "$version" >version
+           }}
+           fdbbackup() {{ echo '{{"LatestRestorablePoint": {{"Version": 1e9}}, "DestinationURL": "url"}}'; }}
+           fdbrestore() {{ echo "$7" >restored; }}
+           fdbserver() {{ :; }}
+           backup_agent() {{ :; }}
+           timeout() {{ "${{@:2}}"; }}
+           export -f fdbcli fdbbackup fdbrestore fdbserver backup_agent timeout
+           echo 0 | tee version >asked
+           FDB_CLUSTER_FILE=original bash "$flux/database/scripts/"{script}"#
+    ))
+}
+
+#[test]
 fn a_value_that_changes_and_returns_does_not_fail_a_standby() {
-    for (wrong_samples, is_accepted) in [(2, true), (3, false)] {
-        let output = Folder::new().bash(&format!(
-            r#"fdbcli() {{
-                 local value=right
-                 if [[ $2 == copy && $* == *getrange* ]]; then
-                   echo >>samples
-                   [ "$(wc -l <samples)" -gt {wrong_samples} ] || value=wrong
-                 fi
-                 printf "\`%s' is \`%s'\n" inferadb-deploy/heartbeat 9999999999999 key "$value"
-               }}
-               export -f fdbcli
-               bash "$flux/database/scripts/dr-verify.sh" original copy"#
-        ));
+    for (flag, is_accepted) in [
+        // The copy happens to have the other value in its first five samples.
+        (
+            "[[ $database == copy && $samples -le 5 ]] && echo b || echo a",
+            true,
+        ),
+        // It always has, and only the fourth sample of the original shows the change.
+        (
+            "[[ $database == copy || $samples -eq 4 ]] && echo b || echo a",
+            true,
+        ),
+        ("[[ $database == copy ]] && echo b || echo a", false),
+    ] {
+        let output = compare_with("dr-verify.sh original copy", flag);
         assert_eq!(output.status.success(), is_accepted, "{}", printed(&output));
+    }
+}
+
+#[test]
+#[ignore = "needs jq, openssl"]
+fn a_restore_is_compared_with_the_version_that_it_has_restored() {
+    require_jq();
+    // The value differs only in the version that the script has asked for.
+    let at_version = "[ $database = original ] || version=$(cat restored); \
+                      echo $((version == $(cat asked)))";
+    let too_old =
+        format!("[[ $database == original && $* == *begin*1000* ]] && exit 1; {at_version}");
+    for (flag, expected) in [
+        (at_version, "All 2 compared keys are equal"),
+        (&too_old, "All 2 compared keys are equal"),
+        ("echo $database", "1 of 2 keys are missing"),
+    ] {
+        let output = compare_with("restore-test.sh .", flag);
+        assert!(printed(&output).contains(expected), "{}", printed(&output));
+        assert_eq!(output.status.success(), expected.starts_with("All"));
     }
 }
 

@@ -13,16 +13,18 @@ trap 'rm -rf "$work"' EXIT
 
 has_commits_until() { [[ $(value_of "$heartbeat_key" "$(as_admin "get $heartbeat_key" "$copy")") -gt $1 ]]; }
 
-sample_original "$original" "$work/before"
-wait_until 'the standby has a new heartbeat' has_commits_until "$(now)"
-sample_copy "$copy" "$work/copy"
-sample_original "$original" "$work/after"
-
-# A value can change and return between two samples. So a key only counts as wrong if it is wrong three times.
-for _ in 1 2; do
-  if compare_samples "$work/before" "$work/after" "$work/copy" 2>/dev/null; then exit 0; fi
+# A standby cannot be read at a version of the original. So a key is only wrong if it has one value in all samples of the original,
+# and in no sample of the copy. A value can change and return between two samples, so the suspects are read up to ten times.
+sample "$original" "$original_limit" >"$work/suspects"
+touch "$work/equal"
+for _ in {1..10}; do
   wait_until 'the standby has a new heartbeat' has_commits_until "$(now)"
-  sample_copy "$copy" "$work/again"
-  sort --unique --output "$work/copy" "$work/copy" "$work/again"
+  sample "$copy" "$copy_limit" "$work/suspects" >"$work/copy"
+  comm -12 "$work/suspects" "$work/copy" >>"$work/equal"
+  comm -23 "$work/suspects" "$work/copy" >"$work/missing"
+  sample "$original" "$copy_limit" "$work/missing" | comm -12 - "$work/missing" >"$work/suspects"
+  [ -s "$work/suspects" ] || break
 done
-compare_samples "$work/before" "$work/after" "$work/copy"
+sort --output "$work/equal" "$work/equal"
+sort "$work/equal" "$work/suspects" >"$work/expected"
+compare_samples "$work/expected" "$work/equal"

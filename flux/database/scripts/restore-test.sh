@@ -19,9 +19,7 @@ clean_up() {
 trap clean_up EXIT
 trap 'exit 143' TERM
 
-sample_original "$FDB_CLUSTER_FILE" "$work/before"
-version=$(fdbcli -C "$FDB_CLUSTER_FILE" --timeout 60 --exec 'option on READ_LOCK_AWARE; getversion' | grep -E '^[0-9]+$')
-sample_original "$FDB_CLUSTER_FILE" "$work/after"
+version=$(sample_one_version "$FDB_CLUSTER_FILE" "$work/original")
 
 is_restorable() {
   url=$(backup_status | jq --raw-output --argjson version "$version" 'select(.LatestRestorablePoint.Version >= $version).DestinationURL')
@@ -41,5 +39,5 @@ processes+=($!)
 
 fdbrestore start --dest-cluster-file "$empty" -r "$url" --version "$version" --waitfordone
 as_admin "$(new_identity restore-test)" "$empty" >/dev/null
-sample_copy "$empty" "$work/restored"
-compare_samples "$work/before" "$work/after" "$work/restored"
+sample "$empty" "$copy_limit" "$work/original" >"$work/restored"
+compare_samples "$work/original" "$work/restored"

@@ -87,7 +87,7 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
         let transfer = pairs(&read)
             .zip([-amount, amount])
             .map(|((account, balance), change)| {
-                format!("set {account} {}@{number}; ", amount_of(balance) + change)
+                format!("set {account} {}; ", amount_of(balance) + change)
             });
         // FoundationDB splits its log of a commit into parts of 10,000 bytes.
         let filler = format!(
@@ -111,10 +111,8 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
     client.wait().unwrap();
 }
 
-/// A balance ends with the number of its transfer, because `compare.sh` takes a value that has
-/// returned for one that has not changed.
 fn amount_of(balance: &str) -> i64 {
-    balance.split('@').next().unwrap().parse().unwrap()
+    balance.parse().unwrap()
 }
 
 fn pairs(output: &str) -> impl Iterator<Item = (&str, &str)> {
