@@ -8,6 +8,7 @@ mod google;
 mod homes;
 mod keys;
 mod own_apps;
+mod pinned_tags;
 mod regions;
 mod releases;
 mod signatures;
