@@ -44,6 +44,7 @@ pub(crate) fn settings_text(environment: &Environment, region: &Region) -> Resul
         role(environment, region)?,
         platform(environment, region),
         home(environment, region),
+        etcd_snapshots(settings),
         retention(settings),
         images(settings),
         services(settings),
@@ -162,6 +163,7 @@ fn platform(environment: &Environment, region: &Region) -> Values {
         ("ALLOWED_CLIENT_CIDRS", clients),
         ("TLS_ISSUER", json!(issuer)),
         ("SECRET_STORE", json!(store)),
+        ("MONTHLY_BUDGET", json!(environment.monthly_budget(1))),
         (
             "RUNBOOKS_URL",
             json!(format!("{repository}/blob/{revision}/docs/runbooks")),
@@ -226,6 +228,21 @@ fn group_prefix(name: String) -> String {
         return name;
     }
     format!("{name:.46}-{:.8}", hex::encode(Sha256::digest(&name)))
+}
+
+fn etcd_snapshots(settings: &Settings) -> Values {
+    let snapshots = settings.etcd_snapshots.as_ref();
+    vec![
+        ("ETCD_SNAPSHOTS_SUSPENDED", json!(snapshots.is_none())),
+        (
+            "ETCD_SNAPSHOTS_BUCKET",
+            json!(snapshots.map(|it| &it.bucket)),
+        ),
+        (
+            "ETCD_SNAPSHOTS_REGION",
+            json!(snapshots.map(|it| &it.region)),
+        ),
+    ]
 }
 
 /// The stores must drop their data no later than the buckets do, or queries would fail.

@@ -1,12 +1,14 @@
 //! A user's own repository: what `init` writes, and what Flux builds from it with a release.
 
 mod committed;
+mod etcd_snapshots;
 mod file;
 mod generated;
 mod google;
 mod homes;
 mod keys;
 mod own_apps;
+mod pinned_tags;
 mod regions;
 mod releases;
 mod signatures;
