@@ -52,6 +52,49 @@ fn renders_equal_folders_once() {
 
 #[test]
 #[ignore = "needs kustomize"]
+fn a_folder_of_transformers_is_only_built_again_for_its_own_files() {
+    let transformer = "apiVersion: builtin\nkind: PatchTransformer\nmetadata: {name: p}\n\
+                       path: patch.yaml\n";
+    let repo = Repo::new(&[
+        ("clusters/one/all.yaml", &flux("apps", "./apps", "")),
+        (
+            "apps/kustomization.yaml",
+            "resources: [a.yaml]\ntransformers: [../plugins]\n",
+        ),
+        ("apps/a.yaml", &config_map("a", "{x: original}")),
+        ("apps/patch.yaml", &config_map("a", "{x: first}")),
+        ("apps/other.yaml", &config_map("a", "{x: other}")),
+        ("plugins/kustomization.yaml", "resources: [t.yaml]\n"),
+        ("plugins/t.yaml", transformer),
+    ]);
+    let cached = || std::fs::read_dir(repo.cache()).unwrap().count();
+    let value = || {
+        let built = repo.build(&["--releases", "never"]);
+        object(kustomization(&built, "one", "apps"), "ConfigMap", "a")["data"]["x"].clone()
+    };
+    assert_eq!(value(), "first");
+    let before = cached();
+    repo.write("unrelated.yaml", &config_map("b", "{}"));
+    assert_eq!(value(), "first");
+    assert_eq!(cached(), before, "kustomize ran again");
+
+    repo.write("apps/patch.yaml", &config_map("a", "{x: second}"));
+    assert_eq!(value(), "second");
+    repo.write("plugins/t.yaml", &transformer.replace("patch.", "other."));
+    assert_eq!(value(), "other");
+    // Only kustomize knows which file this folder names.
+    repo.write(
+        "plugins/kustomization.yaml",
+        "resources: [t.yaml]\npatches:\n- target: {name: p}\n  \
+         patch: '- {op: replace, path: /path, value: patch.yaml}'\n",
+    );
+    assert_eq!(value(), "second");
+    repo.write("apps/patch.yaml", &config_map("a", "{x: third}"));
+    assert_eq!(value(), "third");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
 fn finds_files_that_changed_since_the_last_build() {
     let repo = Repo::new(&[
         ("clusters/one/all.yaml", &flux("apps", "./apps", "")),

@@ -113,7 +113,10 @@ fn errors_do_not_tell_what_exists_on_the_machine() {
     let repo = fleet();
     std::os::unix::fs::symlink(machine.path(CANARY), machine.path("link")).unwrap();
     repo.write("apps/kustomization.yaml", "generators: [sub]\n");
-    repo.write("apps/sub/kustomization.yaml", "resources: [g.yaml]\n");
+    repo.write(
+        "apps/sub/kustomization.yaml",
+        "resources: [g.yaml]\nnamePrefix: p-\n",
+    );
     let errors = ["canary.yaml", "missing", "link", "."].map(|name| {
         repo.write(
             "apps/sub/g.yaml",
@@ -161,6 +164,54 @@ fn plugins_with_files_of_the_repository_work_without_landlock() {
         (confined.code, confined.out, confined.err),
         (0, resolved.out, resolved.err)
     );
+}
+
+#[test]
+#[ignore = "needs kustomize, helm"]
+fn a_folder_of_plugins_works_without_landlock_if_it_only_lists_files() {
+    let machine = Machine::new();
+    let repo = fleet();
+    repo.write(
+        "apps/kustomization.yaml",
+        "resources: [plain.yaml]\ngenerators: [../plugins]\n",
+    );
+    repo.write("apps/data.txt", "generated");
+    let generator = GENERATOR.replace("FILE", "data.txt");
+    repo.write("plugins/one.yaml", &generator);
+    repo.write("plugins/more/two.yaml", &generator.replace("out", "two"));
+    repo.write("plugins/more/kustomization.yaml", "resources: [two.yaml]\n");
+    let build = |list: &str| {
+        repo.write("plugins/kustomization.yaml", list);
+        machine.run_both_ways(&repo, &["build", "--releases", "never"])
+    };
+    let [confined, resolved] = build("kind: Kustomization\nresources: [one.yaml, more/two.yaml]\n");
+    assert_eq!(
+        resolved.out.matches("data.txt: generated").count(),
+        2,
+        "{resolved:?}"
+    );
+    assert_eq!(
+        (confined.code, confined.out, confined.err),
+        (0, resolved.out, resolved.err)
+    );
+    for list in [
+        "resources: [one.yaml]\nnamePrefix: p-\n",
+        "resources: [one.yaml, more]\n",
+        "kind: Component\nresources: [one.yaml]\n",
+        "apiVersion: v1\nresources: [one.yaml]\n",
+    ] {
+        let [_, resolved] = build(list);
+        assert!(
+            resolved.err.contains("`../plugins` can refer to any file"),
+            "{list}: {resolved:?}"
+        );
+    }
+    // Kustomize rejects this as a cycle.
+    repo.write("apps/kustomization.yaml", "generators: [..]\n");
+    repo.write("kustomization.yaml", "resources: [plugins/one.yaml]\n");
+    let [confined, resolved] = build("");
+    assert!(confined.err.contains("cycle"), "{confined:?}");
+    assert!(!resolved.out.contains("generated"), "{resolved:?}");
 }
 
 #[test]

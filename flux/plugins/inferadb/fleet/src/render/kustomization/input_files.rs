@@ -16,13 +16,14 @@ use super::build_error::{line_of_reference, missing_file};
 use super::document::Document;
 use super::kustomization_file::{KUSTOMIZATION_FILE_NAMES, KustomizationFile, kustomization_files};
 use super::merged_lists;
+use super::plugin_folder::FileList;
 use super::references::{self, Role, fold_case};
 use super::remote::{self, RemoteReference};
 use super::remote_base::Downloaded;
 use super::rendered::Rendered;
 use crate::downloads::Downloads;
 use crate::error::{Error, Result};
-use crate::repository::tree::{Tree, join};
+use crate::repository::tree::{Tree, is_within, join};
 use crate::secrets::sops;
 
 /// The files that a build uses.
@@ -288,38 +289,21 @@ impl Collector<'_> {
     /// Adds the configuration of generators, transformers or validators, and the files that it
     /// names.
     fn add_plugins(&mut self, origin: Origin<'_>, reference: &mut String) -> Result<()> {
-        let is_inline = self.is_inline(origin, reference);
-        if !is_inline {
-            self.add_resource(origin, reference)?;
-        }
-        let file = join(origin.folder, reference).filter(|file| self.tree.has_file(file));
-        let text = match &file {
-            Some(file) => self.tree.text(file)?,
-            None if is_inline => reference.clone(),
-            // A folder can generate and patch the configuration.
-            None => return self.add_unresolved(origin, reference),
-        };
-        let Ok(documents) = yaml::parse(&text) else {
-            return self.add_unresolved(origin, reference);
-        };
-        let mut configs: Vec<Value> = documents
-            .iter()
-            .map(yaml::Node::to_json)
-            .filter(|config| !config.is_null())
-            .collect();
-        let inner = Origin {
-            path: file.as_deref().unwrap_or(origin.path),
-            ..origin
-        };
-        for config in &mut configs {
-            let kind = config["kind"].as_str().unwrap_or("kind").to_owned();
-            match references::of_plugin(config) {
-                Some(references) => references
-                    .into_iter()
-                    .try_for_each(|(role, reference)| self.add(inner, role, reference))?,
-                None => self.add_unresolved(inner, &kind)?,
+        let configs = if self.is_inline(origin, reference) {
+            self.add_configs(origin, reference, reference)?
+        } else {
+            let mut configs = Vec::new();
+            for file in self.add_plugin_files(origin, reference)? {
+                let text = self.tree.text(&file)?;
+                // Paths in a configuration are relative to the kustomization that uses it.
+                let inner = Origin {
+                    path: &file,
+                    ..origin
+                };
+                configs.extend(self.add_configs(inner, reference, &text)?);
             }
-        }
+            configs
+        };
         if self.confinement == Confinement::None {
             *reference = configs
                 .iter()
@@ -329,6 +313,55 @@ impl Collector<'_> {
             self.mark_as_inline(origin, reference)?;
         }
         Ok(())
+    }
+
+    /// Adds a file or folder with the configuration of plugins. Returns the files that kustomize
+    /// reads as they are.
+    fn add_plugin_files(&mut self, origin: Origin<'_>, reference: &str) -> Result<Vec<String>> {
+        let path = self.resolve(origin, reference)?;
+        if self.tree.has_file(&path) {
+            self.add_file(origin, reference, None)?;
+            return Ok(vec![path]);
+        }
+        // Kustomize rejects a folder that contains the one it comes from.
+        let may_be_cycle = self.folders.iter().any(|folder| is_within(folder, &path));
+        let Some(list) = FileList::read(&self.tree, &path).filter(|_| !may_be_cycle) else {
+            // Other folders can generate and patch the configuration.
+            self.add_resource(origin, reference)?;
+            self.add_unresolved(origin, reference)?;
+            return Ok(Vec::new());
+        };
+        let content = self.tree.bytes(&list.path)?;
+        self.input.files.insert(list.path.clone(), content);
+        let inner = Origin {
+            folder: &path,
+            path: &list.path,
+        };
+        let mut files = Vec::new();
+        for resource in &list.resources {
+            files.extend(self.add_plugin_files(inner, resource)?);
+        }
+        Ok(files)
+    }
+
+    /// Adds the files that the plugins in a text name. Returns their configurations, with the
+    /// references that kustomize must get.
+    fn add_configs(&mut self, origin: Origin<'_>, name: &str, text: &str) -> Result<Vec<Value>> {
+        let Ok(documents) = yaml::parse(text) else {
+            self.add_unresolved(origin, name)?;
+            return Ok(Vec::new());
+        };
+        let mut configs: Vec<Value> = documents.iter().map(yaml::Node::to_json).collect();
+        for config in &mut configs {
+            let kind = config["kind"].as_str().unwrap_or("kind").to_owned();
+            match references::of_plugin(config) {
+                Some(references) => references
+                    .into_iter()
+                    .try_for_each(|(role, reference)| self.add(origin, role, reference))?,
+                None => self.add_unresolved(origin, &kind)?,
+            }
+        }
+        Ok(configs)
     }
 
     fn is_inline(&self, origin: Origin<'_>, reference: &str) -> bool {

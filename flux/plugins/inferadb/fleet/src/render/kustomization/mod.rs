@@ -11,6 +11,7 @@ mod kustomization_fields;
 mod kustomization_file;
 mod kustomize;
 mod merged_lists;
+mod plugin_folder;
 mod references;
 mod remote;
 mod remote_base;
