@@ -15,6 +15,14 @@ const MIN_VERSION: (u32, u32) = (5, 8);
 /// The line that `buildMetadata: [managedByLabel]` adds, without the version.
 const MANAGED_BY: &str = "    app.kubernetes.io/managed-by: kustomize-";
 
+/// A build is short, has one thread, and runs next to others. So it takes the least CPU time if
+/// that thread collects garbage itself, rarely and all at once.
+const GO_RUNTIME: [(&str, &str); 3] = [
+    ("GOGC", "400"),
+    ("GOMAXPROCS", "1"),
+    ("GODEBUG", "gcstoptheworld=1"),
+];
+
 const OUTSIDE: &str = "it needs a file or URL outside of the source, where Flux cannot read it. \
                        Copy it into the repository, and use a relative path.";
 
@@ -73,8 +81,7 @@ impl Kustomize {
                     "none",
                 ])
                 .arg(root.join(folder))
-                // Collects garbage less often, since the process is short.
-                .env("GOGC", "400")
+                .envs(GO_RUNTIME)
         });
         match output {
             // The library in the controller does not know its version.
