@@ -5,6 +5,9 @@
 //! pattern without a slash matches any part of a path, a pattern with a slash matches the start of
 //! the path, and the last matching pattern wins.
 
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+
 /// Always excluded, unless a later pattern includes these files again.
 const VERSION_CONTROL: [&str; 4] = [".git/", ".gitignore", ".gitmodules", ".gitattributes"];
 
@@ -33,10 +36,12 @@ const DEFAULTS: [&str; 20] = [
 ];
 
 /// The patterns of a source. Later ones take precedence.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct SourceIgnore {
     patterns: Vec<Pattern>,
     has_defaults: bool,
+    /// Whether each path is excluded. Builds ask about the same files many times.
+    answers: Mutex<HashMap<String, bool>>,
 }
 
 impl Default for SourceIgnore {
@@ -49,6 +54,7 @@ impl Default for SourceIgnore {
         SourceIgnore {
             patterns,
             has_defaults: true,
+            answers: Mutex::default(),
         }
     }
 }
@@ -58,11 +64,13 @@ impl SourceIgnore {
         SourceIgnore {
             patterns: Vec::new(),
             has_defaults: false,
+            answers: Mutex::default(),
         }
     }
 
     /// Adds the patterns of a file in `folder` (empty for the root). They replace the defaults.
     pub(crate) fn add(&mut self, lines: &str, folder: &str) {
+        self.answers = Mutex::default();
         for line in lines.lines() {
             if !line.starts_with('#') && !line.trim().is_empty() {
                 if std::mem::take(&mut self.has_defaults) {
@@ -74,12 +82,19 @@ impl SourceIgnore {
     }
 
     pub(crate) fn excludes(&self, path: &str) -> bool {
+        let answers = || self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(is_excluded) = answers().get(path) {
+            return *is_excluded;
+        }
         let parts: Vec<&str> = path.split('/').collect();
-        self.patterns
+        let is_excluded = self
+            .patterns
             .iter()
             .rev()
             .find(|pattern| pattern.matches(&parts))
-            .is_some_and(|pattern| !pattern.includes)
+            .is_some_and(|pattern| !pattern.includes);
+        answers().insert(path.to_owned(), is_excluded);
+        is_excluded
     }
 
     /// Returns whether a folder itself is excluded, not only the files in it.

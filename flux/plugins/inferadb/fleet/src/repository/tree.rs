@@ -1,9 +1,9 @@
 //! The files of a source, as they are in its artifact. They come from a checkout, a commit, or
 //! memory.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use crate::error::{Error, Result};
 use crate::repository::git;
@@ -17,8 +17,6 @@ pub struct Tree {
     /// Excludes files from an artifact. Evaluated for each requested path, since most files of a
     /// repository never are.
     ignore: Option<Arc<SourceIgnore>>,
-    /// The files that are not excluded, once all of them were requested.
-    included: Arc<OnceLock<HashSet<String>>>,
 }
 
 #[derive(Clone, Debug)]
@@ -161,7 +159,6 @@ impl Tree {
             files: Arc::new(files),
             folders: Arc::new(folders),
             ignore: None,
-            included: Arc::default(),
         }
     }
 
@@ -249,19 +246,14 @@ impl Tree {
         rules.add(ignore.unwrap_or_default(), "");
         Ok(Tree {
             ignore: Some(Arc::new(rules)),
-            included: Arc::default(),
             ..self.clone()
         })
     }
 
     fn excludes(&self, path: &str) -> bool {
-        let Some(ignore) = &self.ignore else {
-            return false;
-        };
-        self.included.get().map_or_else(
-            || ignore.excludes(path),
-            |included| !included.contains(path),
-        )
+        self.ignore
+            .as_ref()
+            .is_some_and(|ignore| ignore.excludes(path))
     }
 
     /// Whether a file or folder exists, but patterns exclude it from the artifact.
@@ -301,17 +293,6 @@ impl Tree {
         } else {
             format!("{folder}/")
         };
-        if folder.is_empty()
-            && let Some(ignore) = &self.ignore
-        {
-            self.included.get_or_init(|| {
-                self.files
-                    .keys()
-                    .filter(|path| !ignore.excludes(path))
-                    .cloned()
-                    .collect()
-            });
-        }
         let mut paths: Vec<&str> = self
             .files
             .range(prefix.clone()..)
