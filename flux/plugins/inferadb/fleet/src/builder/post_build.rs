@@ -37,6 +37,10 @@ pub(crate) fn process(
     // `None` for the objects that are still as kustomize rendered them.
     let mut changed: Vec<Option<Object>> = vec![None; documents.len()];
     let mut decoys: Vec<Option<Value>> = vec![None; documents.len()];
+    let mut identities: Vec<Identity> = documents
+        .iter()
+        .map(|document| identity(&document.object))
+        .collect();
     let mut collect_variables = Some(collect_variables);
     let Collected {
         mut variables,
@@ -52,7 +56,10 @@ pub(crate) fn process(
         }
         let masked = mask_encrypted(document, spec);
         let text = masked.as_ref().map_or(&document.text, |(_, text)| text);
-        changed[position] = masked.as_ref().map(|(object, _)| object.clone());
+        if let Some((object, _)) = &masked {
+            identities[position] = identity(object);
+            changed[position] = Some(object.clone());
+        }
         let object = changed[position].as_ref().unwrap_or(object);
         if spec["postBuild"].is_null() || is_substitution_disabled(object) {
             continue;
@@ -84,12 +91,10 @@ pub(crate) fn process(
             }
             used_variables.extend(names);
         }
-        changed[position] = Some(Object(value));
-        let current = |at: usize| changed[at].as_ref().unwrap_or(&documents[at].object);
-        if unknown_objects.is_empty()
-            && (0..documents.len())
-                .any(|other| other != position && is_same(current(position), current(other)))
-        {
+        identities[position] = identity(changed[position].insert(Object(value)));
+        let own = &identities[position];
+        let is_twice = identities.iter().filter(|other| *other == own).count() > 1;
+        if is_twice && unknown_objects.is_empty() {
             return Err(Error::Twice {
                 object: Box::new(id),
             });
@@ -130,7 +135,10 @@ pub(crate) fn decrypted(document: &Document, spec: &Value) -> Object {
 /// nothing is encrypted.
 fn mask_encrypted(document: &Document, spec: &Value) -> Option<(Object, String)> {
     let object = &document.object;
-    if spec["decryption"]["provider"] != "sops" || is_decryption_disabled(object) {
+    if spec["decryption"]["provider"] != "sops"
+        || !sops::may_be_encrypted(&object.0)
+        || is_decryption_disabled(object)
+    {
         return None;
     }
     let mut masked = object.0.clone();
@@ -270,16 +278,22 @@ fn convert_numbers(value: &mut Value) {
     }
 }
 
-/// Compares identities as kustomize does, for which the namespace `default` equals none.
-fn is_same(one: &Object, other: &Object) -> bool {
-    let namespace = |object: &Object| match object.namespace() {
-        "default" => String::new(),
-        namespace => namespace.to_owned(),
+/// The name, namespace, kind and API version of an object.
+type Identity = [String; 4];
+
+/// Returns what kustomize compares objects by. For it, the namespace `default` equals none.
+fn identity(object: &Object) -> Identity {
+    let namespace = match object.namespace() {
+        "default" => "",
+        namespace => namespace,
     };
-    one.kind() == other.kind()
-        && one.api_version() == other.api_version()
-        && one.name() == other.name()
-        && namespace(one) == namespace(other)
+    [
+        object.name(),
+        namespace,
+        object.kind(),
+        object.api_version(),
+    ]
+    .map(str::to_owned)
 }
 
 /// Replaces lists by their items, removes kustomize's own objects, and adds common metadata.

@@ -140,6 +140,11 @@ fn is_encrypted_object(object: &Value) -> bool {
         .is_some_and(|mac| !mac.is_empty())
 }
 
+/// Returns whether [`mask_object`] can find anything in an object.
+pub(crate) fn may_be_encrypted(object: &Value) -> bool {
+    object["kind"] == "Secret" || is_encrypted_object(object)
+}
+
 /// Replaces what is encrypted in an object: its values, or whole files in the `data` of a Secret.
 pub(crate) fn mask_object(object: &mut Value) {
     let is_secret = object["kind"] == "Secret" && object["apiVersion"] == "v1";
