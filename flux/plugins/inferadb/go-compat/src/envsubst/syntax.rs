@@ -40,7 +40,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Part>, EnvsubstError> {
         if scanner.is_at_start() {
             parts.push(Part::Substitution(scanner.substitution()?));
         } else {
-            parts.push(Part::Text(scanner.read(|_| true, Escapes::Dollar, true)));
+            parts.push(Part::Text(scanner.text()));
         }
     }
     Ok(parts)
@@ -50,8 +50,6 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Part>, EnvsubstError> {
 #[derive(Clone, Copy, PartialEq)]
 enum Escapes {
     None,
-    /// `$$`.
-    Dollar,
     /// `$$`, `\/`, `\\`.
     All,
 }
@@ -106,12 +104,8 @@ impl Scanner<'_> {
                 break;
             }
             let next = self.rest().chars().nth(1);
-            let is_escaped = match (c, next) {
-                ('$', Some('$')) => escapes != Escapes::None,
-                ('\\', Some('/' | '\\')) => escapes == Escapes::All,
-                _ => false,
-            };
-            if is_escaped {
+            let is_escape = matches!((c, next), ('$', Some('$')) | ('\\', Some('/' | '\\')));
+            if is_escape && escapes == Escapes::All {
                 // Both characters are ASCII.
                 self.at += 2;
                 out.extend(next);
@@ -126,6 +120,23 @@ impl Scanner<'_> {
     }
 
     /// Reads the longest of these operators.
+    /// Reads up to the next substitution. `$$` is an escaped `$`.
+    fn text(&mut self) -> String {
+        let mut out = String::new();
+        while !self.is_done() && !self.is_at_start() {
+            let rest = self.rest();
+            let (text, length) = match rest.find('$') {
+                Some(0) if rest.starts_with("$$") => ("$", 2),
+                Some(0) => ("$", 1),
+                Some(end) => (&rest[..end], end),
+                None => (rest, rest.len()),
+            };
+            out.push_str(text);
+            self.at += length;
+        }
+        out
+    }
+
     fn operator(&mut self, operators: &[&str]) -> String {
         let longest = operators
             .iter()

@@ -147,8 +147,10 @@ fn is_plain(value: &str) -> bool {
     };
     !is_indicator
         && !value.ends_with([' ', ':'])
-        && !value.contains(": ")
-        && !value.contains(" #")
+        && !value
+            .as_bytes()
+            .windows(2)
+            .any(|pair| matches!(pair, b": " | b" #"))
         && !value.starts_with("---")
         && !value.starts_with("...")
         && value.chars().all(is_printable)
@@ -164,6 +166,10 @@ fn is_typed(value: &str) -> bool {
 
 /// Whether a text is a date, which may have a time.
 fn is_timestamp(value: &str) -> bool {
+    // Rules out most texts.
+    if value.as_bytes().get(4) != Some(&b'-') {
+        return false;
+    }
     let (date, time) = value.split_once(['T', 't', ' ']).unwrap_or((value, "0:0"));
     let parts: Vec<&str> = date.split('-').collect();
     let is_number =
