@@ -46,16 +46,13 @@ fn compare_with_kubectl(repository: &Repository, results: &mut Results) {
         repository.clusters().len(),
         roots.len()
     );
-    let files = repository.files_to_change();
     let mut kubectl = Vec::new();
     let mut uncached = Vec::new();
     let mut changed = Vec::new();
-    for round in 0..ROUNDS {
+    for file in &repository.files_to_change(ROUNDS) {
         kubectl.push(roots.iter().map(|root| repository.kubectl(root)).sum());
         uncached.push(repository.build_without_cache());
-        changed.push(
-            repository.with_change(&files[round * files.len() / ROUNDS], || repository.build()),
-        );
+        changed.push(repository.with_change(file, || repository.build()));
     }
     let kubectl = median(&mut kubectl);
     results.time("kubectl kustomize for each folder", kubectl);
@@ -77,7 +74,6 @@ fn compare_with_kubectl(repository: &Repository, results: &mut Results) {
 
 fn compare_with_flate(title: &str, repository: &Repository, results: &mut Results) {
     println!("\n{title}");
-    let files = repository.files_to_change();
     let mut theirs = Vec::new();
     let mut ours = Vec::new();
     let mut theirs_changed = Vec::new();
@@ -86,11 +82,10 @@ fn compare_with_flate(title: &str, repository: &Repository, results: &mut Result
     let mut our_diffs = Vec::new();
     // Fills the cache.
     repository.diff();
-    for round in 0..ROUNDS / 2 {
+    for file in &repository.files_to_change(ROUNDS / 2) {
         let cache = tempfile::tempdir().unwrap();
         theirs.push(repository.flate_build(cache.path()));
         ours.push(repository.build_without_cache());
-        let file = &files[round * files.len() / (ROUNDS / 2)];
         theirs_changed.push(repository.with_change(file, || repository.flate_build(cache.path())));
         ours_changed.push(repository.with_change(file, || repository.build()));
         their_diffs.push(repository.with_change(file, || repository.flate_diff(cache.path())));

@@ -148,8 +148,9 @@ impl Repository {
         roots
     }
 
-    /// Returns files that are part of a Kustomization.
-    pub(crate) fn files_to_change(&self) -> Vec<String> {
+    /// Returns `count` files from all over the repository that are part of a Kustomization. A
+    /// change to any other file would cost nothing.
+    pub(crate) fn files_to_change(&self, count: usize) -> Vec<String> {
         let mut files = self.files();
         files.retain(|path| {
             let is_yaml = Path::new(path)
@@ -157,22 +158,33 @@ impl Repository {
                 .is_some_and(|extension| extension == "yaml");
             is_yaml && !["flux/bootstrap.yaml", ".flux-inferadb.yaml"].contains(&path.as_str())
         });
-        files
+        let build = || self.plugin(BUILD, self.cache.path()).output().unwrap();
+        let intact = build().stdout;
+        let is_built = |file: &&String| self.with_content(file, "[", build).stdout != intact;
+        let next_built = |start: usize| files[start..].iter().find(is_built).unwrap().clone();
+        (0..count)
+            .map(|index| next_built(index * files.len() / count))
+            .collect()
     }
 
     /// Calls `measure` while a file has another content.
     pub(crate) fn with_change(&self, file: &str, measure: impl FnOnce() -> Duration) -> Duration {
-        let path = self.folder.path().join(file);
-        let before = std::fs::read_to_string(&path).unwrap();
+        let before = std::fs::read_to_string(self.folder.path().join(file)).unwrap();
         // A different change each time, as the results are cached.
         let mark = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap()
             .as_nanos();
-        std::fs::write(&path, format!("{before}# changed {mark}\n")).unwrap();
-        let time = measure();
+        self.with_content(file, &format!("{before}# changed {mark}\n"), measure)
+    }
+
+    fn with_content<T>(&self, file: &str, content: &str, work: impl FnOnce() -> T) -> T {
+        let path = self.folder.path().join(file);
+        let before = std::fs::read(&path).unwrap();
+        std::fs::write(&path, content).unwrap();
+        let result = work();
         std::fs::write(&path, before).unwrap();
-        time
+        result
     }
 
     /// Returns the CPU time of a build that finds the results of earlier ones in its cache.
