@@ -108,7 +108,8 @@ impl StaticPod {
 
     /// Returns the status of the pod, without its start time.
     pub(crate) fn status(&self, component: &str, address: Ipv4Addr) -> Json {
-        // The API server has no probes, so it is ready until its container exits.
+        // Like an API server without probes, which is ready until its container exits. Only configs
+        // of Talos v1.14 give it probes.
         let ready = if component == "kube-apiserver" {
             self.missing_image.is_none() && !self.exited
         } else {

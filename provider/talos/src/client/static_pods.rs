@@ -160,8 +160,9 @@ impl Client {
         }
     }
 
-    /// Returns whether the node's API server accepts connections. Its pod has no probes, so the
-    /// kubelet already reports it as ready when the container starts, even if that exits at once.
+    /// Returns whether the node's API server accepts connections. Its pod only has probes with a
+    /// config of Talos v1.14. Without them, the kubelet already reports it as ready when the
+    /// container starts, even if that exits at once.
     pub async fn api_server_listens(&self) -> Result<bool, Error> {
         let port = self
             .component_spec::<ApiServerSpec>(API_SERVER_CONFIG, API_SERVER)

@@ -1,5 +1,6 @@
 //! Waiting for the control plane's pods: which crashes fail the wait.
 
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use prost::Message;
@@ -176,4 +177,57 @@ async fn crashes_without_an_api_server_do_not_count() {
     pods[0]["status"]["containerStatuses"][0]["state"] =
         json!({ "waiting": { "reason": "ContainerCreating" } });
     wait_for(pods).await.unwrap();
+}
+
+/// Waits for an API server that listens. Talos has this status of its pod until the wait reports,
+/// and then a ready one. Returns the reports.
+async fn wait_for_api_server(first: Option<Value>) -> Vec<String> {
+    let reports = Arc::new(Mutex::new(Vec::new()));
+    let seen = Arc::clone(&reports);
+    let ca = CertificateAuthority::new();
+    let node = FakeNode::start(&ca, move |method, request| {
+        let id = GetRequest::decode(request).unwrap_or_default().id;
+        if method != "Get" || id != "kube-system/kube-apiserver-worker" {
+            return respond(method, request);
+        }
+        let status = match &first {
+            None => return GrpcResponse::error(Code::NotFound, "doesn't exist"),
+            Some(status) if seen.lock().unwrap().is_empty() => status.clone(),
+            Some(_) => pod(API_SERVER, None)["status"].take(),
+        };
+        let spec = Some(Spec {
+            yaml_spec: status.to_string(),
+            ..Default::default()
+        });
+        let metadata = Some(Metadata::default());
+        GrpcResponse::message(&GetResponse {
+            resource: Some(Resource { spec, metadata }),
+        })
+    })
+    .await;
+    let api = FakeKubernetesApi::start(Vec::new()).await;
+    let progress = |text: &str| reports.lock().unwrap().push(text.to_owned());
+    operation(&ca.identity(), api.client.clone(), &progress)
+        .with_deadline(Instant::now() + Duration::from_secs(30))
+        .wait_for_api_servers(std::slice::from_ref(&node.address))
+        .await
+        .unwrap();
+    reports.lock().unwrap().clone()
+}
+
+/// A real one answered 403 at that time, because it had not read its RBAC rules yet.
+#[tokio::test]
+async fn waits_for_an_api_server_that_listens_but_is_not_ready() {
+    let starting = json!({ "conditions": [{ "type": "Ready", "status": "False" }] });
+    let reports = wait_for_api_server(Some(starting)).await.join("\n");
+    assert!(
+        reports.contains("pod `kube-apiserver-worker`: not ready"),
+        "{reports}"
+    );
+}
+
+/// Talos has no status while the serving certificate of the kubelet is not approved.
+#[tokio::test]
+async fn an_api_server_without_a_status_only_has_to_listen() {
+    assert_eq!(wait_for_api_server(None).await, Vec::<String>::new());
 }
