@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 
 /// End of the name of an incomplete upload.
 const INCOMPLETE: &str = ".inferadb-upload";
-/// Size of the parts of a download in bytes.
+/// Size of the parts of a download or an upload in bytes.
 const PART: usize = 1 << 20;
 
 /// Returns the bucket in an existing directory.
@@ -160,6 +160,7 @@ impl Bucket for Directory {
         .await?;
         Ok(Box::new(FileUpload {
             file: Arc::new(file),
+            pending: Zeroizing::new(Vec::with_capacity(PART)),
             temporary,
             path,
         }))
@@ -211,23 +212,40 @@ async fn remove(path: &Path) -> Result<()> {
 
 struct FileUpload {
     file: Arc<File>,
+    /// Content that is not in the file yet. Talos sends a snapshot in parts of 1 KiB, and handing
+    /// each to another thread takes much longer than writing it.
+    pending: Zeroizing<Vec<u8>>,
     temporary: PathBuf,
     path: PathBuf,
+}
+
+impl FileUpload {
+    async fn flush(&mut self) -> Result<()> {
+        let mut file = Arc::clone(&self.file);
+        let empty = Zeroizing::new(Vec::with_capacity(PART));
+        let content = std::mem::replace(&mut self.pending, empty);
+        blocking("write", &self.path, move |_| file.write_all(&content)).await
+    }
 }
 
 #[async_trait]
 impl Upload for FileUpload {
     async fn write(&mut self, content: &[u8]) -> Result<()> {
-        let mut file = Arc::clone(&self.file);
-        let content = Zeroizing::new(content.to_vec());
-        blocking("write", &self.path, move |_| file.write_all(&content)).await
+        // A buffer that grows would leave a copy of its secrets in memory.
+        if self.pending.len() + content.len() > PART {
+            self.flush().await?;
+        }
+        self.pending.extend_from_slice(content);
+        Ok(())
     }
 
-    async fn complete(self: Box<Self>) -> Result<()> {
+    async fn complete(mut self: Box<Self>) -> Result<()> {
+        self.flush().await?;
         let Self {
             file,
             temporary,
             path,
+            ..
         } = *self;
         blocking("rename", &path, move |path| {
             file.sync_all().and_then(|()| fs::rename(temporary, path))
@@ -320,6 +338,24 @@ mod tests {
             bucket.download("a/b/one").await,
             Err(Error::NotFound { .. })
         ));
+    }
+
+    #[tokio::test]
+    async fn small_writes_reach_the_file_in_large_parts() {
+        let root = tempfile::tempdir().unwrap();
+        let bucket = open(root.path().to_str().unwrap()).await.unwrap();
+        let content: Vec<u8> = (0..=250).cycle().take(2 * PART + 5000).collect();
+        let mut upload = bucket.upload("snapshot", None).await.unwrap();
+        let incomplete = fs::read_dir(root.path()).unwrap().next().unwrap().unwrap();
+        let mut sizes = Vec::new();
+        for chunk in content.chunks(1024) {
+            upload.write(chunk).await.unwrap();
+            sizes.push(usize::try_from(incomplete.metadata().unwrap().len()).unwrap());
+        }
+        upload.complete().await.unwrap();
+        sizes.dedup();
+        assert_eq!(sizes, [0, PART, 2 * PART]);
+        assert_eq!(fs::read(root.path().join("snapshot")).unwrap(), content);
     }
 
     #[tokio::test]
