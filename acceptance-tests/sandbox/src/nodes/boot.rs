@@ -159,6 +159,8 @@ async fn start(runtime: Arc<Runtime>, id: String, boot: u64, config: MachineConf
     let is_control_plane = config.is_control_plane();
     runtime.state.update(|state| {
         if let Some(node) = state.in_boot(&id, boot) {
+            // Talos only writes a config that does not come from the disk.
+            node.has_written_config |= node.disk.config.is_none();
             node.disk.config = Some(config.clone());
             node.config = Some(config.clone());
             node.static_pod_config = Some(config.clone());

@@ -45,7 +45,17 @@ pub(crate) fn etcd(version: &str) -> &'static str {
     match minor(version) {
         0..=8 => "3.5.16",
         9..=10 => "3.5.21",
-        _ => "3.6.4",
+        11..=13 => "3.6.4",
+        _ => "3.7.1",
+    }
+}
+
+/// Returns the version of etcd's files. Talos reports none before v1.11.
+pub(crate) fn etcd_storage(version: &str) -> &'static str {
+    match minor(version) {
+        0..=10 => "",
+        11..=13 => "3.6.0",
+        _ => "3.7.0",
     }
 }
 

@@ -109,14 +109,18 @@ async fn list_members(call: &Call) -> Result<Reply, Status> {
     let request: wire::EtcdMemberListRequest = call.decode()?;
     let members = {
         let state = call.runtime.state.read();
+        let local = state.local_etcd(&call.id);
         let cluster = if request.query_local {
-            state
-                .local_etcd(&call.id)
+            local
                 .map(|local| local.cluster)
                 .filter(|cluster| state.has_quorum(*cluster))
         } else {
             state.reachable_etcd(&call.id)
         };
+        // A member without a quorum says so at once.
+        if cluster.is_none() && local.is_some() {
+            return Err(Status::unknown(MemberError::NoLeader.to_string()));
+        }
         cluster.map(|cluster| members(&state.etcd[cluster]))
     };
     match members {
@@ -151,14 +155,14 @@ fn members(cluster: &EtcdCluster) -> wire::EtcdMembers {
 }
 
 async fn status(call: &Call) -> Result<Reply, Status> {
-    let version = versions::etcd(&call.talos()).to_owned();
+    let talos = call.talos();
     let status = {
         let state = call.runtime.state.read();
         state.local_etcd(&call.id).map(|local| {
             let etcd = &state.etcd[local.cluster];
             let has_leader = state.has_quorum(local.cluster);
             wire::EtcdMemberStatus {
-                protocol_version: version,
+                protocol_version: versions::etcd(&talos).to_owned(),
                 db_size: 1_056_768,
                 db_size_in_use: 1_052_672,
                 leader: if has_leader { etcd.leader } else { 0 },
@@ -177,7 +181,7 @@ async fn status(call: &Call) -> Result<Reply, Status> {
                     .member(local.member)
                     .is_some_and(|member| member.learner),
                 member_id: local.member,
-                storage_version: String::new(),
+                storage_version: versions::etcd_storage(&talos).to_owned(),
             }
         })
     };

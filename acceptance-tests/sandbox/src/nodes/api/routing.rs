@@ -7,6 +7,7 @@ use http::HeaderMap;
 use tonic::Status;
 
 use crate::nodes::state::{Node, State};
+use crate::nodes::versions;
 
 const UNKNOWN_AUTHORITY: &str = "connection error: desc = \"transport: authentication handshake \
                                  failed: tls: failed to verify certificate: x509: certificate \
@@ -80,9 +81,14 @@ pub(super) fn route(
         return to_local();
     }
     if !nodes.is_empty() && path.starts_with("/cosi.") {
-        return Err(Status::invalid_argument(
-            "one-2-many proxying is not supported for COSI methods",
-        ));
+        let what = if versions::minor(&local.system.talos) < 13 {
+            "COSI methods".to_owned()
+        } else {
+            format!("method {path}")
+        };
+        return Err(Status::invalid_argument(format!(
+            "one-2-many proxying is not supported for {what}"
+        )));
     }
     if !local.is_control_plane() {
         return Err(Status::permission_denied("no request forwarding"));

@@ -220,6 +220,9 @@ fn alert(error: &(dyn std::error::Error + 'static)) -> Option<String> {
                 rustls::Error::AlertReceived(rustls::AlertDescription::BadCertificate) => {
                     "bad certificate".to_owned()
                 }
+                rustls::Error::AlertReceived(rustls::AlertDescription::ProtocolVersion) => {
+                    "protocol version not supported".to_owned()
+                }
                 rustls::Error::InvalidCertificate(_) => "failed to verify certificate".to_owned(),
                 other => other.to_string(),
             });

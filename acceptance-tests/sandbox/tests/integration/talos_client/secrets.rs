@@ -112,6 +112,26 @@ impl Secrets {
 
     /// Replaces the recorded CAs in a config.
     pub(crate) fn fill(&self, config: &str) -> String {
+        config
+            .split_inclusive("\n---\n")
+            .map(|document| self.fill_main_document(&self.fill_pem(document)))
+            .collect()
+    }
+
+    /// Fills the documents of Talos v1.14, which have PEM without base64.
+    fn fill_pem(&self, document: &str) -> String {
+        let authority = if document.contains("kind: KubeAPIServerCAConfig") {
+            &self.kubernetes
+        } else {
+            &self.other
+        };
+        let key = authority.key.serialize_pem();
+        document
+            .replace("REDACTED_CERTIFICATE", &format!("{:?}", authority.pem))
+            .replace("REDACTED_KEY", &format!("{key:?}"))
+    }
+
+    fn fill_main_document(&self, config: &str) -> String {
         let mut path: Vec<(usize, String)> = Vec::new();
         let mut out = String::new();
         for line in config.split_inclusive('\n') {

@@ -1,6 +1,6 @@
 //! Differences between a simulated instance and the recorded nodes, which ran in containers.
 
-use super::recording::Step;
+use super::recording::{Scenario, Step};
 
 /// Scenarios that are not replayed, with the reason.
 const NOT_REPLAYED: &[(&str, &str)] = &[
@@ -63,9 +63,17 @@ pub(crate) fn not_replayed(path: &str) -> Option<&'static str> {
         .map(|(_, why)| *why)
 }
 
-/// Whether the node was still booting in this scenario. Then only the codes are comparable.
-pub(crate) fn is_in_between(path: &str) -> bool {
-    path == "before-bootstrap/worker-boot-before-the-control-plane"
+/// Whether a node was still starting in this scenario. Then only the codes and messages are
+/// comparable.
+pub(crate) fn is_in_between(scenario: &Scenario) -> bool {
+    matches!(
+        (scenario.version.as_str(), scenario.path().as_str()),
+        (_, "before-bootstrap/worker-boot-before-the-control-plane")
+            | (
+                "v1.14.1",
+                "before-bootstrap/machine-status" | "routing/cosi-node"
+            )
+    )
 }
 
 /// Whether an answer only occurs in containers.

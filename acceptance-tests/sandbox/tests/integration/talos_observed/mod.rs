@@ -1,89 +1,25 @@
-//! Simulated nodes answer like real nodes of each recorded version. Only Talos v1.8.0 is recorded,
-//! so this test says nothing about newer versions.
+//! Simulated nodes answer like real nodes of each recorded version.
+//! Only Talos v1.8.0 and v1.14.1 are recorded, so this test says nothing about the versions between.
 //!
 //! The test replays every scenario in `recordings` and compares the codes and messages of all
 //! calls, and the content of the most important answers. [`differences`] lists the exceptions.
 
 mod compare;
+mod content;
 mod differences;
 mod documentation;
 mod nodes;
 mod recording;
+mod replay;
 mod request;
 
 use std::time::Duration;
 
 use nodes::Nodes;
 use recording::Recordings;
+use replay::Replay;
 
 use crate::talos_client::Credentials;
-
-/// Replays scenarios and counts the compared calls.
-struct Replay {
-    recordings: Recordings,
-    scenarios: usize,
-    calls: usize,
-    differences: Vec<String>,
-}
-
-impl Replay {
-    async fn topic(&mut self, nodes: &Nodes, topic: &str, only: impl Fn(&str) -> bool) {
-        for scenario in self.recordings.topic(topic) {
-            if !only(&scenario.name) {
-                continue;
-            }
-            self.scenario(nodes, &scenario).await;
-        }
-    }
-
-    async fn scenario(&mut self, nodes: &Nodes, scenario: &recording::Scenario) {
-        if let Some(why) = differences::not_replayed(&scenario.path()) {
-            println!("not replayed: {}: {why}", scenario.path());
-            return;
-        }
-        if scenario.topic == "config-apply" {
-            // The others were recorded after this call.
-            let first = self
-                .recordings
-                .topic("config-apply")
-                .into_iter()
-                .find(|other| other.name == "nothing-no-reboot");
-            let step = first.and_then(|scenario| {
-                scenario
-                    .calls
-                    .into_iter()
-                    .find(|step| step.method == "ApplyConfiguration")
-            });
-            let difference = compare::step(nodes, scenario, &step.expect("the scenario")).await;
-            assert_eq!(
-                difference,
-                None,
-                "the config was not restored before {}",
-                scenario.path()
-            );
-        }
-        let mut compared = 0;
-        for (index, step) in scenario.calls.iter().enumerate() {
-            if differences::is_container_only(&scenario.path(), step) {
-                continue;
-            }
-            let difference = compare::step(nodes, scenario, step).await;
-            compared += 1;
-            if let Some(difference) = difference {
-                self.differences.push(format!(
-                    "{} [{index}] {}.{}: {difference}",
-                    scenario.path(),
-                    step.service,
-                    step.method
-                ));
-            }
-        }
-        if compared > 0 {
-            self.scenarios += 1;
-            self.calls += compared;
-        }
-    }
-}
 
 #[test]
 fn simulated_nodes_answer_like_real_ones_of_each_recorded_version() {
@@ -97,13 +33,35 @@ fn simulated_nodes_answer_like_real_ones_of_each_recorded_version() {
 }
 
 async fn replay_version(recordings: Recordings) {
-    let mut replay = Replay {
-        recordings,
-        scenarios: 0,
-        calls: 0,
-        differences: Vec::new(),
-    };
+    let mut replay = Replay::new(recordings);
+    maintenance(&mut replay).await;
+    one_member(&mut replay).await;
+    three_members(&mut replay).await;
+    loss_and_recovery(&mut replay).await;
+    if replay.recordings.has("userdata") {
+        userdata(&mut replay).await;
+    }
 
+    let scenarios = replay.scenarios.len();
+    println!("compared {scenarios} scenarios, {} calls", replay.calls);
+    assert!(
+        replay.differences.is_empty(),
+        "{} answers differ:\n{}",
+        replay.differences.len(),
+        replay.differences.join("\n")
+    );
+    assert_eq!(replay.forgotten(), Vec::<String>::new(), "not replayed");
+    let (min_scenarios, min_calls) = match replay.recordings.version.as_str() {
+        "v1.8.0" => (100, 500),
+        _ => (80, 250),
+    };
+    assert!(
+        scenarios > min_scenarios && replay.calls > min_calls,
+        "far fewer than are recorded were compared"
+    );
+}
+
+async fn maintenance(replay: &mut Replay) {
     let empty = Nodes::start(180, &replay.recordings, &[("g1", 21, "")]).await;
     empty.wait_until_reachable("g1").await;
     replay
@@ -112,7 +70,9 @@ async fn replay_version(recordings: Recordings) {
     replay
         .topic(&empty, "maintenance", |name| name == "apply-good")
         .await;
+}
 
+async fn one_member(replay: &mut Replay) {
     let waiting = Nodes::start_slowly(
         181,
         &replay.recordings,
@@ -137,7 +97,9 @@ async fn replay_version(recordings: Recordings) {
             name == "etcd-calls-with-one-member"
         })
         .await;
+}
 
+async fn three_members(replay: &mut Replay) {
     let three = three(182, &replay.recordings).await;
     replay.topic(&three, "join", |_| true).await;
     for topic in [
@@ -155,7 +117,7 @@ async fn replay_version(recordings: Recordings) {
     }
     replay
         .topic(&three, "etcd", |name| {
-            !["leave-of-a-member", "one-of-three-crashes"].contains(&name)
+            !["leave-of-a-member", "no-quorum", "one-of-three-crashes"].contains(&name)
         })
         .await;
     three.power_off("g3");
@@ -163,30 +125,43 @@ async fn replay_version(recordings: Recordings) {
         .topic(&three, "etcd", |name| name == "one-of-three-crashes")
         .await;
     assert_eq!(three.violations(), Vec::<String>::new());
+}
 
-    let leaving = nodes_for_leave(&replay.recordings).await;
+/// One member leaves, the others lose their quorum, and new nodes restore a snapshot.
+async fn loss_and_recovery(replay: &mut Replay) {
+    let mut nodes = three(183, &replay.recordings).await;
+    nodes.take_snapshot("g1").await;
     replay
-        .topic(&leaving, "etcd", |name| name == "leave-of-a-member")
+        .topic(&nodes, "etcd", |name| name == "leave-of-a-member")
         .await;
     // The recorded scenario ends with a bootstrap of the node that left.
-    leaving.wait_for_violation().await;
+    nodes.wait_for_violation().await;
 
-    userdata(&mut replay).await;
+    nodes.power_off("g2");
+    nodes.power_off("g3");
+    replay
+        .topic(&nodes, "etcd", |name| name == "no-quorum")
+        .await;
 
-    println!(
-        "compared {} scenarios, {} calls",
-        replay.scenarios, replay.calls
-    );
-    assert!(
-        replay.differences.is_empty(),
-        "{} answers differ:\n{}",
-        replay.differences.len(),
-        replay.differences.join("\n")
-    );
-    assert!(
-        replay.scenarios > 100 && replay.calls > 500,
-        "far fewer than are recorded were compared"
-    );
+    if !replay.recordings.has("recovery") {
+        return;
+    }
+    for name in ["g1", "g2", "g3"] {
+        nodes.remove(name).await;
+    }
+    let config = replay.recordings.base_config("controlplane");
+    nodes.add("g1", 21, &config);
+    nodes.wait_for_status("g1", "stage: running").await;
+    replay
+        .topic(&nodes, "recovery", |name| name == "from-a-snapshot")
+        .await;
+    for (name, number) in [("g2", 22), ("g3", 23)] {
+        nodes.add(name, number, &config);
+        nodes.wait_for_status(name, "ready: true").await;
+    }
+    replay
+        .topic(&nodes, "recovery", |name| name == "the-others-join")
+        .await;
 }
 
 async fn three(octet: u8, recordings: &Recordings) -> Nodes {
@@ -203,10 +178,6 @@ async fn three(octet: u8, recordings: &Recordings) -> Nodes {
         nodes.wait_for_status(name, "ready: true").await;
     }
     nodes
-}
-
-async fn nodes_for_leave(recordings: &Recordings) -> Nodes {
-    three(183, recordings).await
 }
 
 /// Checks whether nodes with valid and invalid user data start their API.
@@ -300,7 +271,7 @@ async fn userdata(replay: &mut Replay) {
             }
             assert!(!nodes.is_open("g1").await, "`{name}` has an API");
         }
-        replay.scenarios += 1;
+        replay.scenarios.insert(scenario.path());
         nodes.terminate().await;
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
-use proto::{cosi::resource as cosi, talos::machine};
+use proto::{cosi::resource as cosi, talos::common, talos::machine};
 use sandbox::instance_host::{Instance, InstanceHost, Platform, UserData};
 use sandbox::ledger::Ledger;
 use sandbox::nodes::{NodeHost, Timing};
@@ -27,6 +27,8 @@ pub(crate) struct Nodes {
     octet: u8,
     addresses: BTreeMap<String, Ipv4Addr>,
     configs: BTreeMap<String, String>,
+    /// The snapshot of etcd that replaces the one in recorded uploads.
+    pub(crate) snapshot: Vec<u8>,
 }
 
 fn instance(name: &str, talos: &str, address: Ipv4Addr, user_data: &str) -> Instance {
@@ -110,16 +112,9 @@ impl Nodes {
     fn none(octet: u8, recordings: &Recordings) -> Self {
         let host = NodeHost::new(Ledger::new(), Timing::default());
         let mut configs = BTreeMap::new();
-        for topic in [
-            "maintenance",
-            "roles",
-            "config-dry-run",
-            "config-apply",
-            "events",
-            "userdata",
-        ] {
+        for topic in recordings.topics() {
             for step in recordings
-                .topic(topic)
+                .topic(&topic)
                 .iter()
                 .flat_map(|scenario| &scenario.calls)
             {
@@ -136,13 +131,15 @@ impl Nodes {
             octet,
             addresses: BTreeMap::new(),
             configs,
+            snapshot: Vec::new(),
         }
     }
 
-    fn add(&mut self, name: &str, number: u8, user_data: &str) {
+    pub(crate) fn add(&mut self, name: &str, number: u8, user_data: &str) {
         let address = Ipv4Addr::new(127, self.octet, 0, number);
         self.addresses.insert(name.to_owned(), address);
-        let config = self.secrets.fill(&self.to_simulated(user_data));
+        let user_data = self.to_simulated(user_data).replace("NODE_NAME", name);
+        let config = self.secrets.fill(&user_data);
         self.host
             .started(instance(name, &self.talos, address, &config));
     }
@@ -305,6 +302,26 @@ impl Nodes {
         .await;
     }
 
+    pub(crate) async fn take_snapshot(&mut self, name: &str) {
+        let answer = self
+            .call(
+                name,
+                &Credentials::admin(),
+                "machine.MachineService",
+                "EtcdSnapshot",
+                &[],
+                Bytes::new(),
+                TIMEOUT,
+            )
+            .await;
+        assert_eq!(answer.code, "OK", "{}", answer.message);
+        self.snapshot = answer
+            .messages
+            .into_iter()
+            .flat_map(|message| common::Data::decode(message).unwrap().bytes)
+            .collect();
+    }
+
     /// Returns the ID of an etcd member.
     pub(crate) async fn member_id(&self, name: &str) -> Option<u64> {
         let limit = Duration::from_secs(1);
@@ -352,10 +369,15 @@ impl Nodes {
         .await;
     }
 
+    /// Terminates a node, with its disk.
+    pub(crate) async fn remove(&self, name: &str) {
+        self.host.terminated(&format!("i-{name}")).await;
+    }
+
     /// Terminates all nodes.
     pub(crate) async fn terminate(self) {
         for name in self.addresses.keys() {
-            self.host.terminated(&format!("i-{name}")).await;
+            self.remove(name).await;
         }
     }
 }

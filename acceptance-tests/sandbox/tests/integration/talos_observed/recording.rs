@@ -29,6 +29,7 @@ impl Step {
 /// A recorded scenario.
 #[derive(Clone)]
 pub(crate) struct Scenario {
+    pub(crate) version: String,
     pub(crate) topic: String,
     pub(crate) name: String,
     pub(crate) calls: Vec<Step>,
@@ -89,7 +90,8 @@ impl Recordings {
             })
             .collect();
         assert!(!all.is_empty(), "there are no recordings");
-        all.sort_by(|a, b| a.version.cmp(&b.version));
+        // A shorter number is a smaller one: v1.8.0 comes before v1.14.1.
+        all.sort_by_key(|it| (it.version.rfind('.'), it.version.clone()));
         all
     }
 
@@ -108,8 +110,24 @@ impl Recordings {
         self.read(&format!("configs/{}.yaml", &sha256[..16]))
     }
 
+    /// Returns the names of all folders.
+    pub(crate) fn topics(&self) -> Vec<String> {
+        std::fs::read_dir(&self.folder)
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+            .collect()
+    }
+
+    /// Whether a topic is recorded for this version.
+    pub(crate) fn has(&self, topic: &str) -> bool {
+        self.folder.join(topic).is_dir()
+    }
+
     /// Returns all scenarios of a topic in alphabetical order.
     pub(crate) fn topic(&self, topic: &str) -> Vec<Scenario> {
+        if !self.has(topic) {
+            return Vec::new();
+        }
         let folder = self.folder.join(topic);
         let mut names: Vec<String> = std::fs::read_dir(&folder)
             .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
@@ -140,6 +158,7 @@ impl Recordings {
                     .map(step)
                     .collect();
                 Scenario {
+                    version: self.version.clone(),
                     topic: topic.to_owned(),
                     name,
                     calls,

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use prost::Message;
 use proto::cosi::resource as cosi;
-use proto::talos::{cluster, machine, time};
+use proto::talos::{cluster, common, machine, time};
 use serde_json::Value;
 
 use super::nodes::Nodes;
@@ -60,6 +60,11 @@ pub(crate) async fn encode(nodes: &Nodes, step: &Step, members: &[(u64, String)]
         .encode_to_vec(),
         "EtcdMemberList" => machine::EtcdMemberListRequest {
             query_local: flag("query_local"),
+        }
+        .encode_to_vec(),
+        "EtcdRecover" => common::Data {
+            metadata: None,
+            bytes: nodes.snapshot.clone(),
         }
         .encode_to_vec(),
         "EtcdRemoveMemberByID" => {

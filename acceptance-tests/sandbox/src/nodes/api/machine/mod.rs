@@ -14,8 +14,8 @@ use tonic::{Code, Status};
 use super::grpc::Reply;
 use super::{Call, apply_config, credentials, etcd, events, upgrade};
 use crate::kube_api::StaticPod;
-use crate::nodes::registry;
 use crate::nodes::state::Node;
+use crate::nodes::{registry, versions};
 
 /// Methods of v1.8. Nothing calls the few that later versions add.
 pub(super) const METHODS: &[&str] = &[
@@ -75,7 +75,7 @@ pub(super) const METHODS: &[&str] = &[
 /// Answers a call to the machine service.
 pub(super) async fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
     if !call.read(Node::is_control_plane)?
-        && let Some(feature) = control_plane_feature(method)
+        && let Some(feature) = control_plane_feature(method, &call.talos())
     {
         return Err(Status::unimplemented(format!(
             "{feature} is only available on control plane nodes"
@@ -145,8 +145,11 @@ pub(super) async fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
 }
 
 /// Returns how Talos names a feature that workers do not have.
-fn control_plane_feature(method: &str) -> Option<&'static str> {
+fn control_plane_feature(method: &str, talos: &str) -> Option<&'static str> {
+    let since_v1_13 = versions::minor(talos) >= 13;
     Some(match method {
+        "Bootstrap" if since_v1_13 => "bootstrap",
+        "EtcdAlarmDisarm" if since_v1_13 => "etcd alarm disarm",
         "EtcdMemberList" => "member list",
         "EtcdRemoveMemberByID" => "etcd remove member",
         "EtcdLeaveCluster" => "etcd leave",
@@ -398,9 +401,14 @@ async fn image_pull(call: &Call) -> Result<Reply, Status> {
         )));
     }
     if !registry::pull(&call.runtime, &call.id, name).await {
+        let attempts = if versions::minor(&call.talos()) < 14 {
+            "1 error(s) occurred:\n\t"
+        } else {
+            ""
+        };
         return Err(Status::not_found(format!(
-            "error pulling image: 1 error(s) occurred:\n\tfailed to pull image {name:?}: failed \
-             to resolve reference {name:?}: {name}: not found"
+            "error pulling image: {attempts}failed to pull image {name:?}: failed to resolve \
+             reference {name:?}: {name}: not found"
         )));
     }
     Ok(Reply::message(&wire::ImagePullResponse {

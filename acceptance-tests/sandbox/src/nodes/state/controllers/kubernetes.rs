@@ -252,12 +252,12 @@ impl Outputs {
             )
         });
         if let Some(yaml) = merged.or_else(previous) {
-            self.add(
-                ("controlplane", kind, "k8s.ControlPlaneFinalController"),
-                id,
-                yaml,
-                Spec::default(),
-            );
+            let owner = match component {
+                "kube-apiserver" => "k8s.ControlPlaneAPIServerFinalController",
+                "kube-controller-manager" => "k8s.ControlPlaneControllerManagerFinalController",
+                _ => "k8s.ControlPlaneSchedulerFinalController",
+            };
+            self.add(("controlplane", kind, owner), id, yaml, Spec::default());
         }
     }
 }
