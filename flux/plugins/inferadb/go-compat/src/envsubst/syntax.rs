@@ -119,7 +119,6 @@ impl Scanner<'_> {
         out
     }
 
-    /// Reads the longest of these operators.
     /// Reads up to the next substitution. `$$` is an escaped `$`.
     fn text(&mut self) -> String {
         let mut out = String::new();
@@ -137,6 +136,7 @@ impl Scanner<'_> {
         out
     }
 
+    /// Reads the longest of these operators.
     fn operator(&mut self, operators: &[&str]) -> String {
         let longest = operators
             .iter()
