@@ -13,7 +13,7 @@ use super::{
     wait::{Check, Recheck, first_few},
 };
 use crate::{
-    client::{self, API_SERVER, Client, ErrorKind},
+    client::{API_SERVER, Client, ErrorKind},
     kubernetes::{PodStatus, StaticPod},
 };
 
@@ -98,12 +98,33 @@ impl Operation<'_> {
         })
     }
 
-    /// Waits until the API servers of control-plane nodes accept connections and are ready. Talos
-    /// can report a node as ready before it starts one. Meanwhile, starts the kubelet again if it
-    /// has failed or is stuck. Fails if a service or static pod keeps crashing.
+    /// Waits until the API servers of control-plane nodes accept connections. Talos can report a
+    /// node as ready before it starts one. Meanwhile, starts the kubelet again if it has failed or
+    /// is stuck. Fails if a service or static pod keeps crashing.
     pub async fn wait_for_api_servers(&self, nodes: &[String]) -> Result<(), Error> {
         self.unless_crashing(nodes, Watch::Node, self.poll_api_servers(nodes))
             .await
+    }
+
+    /// Waits until Kubernetes reports the API server of the node with this name as ready. Until
+    /// then, it answers valid requests with 403, because it has not read its RBAC rules.
+    ///
+    /// Call [`Operation::wait_for_api_servers`] first: before the server listens, its pod can still
+    /// have the status from before a reboot.
+    pub async fn wait_for_api_server_pod(&self, name: &str) -> Result<(), Error> {
+        let pod = &format!("{API_SERVER}-{name}");
+        // Talos' own status of the pod is no help: it only asks the kubelet every 15 s.
+        self.wait_until(STEP, || async move {
+            Ok(match self.kubernetes.static_pods(name).await {
+                Ok(pods) => match pods.get(pod) {
+                    Some(found) if found.status.ready => Check::Ready(()),
+                    Some(found) => Check::Pending(describe_pod(pod, &found.status)),
+                    None => Check::Pending(format!("pod `{pod}` does not exist yet")),
+                },
+                Err(error) => Check::Pending(error.to_string()),
+            })
+        })
+        .await
     }
 
     pub(super) async fn poll_api_servers(&self, nodes: &[String]) -> Result<(), Error> {
@@ -113,7 +134,7 @@ impl Operation<'_> {
             Recheck::No,
             |node| async move {
                 if node.api_server_listens().await? {
-                    return check_api_server_pod(&node).await;
+                    return Ok(Check::Ready(()));
                 }
                 let mut reasons = vec!["it does not accept connections yet".to_owned()];
                 reasons.extend(
@@ -125,18 +146,6 @@ impl Operation<'_> {
         .await
         .map(drop)
     }
-}
-
-/// Checks the pod of an API server that listens. Until it is ready, it answers valid requests with
-/// 403, so it must not get traffic yet.
-async fn check_api_server_pod(node: &Client) -> Result<Check<()>, client::Error> {
-    let pod = format!("{API_SERVER}-{}", node.nodename().await?);
-    // Talos has no status while the kubelet's serving certificate waits for its approval. The
-    // approver may only be installed after the cluster is created.
-    Ok(match node.static_pod_status(&pod).await? {
-        Some(status) if !status.ready => Check::Pending(describe_pod(&pod, &status)),
-        _ => Check::Ready(()),
-    })
 }
 
 /// Returns whether a pod has crashed after the API server had enough time to start. `ready_since`

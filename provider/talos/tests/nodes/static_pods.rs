@@ -1,6 +1,6 @@
 //! Waiting for the control plane's pods: which crashes fail the wait.
 
-use std::sync::{Arc, Mutex};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use prost::Message;
@@ -179,55 +179,27 @@ async fn crashes_without_an_api_server_do_not_count() {
     wait_for(pods).await.unwrap();
 }
 
-/// Waits for an API server that listens. Talos has this status of its pod until the wait reports,
-/// and then a ready one. Returns the reports.
-async fn wait_for_api_server(first: Option<Value>) -> Vec<String> {
-    let reports = Arc::new(Mutex::new(Vec::new()));
-    let seen = Arc::clone(&reports);
-    let ca = CertificateAuthority::new();
-    let node = FakeNode::start(&ca, move |method, request| {
-        let id = GetRequest::decode(request).unwrap_or_default().id;
-        if method != "Get" || id != "kube-system/kube-apiserver-worker" {
-            return respond(method, request);
-        }
-        let status = match &first {
-            None => return GrpcResponse::error(Code::NotFound, "doesn't exist"),
-            Some(status) if seen.lock().unwrap().is_empty() => status.clone(),
-            Some(_) => pod(API_SERVER, None)["status"].take(),
+#[tokio::test]
+async fn waits_until_kubernetes_reports_the_api_server_as_ready() {
+    let mut starting = all_ready();
+    starting[0]["status"]["conditions"][0]["status"] = json!("False");
+    let missing = all_ready().split_off(1);
+    for (pods, reason) in [(starting, ": not ready"), (missing, " does not exist yet")] {
+        let api = FakeKubernetesApi::start(Vec::new()).await;
+        api.state.lock().unwrap().system_pods = pods;
+        let reported = OnceLock::new();
+        let progress = |text: &str| {
+            reported.get_or_init(|| text.to_owned());
+            api.state.lock().unwrap().system_pods = all_ready();
         };
-        let spec = Some(Spec {
-            yaml_spec: status.to_string(),
-            ..Default::default()
-        });
-        let metadata = Some(Metadata::default());
-        GrpcResponse::message(&GetResponse {
-            resource: Some(Resource { spec, metadata }),
-        })
-    })
-    .await;
-    let api = FakeKubernetesApi::start(Vec::new()).await;
-    let progress = |text: &str| reports.lock().unwrap().push(text.to_owned());
-    operation(&ca.identity(), api.client.clone(), &progress)
-        .with_deadline(Instant::now() + Duration::from_secs(30))
-        .wait_for_api_servers(std::slice::from_ref(&node.address))
-        .await
-        .unwrap();
-    reports.lock().unwrap().clone()
-}
-
-/// A real one answered 403 at that time, because it had not read its RBAC rules yet.
-#[tokio::test]
-async fn waits_for_an_api_server_that_listens_but_is_not_ready() {
-    let starting = json!({ "conditions": [{ "type": "Ready", "status": "False" }] });
-    let reports = wait_for_api_server(Some(starting)).await.join("\n");
-    assert!(
-        reports.contains("pod `kube-apiserver-worker`: not ready"),
-        "{reports}"
-    );
-}
-
-/// Talos has no status while the serving certificate of the kubelet is not approved.
-#[tokio::test]
-async fn an_api_server_without_a_status_only_has_to_listen() {
-    assert_eq!(wait_for_api_server(None).await, Vec::<String>::new());
+        let identity = CertificateAuthority::new().identity();
+        operation(&identity, api.client.clone(), &progress)
+            .with_deadline(Instant::now() + Duration::from_secs(30))
+            .wait_for_api_server_pod("worker")
+            .await
+            .unwrap();
+        let reported = reported.get().cloned().unwrap_or_default();
+        let expected = format!("pod `kube-apiserver-worker`{reason}");
+        assert!(reported.contains(&expected), "{reported}");
+    }
 }

@@ -99,7 +99,14 @@ async fn return_to_service(
         operation.wait_for_voters(control_plane, &[]).await?;
         operation.wait_for_machines(&nodes, readiness).await?;
         operation.wait_for_api_servers(control_plane).await?;
-        operation.node_names(&nodes).await
+        let names = operation.node_names(&nodes).await?;
+        // The load balancer only checks the port, and would send requests to a starting server.
+        if node.is_control_plane() && membership.is_some() {
+            for name in names.values() {
+                operation.wait_for_api_server_pod(name).await?;
+            }
+        }
+        Ok(names)
     };
     let names = Box::pin(wait).await.map_err(|error| cx.wait_error(error))?;
     // The node rejoins its load balancer before it is uncordoned. After a kill, only the cordon
