@@ -152,7 +152,13 @@ fn how_to_restore(spec: &Spec) -> String {
              is then empty."
                 .to_owned()
         },
-        |list| format!("Find the newest snapshot with `{list} | sort`."),
+        // Each rotation of the CAs starts a new folder, so sorting by key would not find it.
+        |list| {
+            format!(
+                "List the snapshots with `{list}`. Each file name starts with its time. Choose the \
+                 newest of all folders."
+            )
+        },
     );
     format!(
         "1. {find}\n\
