@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use proto::talos::{common::Metadata, google::rpc, machine as wire};
 use talos::client::{Client, Clients, ErrorKind};
+use tokio::{sync::Barrier, time::timeout};
 use tonic::Code;
 
 use crate::{
@@ -219,36 +220,26 @@ async fn calls_nodes_in_parallel() {
     let ca = CertificateAuthority::new();
     let mut nodes = Vec::new();
     for index in 0..12 {
-        nodes.push(
-            FakeNode::start(&ca, move |_, _| {
-                if index % 4 == 0 {
-                    GrpcResponse::Never
-                } else {
-                    version()
-                }
-            })
-            .await,
-        );
+        let respond = move |_: &str, _: &[u8]| match index % 4 {
+            0 => GrpcResponse::error(Code::PermissionDenied, "not authorized"),
+            _ => version(),
+        };
+        nodes.push(FakeNode::start(&ca, respond).await);
     }
     let clients = Clients::new(&ca.identity()).unwrap();
-    let addresses: Vec<&str> = nodes.iter().map(|node| node.address.as_str()).collect();
-    let started = std::time::Instant::now();
-    let call = |node: Client| async move { node.version().await };
-    let responses = clients.each(&addresses, Duration::from_secs(1), call).await;
-    // Three nodes never respond. One after another, they would take three seconds.
-    assert!(
-        started.elapsed() < Duration::from_millis(2500),
-        "{:?}",
-        started.elapsed()
-    );
-    assert_eq!(responses.len(), 12);
-    assert_eq!(
-        responses
-            .values()
-            .filter(|response| response.is_err())
-            .count(),
-        3
-    );
+    let addresses = nodes.iter().map(|node| &node.address);
+    // If the calls ran one after another, the first would wait here forever.
+    let all_started = &Barrier::new(nodes.len());
+    let call = |node: Client| async move {
+        all_started.wait().await;
+        node.version().await
+    };
+    let limit = Duration::from_secs(30);
+    let responses = timeout(limit, clients.each(addresses, limit, call)).await;
+    let responses = responses.unwrap();
+    for (index, node) in nodes.iter().enumerate() {
+        assert_eq!(responses[&node.address].is_err(), index % 4 == 0);
+    }
 }
 
 #[tokio::test]
