@@ -9,6 +9,7 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
+use is_executable::is_executable;
 use xshell::Shell;
 
 use crate::manifest::{self, Conda, Manifest, Tool};
@@ -266,7 +267,7 @@ fn search(package: &Path, program: &str) -> Result<PathBuf> {
             let has_name = entry.file_name().to_string_lossy().split("_v").next() == Some(program);
             if entry.file_type()?.is_dir() {
                 folders.push_back(entry.path());
-            } else if has_name && installed::is_program(&entry.path()) {
+            } else if has_name && is_executable(entry.path()) {
                 return Ok(entry.path());
             }
         }

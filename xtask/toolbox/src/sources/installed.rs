@@ -1,9 +1,9 @@
 //! Programs that are already installed.
 
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
+use is_executable::is_executable;
 use semver::{Version, VersionReq};
 use xshell::{Shell, cmd};
 
@@ -16,7 +16,7 @@ pub fn find(sh: &Shell, name: &str) -> Option<PathBuf> {
 
 fn find_in(folders: &[PathBuf], name: &str) -> Option<PathBuf> {
     let mut programs = folders.iter().map(|folder| folder.join(name));
-    programs.find(|path| is_program(path))
+    programs.find(|path| is_executable(path))
 }
 
 /// Returns the folders of `PATH`, except `.build/bin`.
@@ -27,11 +27,6 @@ pub(crate) fn folders(sh: &Shell) -> Vec<PathBuf> {
         .map(|folder| sh.current_dir().join(folder))
         .filter(|folder| folder.canonicalize().ok() != own)
         .collect()
-}
-
-pub(crate) fn is_program(path: &Path) -> bool {
-    path.metadata()
-        .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
 
 /// Returns the paths of `programs`, if all are installed and the version of the first one fits.

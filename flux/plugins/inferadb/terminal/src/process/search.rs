@@ -4,6 +4,8 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use is_executable::is_executable;
+
 use super::error::{ProcessError, Result};
 
 /// Returns the path in an environment variable, unless that is empty.
@@ -32,17 +34,6 @@ pub fn find_on_path(name: impl AsRef<Path>) -> Option<PathBuf> {
         .into_iter()
         .map(|folder| folder.join(&name))
         .find(|path| is_executable(path))
-}
-
-fn is_executable(path: &Path) -> bool {
-    let Ok(metadata) = path.metadata() else {
-        return false;
-    };
-    #[cfg(unix)]
-    if std::os::unix::fs::MetadataExt::mode(&metadata) & 0o111 == 0 {
-        return false;
-    }
-    metadata.is_file()
 }
 
 /// Returns the program that the user has `chosen` or set in `variable`, or else `name`. As in a
