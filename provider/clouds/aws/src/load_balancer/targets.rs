@@ -1,6 +1,7 @@
 //! Targets of target groups.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::identity;
 use std::time::Duration;
 
 use aws_sdk_elasticloadbalancingv2::types::{
@@ -9,8 +10,9 @@ use aws_sdk_elasticloadbalancingv2::types::{
 use clouds::{Error, Result, TargetHealth};
 use futures_util::future::try_join_all;
 
-use crate::call::{Api, Poll};
+use crate::call::{Api, Call, Poll};
 use crate::client::Aws;
+use crate::failure::Failure;
 
 /// Timeout for draining: the deregistration delay, plus time for AWS to notice.
 const DRAIN_TIMEOUT: Duration = Duration::from_mins(2);
@@ -61,23 +63,9 @@ pub(crate) async fn registered(
 }
 
 async fn registered_in(aws: &Aws, group: &str) -> Result<BTreeMap<String, TargetHealth>> {
-    let client = &aws.clients().elb;
-    let response = aws
-        .call(
-            Api::Elb,
-            "elasticloadbalancing:DescribeTargetHealth",
-            format!("the targets of `{group}`"),
-        )
-        .send(|| {
-            client
-                .describe_target_health()
-                .target_group_arn(group)
-                .send()
-        })
-        .await;
-    let response = match response {
+    let targets = match describe(aws, group, identity).await {
         Err(failure) if failure.is(&["TargetGroupNotFound"]) => return Ok(BTreeMap::new()),
-        response => response?,
+        targets => targets?,
     };
     let health = |target: &TargetHealthDescription| match target
         .target_health()
@@ -86,11 +74,9 @@ async fn registered_in(aws: &Aws, group: &str) -> Result<BTreeMap<String, Target
         Some(TargetHealthStateEnum::Healthy) => TargetHealth::Healthy,
         _ => TargetHealth::Unhealthy,
     };
-    let targets = response
-        .target_health_descriptions()
-        .iter()
-        .filter(|target| !is_draining(target));
     Ok(targets
+        .iter()
+        .filter(|target| !is_draining(target))
         .filter_map(|target| Some((target_id(target)?.to_owned(), health(target))))
         .collect())
 }
@@ -104,25 +90,11 @@ async fn set_group_targets(
 ) -> Result<()> {
     let client = &aws.clients().elb;
     let object = format!("the targets of `{group}`");
-    let health = aws
-        .call(
-            Api::Elb,
-            "elasticloadbalancing:DescribeTargetHealth",
-            object.as_str(),
-        )
-        .retry_not_found()
-        .send(|| {
-            client
-                .describe_target_health()
-                .target_group_arn(group)
-                .send()
-        })
-        .await?;
+    let health = describe(aws, group, Call::retry_not_found).await?;
     let desired: BTreeSet<&str> = machines.iter().map(String::as_str).collect();
     let is_own =
         |id: &str| desired.contains(id) || own.is_none_or(|own| own.iter().any(|own| own == id));
     let health: Vec<&TargetHealthDescription> = health
-        .target_health_descriptions()
         .iter()
         .filter(|target| target_id(target).is_some_and(is_own))
         .collect();
@@ -192,6 +164,29 @@ async fn set_group_targets(
     }
 }
 
+/// Returns all targets of a group, including those that drain. `retries` adjusts the call.
+async fn describe<'a>(
+    aws: &'a Aws,
+    group: &str,
+    retries: fn(Call<'a>) -> Call<'a>,
+) -> std::result::Result<Vec<TargetHealthDescription>, Failure> {
+    let client = &aws.clients().elb;
+    let call = aws.call(
+        Api::Elb,
+        "elasticloadbalancing:DescribeTargetHealth",
+        format!("the targets of `{group}`"),
+    );
+    let response = retries(call)
+        .send(|| {
+            client
+                .describe_target_health()
+                .target_group_arn(group)
+                .send()
+        })
+        .await?;
+    Ok(response.target_health_descriptions.unwrap_or_default())
+}
+
 fn target_id(target: &TargetHealthDescription) -> Option<&str> {
     target.target()?.id()
 }
@@ -204,33 +199,11 @@ fn is_draining(target: &TargetHealthDescription) -> bool {
 /// Waits until deregistered targets are drained. Until then, the load balancer still sends them
 /// traffic.
 async fn wait_drained(aws: &Aws, group: &str, deregistered: &BTreeSet<&str>) -> Result<()> {
-    let client = &aws.clients().elb;
     let mut poll = Poll::frequent(DRAIN_TIMEOUT, Duration::from_secs(5));
     loop {
-        let health = aws
-            .call(
-                Api::Elb,
-                "elasticloadbalancing:DescribeTargetHealth",
-                format!("the targets of `{group}`"),
-            )
-            .send(|| {
-                client
-                    .describe_target_health()
-                    .target_group_arn(group)
-                    .send()
-            })
-            .await?;
-        let is_deregistered = |target: &&TargetHealthDescription| {
-            target
-                .target()
-                .and_then(|target| target.id())
-                .is_some_and(|id| deregistered.contains(id))
-        };
-        if !health
-            .target_health_descriptions()
-            .iter()
-            .any(|target| is_deregistered(&target))
-        {
+        let targets = describe(aws, group, identity).await?;
+        let mut ids = targets.iter().filter_map(target_id);
+        if !ids.any(|id| deregistered.contains(id)) {
             return Ok(());
         }
         if !poll.pause().await {
