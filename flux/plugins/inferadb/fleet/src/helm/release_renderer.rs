@@ -154,12 +154,10 @@ impl ReleaseRenderer {
             parallel_map(indices, |index| {
                 let (_, job, chart) = &jobs[*index];
                 let apis = (&apis[job.cluster], &added[*index]);
+                let chart = (&**chart, &questions[*index]);
                 let outcome = self.render_release(&clusters[job.cluster], apis, job, chart, input);
                 progress.increment();
-                outcome.map(|built| Built {
-                    uses_lookup: questions[*index].uses_lookup,
-                    ..built
-                })
+                outcome
             })
         };
         let mut added = vec![BTreeSet::new(); jobs.len()];
@@ -192,7 +190,7 @@ impl ReleaseRenderer {
         cluster: &Cluster,
         (apis, added): (&ClusterApis, &BTreeSet<String>),
         job: &Job,
-        chart: &Tree,
+        (chart, questions): (&Tree, &Questions),
         input: &Input<'_>,
     ) -> Result<Built> {
         let release = &job.object;
@@ -242,7 +240,7 @@ impl ReleaseRenderer {
         let checks_schema = spec["install"]["disableSchemaValidation"] != true;
         if !is_secret {
             return render(&values, &values.integers, release, checks_schema)
-                .map(|objects| built(objects, |_| None));
+                .map(|objects| built(objects, questions, |_| None));
         }
         let decoy = job
             .decoy
@@ -266,13 +264,13 @@ impl ReleaseRenderer {
         };
         let rendered = render(&values, &public, release, checks_schema);
         if !self.settings.decoys && rendered.is_ok() {
-            return rendered.map(|objects| built(objects, |_| None));
+            return rendered.map(|objects| built(objects, questions, |_| None));
         }
         let decoys =
             decoy_values.and_then(|values| render(&values, &values.integers, &decoy, false));
         match rendered {
             Ok(rendered) => Ok(match decoys {
-                Ok(decoys) => built(rendered, |object| {
+                Ok(decoys) => built(rendered, questions, |object| {
                     let same = |other: &&Object| {
                         other.id() == object.id() && other.api_version() == object.api_version()
                     };
@@ -284,7 +282,7 @@ impl ReleaseRenderer {
                     (decoy != object.0).then_some(decoy)
                 }),
                 // Null marks the whole object as secret.
-                Err(_) => built(rendered, |_| Some(Value::Null)),
+                Err(_) => built(rendered, questions, |_| Some(Value::Null)),
             }),
             // Helm's message may quote secret values, so report the error of the run with decoys.
             Err(Error::Helm(_) | Error::PostRender(_)) => Err(decoys.err().unwrap_or_else(|| {
@@ -365,7 +363,11 @@ fn jobs(clusters: &[Cluster]) -> Vec<Job> {
     jobs
 }
 
-fn built(rendered: ReleaseObjects, decoy: impl Fn(&Object) -> Option<Value>) -> Built {
+fn built(
+    rendered: ReleaseObjects,
+    questions: &Questions,
+    decoy: impl Fn(&Object) -> Option<Value>,
+) -> Built {
     let decoys = rendered.objects.iter().map(decoy).collect();
     Built {
         objects: rendered.objects,
@@ -373,7 +375,7 @@ fn built(rendered: ReleaseObjects, decoy: impl Fn(&Object) -> Option<Value>) -> 
         used_variables: BTreeSet::new(),
         kept: rendered.kept,
         gaps: Vec::new(),
-        uses_lookup: false,
+        uses_lookup: questions.uses_lookup,
     }
 }
 
