@@ -34,16 +34,11 @@ pub(super) fn arguments(call: Body, environment: &Environment, region: &Region) 
         "control_plane": region.control_plane,
         "worker_pools": region.worker_pools,
     });
-    // The provider finds the region of the bucket itself.
-    let snapshots = settings.etcd_snapshots.as_ref().map(|snapshots| {
-        json!({
-            "bucket": snapshots.bucket,
-            "prefix": snapshots.prefix,
-            "keep": snapshots.keep,
-            "kms_key_arn": snapshots.kms_key_arn,
-            "expected_bucket_owner": snapshots.expected_bucket_owner,
-        })
-    });
+    let mut snapshots = json!(settings.etcd_snapshots);
+    if let Some(snapshots) = snapshots.as_object_mut() {
+        // The provider finds the region of the bucket itself.
+        snapshots.retain(|key, _| key != "region");
+    }
     let data = json!({
         "deletion_protection": settings.deletion_protection && !region.drill,
         "etcd_snapshots": snapshots,
