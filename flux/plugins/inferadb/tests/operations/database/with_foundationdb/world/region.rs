@@ -77,7 +77,7 @@ impl Region {
         write("nsswitch.conf", "hosts: files dns\n");
         // kustomize only takes relative paths.
         let tree = format!(
-            "{}..{}/flux/database",
+            "{}..{}/flux",
             "../".repeat(workspace.path(name).iter().count()),
             repository().display()
         );
@@ -85,8 +85,8 @@ impl Region {
         write(
             "kustomization.yaml",
             &format!(
-                "resources: [{tree}/staging, {tree}/roles/standby/agents]\ncomponents: \
-                 [{tree}/modes/{mode}]"
+                "resources: [{tree}/database/staging, {tree}/database/roles/standby/agents]\n\
+                 components: [{tree}/database/modes/{mode}, {tree}/homes/aws/full/database]"
             ),
         );
         let manifests = workspace.shell(&format!(
