@@ -7,6 +7,10 @@ patches:
       - { op: add, path: /spec/url, value: "oci://127.0.0.1:5000/charts/flagger" }
       - { op: add, path: /spec/ref/tag, value: 1.0.0 }
       - { op: add, path: /spec/insecure, value: true }
+  # The only node is no control-plane node.
+  - target: { kind: HelmRelease, name: flagger }
+    patch: |
+      - { op: remove, path: /spec/values/nodeSelector }
   # These are stand-ins, or do not run.
   - target: { kind: HelmRelease, name: cert-manager|cilium|external-secrets|flux-operator|local-path-provisioner|metrics-server }
     patch: |
