@@ -84,7 +84,7 @@ fn installs_both_programs(tool: &Path) {
     )
     .unwrap();
     fs::copy(
-        repository().join("terraform/environments/dev/versions.tf"),
+        repository().join("examples/quickstart/versions.tf"),
         fixture.path("versions.tf"),
     )
     .unwrap();
