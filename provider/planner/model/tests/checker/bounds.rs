@@ -65,6 +65,13 @@ fn a_fault_while_a_control_plane_node_has_a_local_volume() {
 
 #[test]
 #[ignore = "slow"]
+fn each_change_after_a_fault_while_a_control_plane_node_has_a_local_volume() {
+    let bases = [Pod::LocalVolume, Pod::UnlistedVolume].map(|pod| with_pod(pod, servers(3, 0)));
+    holds(&[updates(&bases, &singles(), AFTER_A_FAULT)]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn workloads_with_a_second_change_an_interruption_or_a_fault() {
     let bases = [with_pods(servers(3, 2)), with_pods(autoscaling())].concat();
     holds(&[
