@@ -128,12 +128,15 @@ pub(super) fn run(
             format!("--filterset=binary(={binary}) & package(={package}) & test(={name})")
         },
     );
+    // Programs that a test kills cannot delete their temporary files.
+    let temporary = tempfile::tempdir()?;
     let command = cmd!(sh, "cargo-nextest nextest run --cargo-quiet -j {threads}")
         .args(["--run-ignored=all", "--message-format=libtest-json-plus"])
         .args(build.options())
         .args(is_slow.then_some("--profile=slow"))
         .args(filters)
         .env("NEXTEST_EXPERIMENTAL_LIBTEST_JSON", "1")
+        .env("TMPDIR", temporary.path())
         .envs(env.iter().cloned());
     let mut child = Command::from(command).stdout(Stdio::piped()).spawn()?;
     let events = BufReader::new(child.stdout.take().context("no pipe to nextest")?);
