@@ -7,7 +7,7 @@ profile: dev
 # Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes it. `local` uses the files of this repository.
 release: local
 
-# Registry and path of your images, such as engine, control and dashboard.
+# Registry and path of your images.
 image_repository: ghcr.io/inferadb
 
 # Identity that signs the images with cosign.

@@ -28,7 +28,7 @@ costs: { monthly_limit: 300 }
 # CIDR blocks allowed to reach InferaDB and your apps.
 allowed_client_cidrs: [192.0.2.0/24]
 
-# Registry and path of your images, such as engine, control and dashboard.
+# Registry and path of your images.
 image_repository: ghcr.io/inferadb
 
 # Identity that signs the images with cosign.

@@ -145,7 +145,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
         errors += &ended.output;
     }
     assert_snapshot!(errors, @r"
-    error: `image_repository` is not set. Registry and path of your images, such as engine, control and dashboard. Pass `--image-repository`.
+    error: `image_repository` is not set. Registry and path of your images. Pass `--image-repository`.
     error: `domain` only has an effect in the profiles staging and production. Remove it.
     error: `git_url` is invalid. URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443. Use a value such as `https://github.com/example/deploy.git`.
     error: unknown key `image_tags.ledger`. Use one of: engine, control, dashboard.

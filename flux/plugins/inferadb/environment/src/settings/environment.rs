@@ -150,7 +150,7 @@ pub struct Settings {
     #[schemars(extend("uniqueItems" = true))]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeDigitalOcean]))]
     pub secret_recipients: Vec<String>,
-    /// Registry and path of your images, such as engine, control and dashboard.
+    /// Registry and path of your images.
     #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example")]
     pub image_repository: String,
     /// Whether the images need the credentials in the secret `registry`. Defaults to `false`.
