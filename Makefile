@@ -104,7 +104,7 @@ PEERS = $(strip $(foreach name,$(BENCH),$(PEERS_$(name))))
 # `startup` measures the provider as it is released, and `upgrade` runs on AWS. The others need no cloud's SDK.
 BENCH_FEATURES = $(if $(filter startup upgrade,$(BENCH)),,--no-default-features --features terraform-provider-inferadb/digitalocean)
 
-bench: ## Measure the speed of the provider and the Flux plugin; the first build takes half an hour (BENCH=scale runs one)
+bench: ## Measure the speed of the provider and the Flux plugin; the first build takes 80 CPU minutes (BENCH=scale runs one)
 	@$(if $(PEERS),$(XTASK) tools --optimized $(PEERS))
 	$(if $(filter startup upgrade scale,$(BENCH)),$(BUILD) --release $(BENCH_FEATURES) --bin terraform-provider-inferadb)
 	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --no-fail-fast $(BENCH_FEATURES) $(addprefix --bench=,$(BENCH))
