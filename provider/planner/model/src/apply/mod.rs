@@ -129,8 +129,10 @@ impl Apply {
             return Ok(());
         };
         Property::Foresight.forbids(what == SPACE, "a drain begins although etcd is full")?;
+        // Without its lost members, etcd tolerates at least as many failures as with them.
+        let only_lacks_lost_members = world.voters() == before.voters() - before.lost_voters;
         Property::Foresight.forbids(
-            what == VOLUMES && before.voters() % 2 > world.voters() % 2,
+            what == VOLUMES && before.voters() % 2 > world.voters() % 2 && !only_lacks_lost_members,
             "unreadable volumes leave etcd with an even number of members",
         )?;
         if ![EVICTION, DISRUPTIONS].contains(&what) {

@@ -60,14 +60,10 @@ fn each_change_while_the_volumes_cannot_be_read() {
 #[test]
 fn a_fault_while_a_control_plane_node_has_a_local_volume() {
     let bases = [Pod::LocalVolume, Pod::UnlistedVolume].map(|pod| with_pod(pod, servers(3, 0)));
-    holds(&[updates(&bases, &[Vec::new()], AFTER_A_FAULT)]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn each_change_after_a_fault_while_a_control_plane_node_has_a_local_volume() {
-    let bases = [Pod::LocalVolume, Pod::UnlistedVolume].map(|pod| with_pod(pod, servers(3, 0)));
-    holds(&[updates(&bases, &singles(), AFTER_A_FAULT)]);
+    holds(&[
+        updates(&bases, &[Vec::new()], AFTER_A_FAULT),
+        updates(&bases, &singles(), AFTER_A_FAULT),
+    ]);
 }
 
 #[test]
