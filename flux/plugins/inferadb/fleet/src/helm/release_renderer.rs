@@ -154,10 +154,9 @@ impl ReleaseRenderer {
             parallel_map(indices, |index| {
                 let (_, job, chart) = &jobs[*index];
                 let apis = (&apis[job.cluster], &added[*index]);
-                let chart = (&**chart, &questions[*index]);
                 let outcome = self.render_release(&clusters[job.cluster], apis, job, chart, input);
                 progress.increment();
-                outcome
+                outcome.map(|rendered| rendered.into_built(&questions[*index]))
             })
         };
         let mut added = vec![BTreeSet::new(); jobs.len()];
@@ -190,9 +189,9 @@ impl ReleaseRenderer {
         cluster: &Cluster,
         (apis, added): (&ClusterApis, &BTreeSet<String>),
         job: &Job,
-        (chart, questions): (&Tree, &Questions),
+        chart: &Tree,
         input: &Input<'_>,
-    ) -> Result<Built> {
+    ) -> Result<Rendered> {
         let release = &job.object;
         let spec = &release.0["spec"];
         let helm = self
@@ -239,8 +238,7 @@ impl ReleaseRenderer {
         };
         let checks_schema = spec["install"]["disableSchemaValidation"] != true;
         if !is_secret {
-            return render(&values, &values.integers, release, checks_schema)
-                .map(|objects| built(objects, questions, |_| None));
+            return render(&values, &values.integers, release, checks_schema).map(Rendered::plain);
         }
         let decoy = job
             .decoy
@@ -264,13 +262,13 @@ impl ReleaseRenderer {
         };
         let rendered = render(&values, &public, release, checks_schema);
         if !self.settings.decoys && rendered.is_ok() {
-            return rendered.map(|objects| built(objects, questions, |_| None));
+            return rendered.map(Rendered::plain);
         }
         let decoys =
             decoy_values.and_then(|values| render(&values, &values.integers, &decoy, false));
         match rendered {
             Ok(rendered) => Ok(match decoys {
-                Ok(decoys) => built(rendered, questions, |object| {
+                Ok(decoys) => Rendered::with_decoys(rendered, |object| {
                     let same = |other: &&Object| {
                         other.id() == object.id() && other.api_version() == object.api_version()
                     };
@@ -282,7 +280,7 @@ impl ReleaseRenderer {
                     (decoy != object.0).then_some(decoy)
                 }),
                 // Null marks the whole object as secret.
-                Err(_) => built(rendered, questions, |_| Some(Value::Null)),
+                Err(_) => Rendered::with_decoys(rendered, |_| Some(Value::Null)),
             }),
             // Helm's message may quote secret values, so report the error of the run with decoys.
             Err(Error::Helm(_) | Error::PostRender(_)) => Err(decoys.err().unwrap_or_else(|| {
@@ -363,19 +361,31 @@ fn jobs(clusters: &[Cluster]) -> Vec<Job> {
     jobs
 }
 
-fn built(
-    rendered: ReleaseObjects,
-    questions: &Questions,
-    decoy: impl Fn(&Object) -> Option<Value>,
-) -> Built {
-    let decoys = rendered.objects.iter().map(decoy).collect();
-    Built {
-        objects: rendered.objects,
-        decoys,
-        used_variables: BTreeSet::new(),
-        kept: rendered.kept,
-        gaps: Vec::new(),
-        uses_lookup: questions.uses_lookup,
+/// The objects of a release, each with its decoy.
+struct Rendered {
+    release: ReleaseObjects,
+    decoys: Vec<Option<Value>>,
+}
+
+impl Rendered {
+    fn plain(release: ReleaseObjects) -> Self {
+        Self::with_decoys(release, |_| None)
+    }
+
+    fn with_decoys(release: ReleaseObjects, decoy: impl Fn(&Object) -> Option<Value>) -> Self {
+        let decoys = release.objects.iter().map(decoy).collect();
+        Self { release, decoys }
+    }
+
+    fn into_built(self, questions: &Questions) -> Built {
+        Built {
+            objects: self.release.objects,
+            decoys: self.decoys,
+            used_variables: BTreeSet::new(),
+            kept: self.release.kept,
+            gaps: Vec::new(),
+            uses_lookup: questions.uses_lookup,
+        }
     }
 }
 
