@@ -41,12 +41,9 @@ func (e explained) Error() string {
 	return fmt.Sprintf("%s: %s", e.o.id(), cmp.Or(e.c.lastWarning(e.o), e.reason))
 }
 
-// startCronJobs creates a Job of each CronJob that is not suspended.
+// startCronJobs creates a Job of each CronJob. That includes the suspended ones, because a setting can turn them on.
 func (c *cluster) startCronJobs() {
 	for _, cronJob := range c.list("CronJob.batch") {
-		if cronJob.get("spec", "suspend") == true {
-			continue
-		}
 		job := newObject("batch/v1", "Job", cronJob.namespace(), cronJob.name()+"-once", cronJob.at("spec", "jobTemplate"))
 		delete(job.at("spec"), "ttlSecondsAfterFinished")
 		c.install("kubectl", job)
