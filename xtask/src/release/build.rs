@@ -8,6 +8,10 @@ use xshell::{Shell, cmd};
 use super::names::{PLUGIN, PROGRAMS_FOLDER, PROVIDER};
 use super::platform::Platform;
 
+/// Links at a fixed address, as the provider's `build.rs` does with glibc. A program with musl
+/// crashes if only the linker knows of that, because rustc chooses its startup code.
+const FIXED_ADDRESS: &str = r#"build.rustflags=["-Crelocation-model=static"]"#;
+
 #[derive(clap::Args)]
 pub(super) struct Args {
     /// A Rust target, such as `x86_64-unknown-linux-musl`. Defaults to that of rustc
@@ -28,6 +32,9 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     if let Some(target) = &args.target {
         cmd!(shell, "rustup target add {target}").run()?;
         options.extend(["--target", target]);
+        if target.ends_with("-musl") {
+            options.extend(["--config", FIXED_ADDRESS]);
+        }
         built.push(target);
     }
     println!(
