@@ -198,10 +198,12 @@ pub(crate) fn needs_workloads(before: &Observation, step: &Step, is_irreversible
         Step::Create { .. } => before.api_responds && needs_evictions(before, step),
         _ => false,
     };
+    // As with budgets, a missing node is created even if it brings a newer etcd. Otherwise, the
+    // cluster would not regain its redundancy.
+    let commits = is_irreversible && (before.rotates_cas || !matches!(step, Step::Create { .. }));
     // Without the API, an irreversible step goes ahead, because an upgrade of the control plane may
     // be what brings the API back.
-    before.phase == Phase::Running
-        && (leads_to_deletion || (is_irreversible && before.api_responds))
+    before.phase == Phase::Running && (leads_to_deletion || (commits && before.api_responds))
 }
 
 /// Returns whether a step has to change Kubernetes objects, which a full etcd refuses.

@@ -3,7 +3,7 @@
 
 use planner::{Plan, Warning};
 
-use crate::config::Config;
+use crate::config::{Config, Pool};
 use crate::machine::{Machine, Operation};
 use crate::properties::{Property, Violation};
 use crate::world::World;
@@ -52,10 +52,15 @@ pub(crate) fn check_drain(
 
 /// Checks the world in which a workload has stopped an apply.
 pub(crate) fn check_blocked(world: &World, config: &Config) -> Result<(), Violation> {
-    let lacks_node = config.pools().any(|pool| {
-        (0..config.nodes(pool).count).any(|index| !world.any(|it| it.id.place() == (pool, index)))
-    });
-    Property::Progress.forbids(lacks_node, "a missing node waits behind an eviction")
+    Property::Progress.forbids(
+        config.pools().any(|pool| lacks_node(world, config, pool)),
+        "a missing node waits behind an eviction",
+    )
+}
+
+/// Returns whether a configured node of a pool has no machine.
+pub(crate) fn lacks_node(world: &World, config: &Config, pool: Pool) -> bool {
+    (0..config.nodes(pool).count).any(|index| !world.any(|it| it.id.place() == (pool, index)))
 }
 
 /// Checks an apply that has stopped at a budget which blocked from the start.

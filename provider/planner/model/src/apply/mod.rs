@@ -13,13 +13,15 @@ use planner::{Action, Approval, Plan, Refusal, Step};
 pub(crate) use self::executor::{DISRUPTIONS, EVICTION, SPACE, VOLUMES};
 use self::executor::{Executor, require};
 pub use self::executor::{Moment, Pace, Stop};
-use crate::config::{Config, Pod};
+use crate::config::{Config, Pod, Pool};
 use crate::fault::Fault;
 use crate::machine::{Machine, Operation, Record};
 use crate::observe::Provider;
 use crate::plans::Plans;
 use crate::properties::{Property, Violation, check_result, check_zones};
-use crate::workloads::{check_blocked, check_foreseen, check_revocation, check_volumes};
+use crate::workloads::{
+    check_blocked, check_foreseen, check_revocation, check_volumes, lacks_node,
+};
 use crate::world::World;
 
 /// Far more steps than a cluster of the model needs.
@@ -135,12 +137,18 @@ impl Apply {
             what == VOLUMES && before.voters() % 2 > world.voters() % 2 && !only_lacks_lost_members,
             "unreadable volumes leave etcd with an even number of members",
         )?;
-        if ![EVICTION, DISRUPTIONS].contains(&what) {
-            return Ok(());
-        }
         // New machines need the new CAs or the new issuer, from which there is no way back.
         let config = &executor.provider.config;
         let needs_commitment = executor.provider.rotates() || config.integration;
+        if what == VOLUMES && before.lost_voters > 0 && !needs_commitment {
+            Property::Progress.forbids(
+                lacks_node(world, config, Pool::ControlPlane),
+                "unreadable volumes keep a lost member from being replaced",
+            )?;
+        }
+        if ![EVICTION, DISRUPTIONS].contains(&what) {
+            return Ok(());
+        }
         if what == EVICTION || !needs_commitment {
             check_blocked(world, config)?;
         }
