@@ -27,7 +27,7 @@ use crate::runtime::cache::Cache;
 use crate::runtime::parallel::parallel_map;
 
 /// Part of each cache key. Change it when the same input renders differently.
-const CACHE_FORMAT: &str = "helm 3";
+const CACHE_FORMAT: &str = "helm 4";
 
 /// How often a release is rendered again because other releases add APIs that its chart asks for.
 const MAX_REPETITIONS: usize = 3;

@@ -97,7 +97,9 @@ impl Helm {
         for path in request.chart.files_below("") {
             scratch.write(&format!("chart/{path}"), &request.chart.bytes(path)?)?;
         }
-        scratch.write("values.json", yaml::emit_json(request.values).as_bytes())?;
+        // Without the newline, helm ignores a file whose size is a multiple of 4096 bytes.
+        let values = yaml::emit_json(request.values) + "\n";
+        scratch.write("values.json", values.as_bytes())?;
         let output = self.tool.run(&scratch, |command| {
             command
                 // The repository controls no file name at the top of this folder.

@@ -50,6 +50,19 @@ stringData: {more: 'a: {base: 2}', port: '5432'}
     );
 }
 
+/// Helm reads values in blocks of 4096 bytes: <https://github.com/helm/helm/issues/32506>.
+#[test]
+#[ignore = "needs kustomize, helm"]
+fn passes_values_that_end_with_a_block() {
+    let helm = helm();
+    for size in [4095, 4096, 8192] {
+        let text = "x".repeat(size - json!({"text": ""}).to_string().len());
+        let repo = repo(&format!("  values: {{text: {text}}}\n"));
+        let arrived = values(&built(&repo, &helm, &[]))["text"] == text;
+        assert!(arrived, "Helm did not get {size} bytes of values");
+    }
+}
+
 #[test]
 #[ignore = "needs kustomize, helm"]
 fn reads_values_files_and_dependencies_from_the_source() {
