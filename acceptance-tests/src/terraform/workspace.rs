@@ -151,6 +151,7 @@ impl Workspace {
             .current_dir(self.path())
             .env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap_or_default())
+            .env("TMPDIR", std::env::temp_dir())
             // Excludes credentials, the plugin cache and settings of the user.
             .env("HOME", self.folder.path())
             .env("TF_CLI_CONFIG_FILE", &self.cli_config)

@@ -192,6 +192,7 @@ impl Laptop {
         command
             .current_dir(self.path(""))
             .env_clear()
+            .env("TMPDIR", std::env::temp_dir())
             .envs(&self.variables);
         command
     }
