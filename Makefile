@@ -101,7 +101,7 @@ PEERS_startup := terraform-provider-time
 PEERS_configs := machinery
 PEERS_fleet := kustomize kubectl flate
 PEERS = $(strip $(foreach name,$(BENCH),$(PEERS_$(name))))
-# `startup` measures the provider as it is released, and `upgrade` runs on AWS. The others need no cloud's SDK.
+# `startup` measures the provider with all clouds, and `upgrade` runs on AWS. The others need no cloud's SDK.
 BENCH_FEATURES = $(if $(filter startup upgrade,$(BENCH)),,--no-default-features --features terraform-provider-inferadb/digitalocean)
 
 bench: ## Measure the speed of the provider and the Flux plugin; the first build takes 80 CPU minutes (BENCH=scale runs one)
