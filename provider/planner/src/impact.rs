@@ -142,6 +142,14 @@ pub(crate) fn needs_evictions(before: &Observation, step: &Step) -> bool {
     }
 }
 
+/// Returns whether workloads can hold a step back because it cannot be undone.
+///
+/// A missing node is created even if it brings a newer etcd. Otherwise, a workload could keep the
+/// cluster from regaining its redundancy.
+fn waits_as_irreversible(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
+    is_irreversible && (before.rotates_cas || !matches!(step, Step::Create { .. }))
+}
+
 /// Returns whether a step has to wait while a budget blocks it or a later one. Otherwise, an apply
 /// that is known to fail would first destroy something, or pass its point of no return.
 pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
@@ -154,10 +162,8 @@ pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible:
             .any(|machine| machine.has_current_secrets);
     match step {
         Step::Create { .. } if is_past_return => false,
-        // A missing node is created despite a budget, even if it brings a newer etcd. Otherwise, a
-        // workload could keep the cluster from regaining its redundancy.
         Step::Create { .. } => {
-            needs_evictions(before, step) || (before.rotates_cas && is_irreversible)
+            needs_evictions(before, step) || waits_as_irreversible(before, step, is_irreversible)
         }
         Step::Nodes {
             action, targets, ..
@@ -198,9 +204,7 @@ pub(crate) fn needs_workloads(before: &Observation, step: &Step, is_irreversible
         Step::Create { .. } => before.api_responds && needs_evictions(before, step),
         _ => false,
     };
-    // As with budgets, a missing node is created even if it brings a newer etcd. Otherwise, the
-    // cluster would not regain its redundancy.
-    let commits = is_irreversible && (before.rotates_cas || !matches!(step, Step::Create { .. }));
+    let commits = waits_as_irreversible(before, step, is_irreversible);
     // Without the API, an irreversible step goes ahead, because an upgrade of the control plane may
     // be what brings the API back.
     before.phase == Phase::Running && (leads_to_deletion || (commits && before.api_responds))
