@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::observation::{Group, Machine, Observation, Phase, Task};
 use crate::spec::{PoolName, Spec};
-use crate::step::{Action, Step};
+use crate::step::{Action, NewNode, Step};
 use crate::workloads::{Affinity, Host, Volume};
 
 /// Returns whether a step evicts the pods of a machine.
@@ -200,8 +200,11 @@ pub(crate) fn needs_workloads(before: &Observation, step: &Step, is_irreversible
             .any(|machine| before.drains_for_removal(machine)),
         Step::RollGroups { .. } | Step::RemoveGroups { .. } => true,
         // If the apply only stopped at the removal of the old machine, etcd would be left with an
-        // even number of members.
-        Step::Create { .. } => before.api_responds && needs_evictions(before, step),
+        // even number of members. That removal waits even if the old machine is not ready.
+        Step::Create { nodes, .. } => {
+            let adds_member = |new: &NewNode| new.node.is_control_plane() && new.replaces.is_some();
+            before.api_responds && nodes.iter().any(adds_member)
+        }
         _ => false,
     };
     let commits = waits_as_irreversible(before, step, is_irreversible);

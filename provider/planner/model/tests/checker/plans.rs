@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use planner::{Machine, MachineId, NoRepair, NodeName, Warning, plan};
+use planner::{Machine, MachineId, NoRepair, NodeName, Step, Warning, plan};
 use planner_model::{Config, Fault, World};
 
 use crate::scenarios::{autoscaling, servers};
@@ -192,4 +192,23 @@ fn a_rotation_does_not_wait_for_a_worker_that_has_just_died() {
         apply.run(&world, &mut planner_model::Plans::default()).stop,
         None
     );
+}
+
+/// The model has no node that is not ready while its member of etcd is healthy.
+#[test]
+fn a_member_that_is_not_ready_gets_its_replacement_only_if_the_volumes_can_be_read() {
+    for changes in [
+        &["control-plane type"][..],
+        &["control-plane type", "Talos"],
+    ] {
+        let config = servers(3, 0).with(changes).unwrap();
+        let mut observed = World::with(servers(3, 0)).observe(config);
+        observed.machines[0].is_ready = false;
+        let steps = plan(&config.spec(), &observed).unwrap().steps;
+        let creations = steps
+            .iter()
+            .filter(|planned| matches!(planned.step, Step::Create { .. }));
+        let waits: Vec<bool> = creations.map(|planned| planned.needs_workloads).collect();
+        assert_eq!(waits, [true; 3], "{changes:?}");
+    }
 }
