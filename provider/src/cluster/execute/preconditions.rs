@@ -45,8 +45,8 @@ impl Preconditions {
                 "Cannot read the volumes and disruption budgets of cluster `{cluster}`"
             ))
             .detail(
-                "The next step could lose data, so the apply stopped. Check that \
-                 `kubectl get pv,pdb,pods -A` works. Then apply again.",
+                "The apply stopped before a change that could lose data or cannot be undone. Check \
+                 that `kubectl get pv,pdb,pods -A` works. Then apply again.",
             );
             (
                 RESPONSE_TIMEOUT,
