@@ -68,6 +68,15 @@ impl Destructions {
         })
     }
 
+    /// Forgets the planned creates, because the apply has begun one.
+    ///
+    /// With `create_before_destroy`, Terraform then plans to destroy the deposed object. That has
+    /// the same ID if the create has resumed it, and would look like a renamed resource.
+    pub(crate) fn forget_creates(&self) {
+        let mut plans = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        plans.creates.clear();
+    }
+
     fn add(&self, change: impl FnOnce(&mut Plans)) -> Result<(), Diagnostic> {
         let mut plans = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         change(&mut plans);
@@ -139,6 +148,14 @@ mod tests {
             run.add_create(KIND, created, existing).unwrap();
             assert_eq!(run.add_removal(KIND, "a").is_err(), is_refused);
         }
+    }
+
+    #[test]
+    fn a_deposed_object_can_have_the_id_of_the_resource_that_resumed_it() {
+        let run = Destructions::default();
+        run.add_create(KIND, "a", Existing::Unfinished).unwrap();
+        run.forget_creates();
+        assert_eq!(run.add_removal(KIND, "a"), Ok(()));
     }
 
     #[test]

@@ -93,6 +93,7 @@ impl Resource for BackupResource {
         _planned_private: ReplacementKey,
         plan: BackupModel,
     ) -> Result<(BackupModel, ()), Diagnostics> {
+        cx.provider_data.destructions.forget_creates();
         Ok((Box::pin(create::create(cx, plan)).await?, ()))
     }
 

@@ -98,6 +98,7 @@ impl Resource for RegionResource {
         _planned_private: ReplacementKey,
         plan: RegionModel,
     ) -> Result<(RegionModel, ()), Diagnostics> {
+        cx.provider_data.destructions.forget_creates();
         Ok((Box::pin(create::create(cx, plan)).await?, ()))
     }
 
