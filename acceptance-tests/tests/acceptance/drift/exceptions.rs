@@ -124,9 +124,11 @@ impl Exceptions {
             }
             (Json::Array(old), Json::Array(new)) => {
                 let is_kept = |old| new.iter().any(|new| self.is_restored(kind, path, old, new));
-                (new.len() <= old.len() || is_listed(Operation::Add))
-                    && ((new.len() >= old.len() && old.iter().all(is_kept))
-                        || is_listed(Operation::Remove))
+                let is_known = |new| old.iter().any(|old| self.is_restored(kind, path, old, new));
+                let has_no_more = new.len() <= old.len() && new.iter().all(is_known);
+                let has_no_less = new.len() >= old.len() && old.iter().all(is_kept);
+                (has_no_more || is_listed(Operation::Add))
+                    && (has_no_less || is_listed(Operation::Remove))
             }
             (_, Json::Null) => is_listed(Operation::Remove),
             _ => is_listed(Operation::Change),
