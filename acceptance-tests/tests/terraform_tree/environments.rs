@@ -200,10 +200,8 @@ pub(crate) async fn enable_etcd_snapshots(tree: &Tree) {
 }
 
 /// Returns the Helm values of a controller in the GitOps tree, with the settings of a cluster.
-fn chart_values(controller: &str, cluster: &str) -> Json {
-    let mut release = read(&format!(
-        "flux/clouds/aws/controllers/{controller}/helmrelease.yaml"
-    ));
+fn chart_values(file: &str, cluster: &str) -> Json {
+    let mut release = read(&format!("flux/clouds/aws/controllers/{file}"));
     for (name, value) in settings::read(test_support::repository(), cluster) {
         release = release.replace(&format!("${{{name}}}"), &value);
     }
@@ -217,7 +215,7 @@ async fn assert_controllers_find_the_spot_pool(tree: &Tree, resources: &[Json], 
         of_type(resources, "inferadb_cluster").next().unwrap()["values"]["cloud_cluster_id"]
             .as_str()
             .unwrap();
-    let driver = chart_values("ebs-csi-driver", cluster);
+    let driver = chart_values("ebs-csi-driver/helmrelease.yaml", cluster);
     assert_eq!(driver["controller"]["k8sTagClusterId"], cluster_id);
     let volume = BTreeMap::from([(
         format!("kubernetes.io/cluster/{cluster_id}"),
@@ -226,8 +224,8 @@ async fn assert_controllers_find_the_spot_pool(tree: &Tree, resources: &[Json], 
     assert_tags_allow(resources, "ec2:AttachVolume", ":volume/*", &volume);
     let groups = tree.cluster_objects(cluster, "auto-scaling-group").await;
     assert_eq!(groups.len(), 3, "one in each zone");
-    let autoscaler = chart_values("cluster-autoscaler", cluster);
-    let handler = chart_values("node-termination-handler", cluster);
+    let autoscaler = chart_values("cluster-autoscaler/values.yaml", cluster);
+    let handler = chart_values("node-termination-handler/helmrelease.yaml", cluster);
     for group in &groups {
         for tag in autoscaler["autoDiscovery"]["tags"].as_array().unwrap() {
             assert!(

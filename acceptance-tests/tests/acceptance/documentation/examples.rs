@@ -89,7 +89,8 @@ fn install_provider(workspace: &Workspace) {
     .unwrap();
 }
 
-#[acceptance(opentofu, slow, needs = "terraform-provider-kubernetes")]
+/// `kubernetes.tf` finds the node by its instance ID, which is its name only on AWS.
+#[acceptance(aws, opentofu, slow, needs = "terraform-provider-kubernetes")]
 async fn manages_objects_while_the_cluster_changes(kind: Kind) {
     let world = World::start().await;
     let tagged = |value: &str| {
