@@ -30,8 +30,9 @@ jobs:
       # No test runs programs that are linked like these. Without Terraform, the provider prints its usage and fails.
       - if: runner.os == 'Linux'
         run: |
-          .build/programs/*/flux-inferadb --version
-          .build/programs/*/terraform-provider-inferadb || test $? = 1
+          cd .build/programs/linux_*
+          ./flux-inferadb --version
+          ./terraform-provider-inferadb || test $? = 1
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: programs-${{ matrix.target }}
