@@ -27,12 +27,8 @@ jobs:
       - if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install --yes musl-tools
       - run: cargo xtask release build --target "$RUST_TARGET"
-      # No test runs programs that are linked like these. Without Terraform, the provider prints its usage and fails.
       - if: runner.os == 'Linux'
-        run: |
-          cd .build/programs/linux_*
-          ./flux-inferadb --version
-          ./terraform-provider-inferadb || test $? = 1
+        run: xtask/scripts/start-programs.sh
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: programs-${{ matrix.target }}
