@@ -135,20 +135,13 @@ fn region_id(
     for part in [environment, name] {
         check_dns_label(part, MAX_SCOPE_NAME).map_err(|problem| invalid(id, problem))?;
     }
-    let provider_type: ProviderType = cloud
+    let cloud_region = cloud
         .parse()
-        .map_err(|problem: String| invalid(id, problem))?;
-    let provider_region = provider_type
-        .descriptor()
-        .region(region)
-        .map_err(|problem| invalid(id, problem))?
-        .to_owned();
+        .and_then(|cloud| CloudRegion::named(cloud, region))
+        .map_err(|problem| invalid(id, problem))?;
     Ok(RegionId {
         environment: environment.to_owned(),
-        cloud_region: CloudRegion {
-            provider_type,
-            provider_region,
-        },
+        cloud_region,
         name: name.to_owned(),
     })
 }
@@ -158,14 +151,11 @@ pub(crate) fn bucket_location(text: &str) -> Result<CloudRegion, String> {
     let invalid =
         || format!("`{text}` is not a cloud and its region. Use a value such as `aws/us-east-1`.");
     let (cloud, name) = text.split_once('/').ok_or_else(invalid)?;
-    let provider_type = serving_cloud(cloud)?;
-    match provider_type.descriptor().region(name)? {
-        region if region == name => Ok(CloudRegion {
-            provider_type,
-            provider_region: name.to_owned(),
-        }),
-        region => Err(format!("`{name}` is an alias. Use `{cloud}/{region}`.")),
+    let location = CloudRegion::named(serving_cloud(cloud)?, name)?;
+    if location.provider_region != name {
+        return Err(format!("`{name}` is an alias. Use `{location}`."));
     }
+    Ok(location)
 }
 
 /// Validates the attribute `cloud_region`.

@@ -77,6 +77,18 @@ pub struct CloudRegion {
 }
 
 impl CloudRegion {
+    /// Returns the region with this name or alias.
+    ///
+    /// # Errors
+    ///
+    /// If the cloud has no such region. The sentence lists valid names.
+    pub fn named(provider_type: ProviderType, name: &str) -> std::result::Result<Self, String> {
+        Ok(Self {
+            provider_type,
+            provider_region: provider_type.descriptor().region(name)?.to_owned(),
+        })
+    }
+
     /// Returns what is known about the cloud without connecting to it.
     pub const fn descriptor(&self) -> &'static Descriptor {
         self.provider_type.descriptor()

@@ -64,10 +64,7 @@ fn cloud_region(text: &str) -> Result<CloudRegion, String> {
     let (cloud, region) = text
         .split_once('/')
         .ok_or("expected a cloud and a region, such as `aws/us-east-1`")?;
-    Ok(CloudRegion {
-        provider_type: cloud.parse()?,
-        provider_region: region.to_owned(),
-    })
+    CloudRegion::named(cloud.parse()?, region)
 }
 
 /// Returns whether the program was started with a command. Terraform uses no arguments, and
@@ -218,6 +215,15 @@ mod tests {
             kind(Diagnostic::error("Cluster `a` does not exist").into()),
             "other"
         );
+    }
+
+    #[test]
+    fn commands_take_the_same_regions_as_a_configuration() {
+        for name in ["aws/us-east-1", "aws/nyc1"] {
+            assert_eq!(cloud_region(name).unwrap().to_string(), "aws/us-east-1");
+        }
+        let error = cloud_region("aws/us-east1").unwrap_err();
+        assert!(error.contains("not a known region of `aws`"), "{error}");
     }
 
     #[test]

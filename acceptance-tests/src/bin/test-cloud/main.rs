@@ -15,7 +15,6 @@ use std::process::{ExitCode, Stdio};
 
 use acceptance_tests::terraform::Tool;
 use clap::Parser;
-use clouds::ProviderType;
 use sandbox::cli_config;
 use serde_json::{Value as Json, json};
 use tokio::process::Command;
@@ -72,9 +71,7 @@ async fn run(
         folder,
     }: Options,
 ) -> Result {
-    // The provider's commands take the cloud's own name of the region in main.tf.
-    let provider_region = cloud.parse::<ProviderType>()?.descriptor().region("nyc1")?;
-    let region = format!("{cloud}/{provider_region}");
+    let region = format!("{cloud}/nyc1");
     let current: Json = serde_json::from_slice(&provider(&["account", &region]).await?)?;
     let id = current["id"]
         .as_str()

@@ -400,27 +400,19 @@ pub(super) fn cloud_region(config: &RegionModel) -> Result<Option<CloudRegion>, 
             .detail(problem)
             .at(path!("provider_type"))
     })?;
-    let provider_region = match &config.provider_region {
+    let only_region = provider_type.descriptor().only_region();
+    let region = match &config.provider_region {
         Value::Unknown(_) => return Ok(None),
-        Value::Known(region) => provider_type
-            .descriptor()
-            .region(region)
-            .map_err(|problem| {
-                Diagnostic::error("Invalid `provider_region`")
-                    .detail(problem)
-                    .at(path!("provider_region"))
-            })?,
+        Value::Known(region) => CloudRegion::named(provider_type, region).map_err(|problem| {
+            Diagnostic::error("Invalid `provider_region`")
+                .detail(problem)
+                .at(path!("provider_region"))
+        })?,
         Value::Null => {
-            if let Some(only) = provider_type.descriptor().only_region() {
-                return Ok(Some(CloudRegion {
-                    provider_type,
-                    provider_region: only.to_owned(),
-                }));
-            }
-            let Some(name) = config.name.as_str() else {
+            let Some(name) = only_region.or(config.name.as_str()) else {
                 return Ok(None);
             };
-            provider_type.descriptor().region(name).map_err(|problem| {
+            CloudRegion::named(provider_type, name).map_err(|problem| {
                 Diagnostic::error("Unknown cloud region")
                     .detail(format!(
                         "`provider_region` is not set, so `name` selects the cloud region. \
@@ -430,10 +422,7 @@ pub(super) fn cloud_region(config: &RegionModel) -> Result<Option<CloudRegion>, 
             })?
         }
     };
-    Ok(Some(CloudRegion {
-        provider_type,
-        provider_region: provider_region.to_owned(),
-    }))
+    Ok(Some(region))
 }
 
 #[cfg(test)]
