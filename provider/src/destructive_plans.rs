@@ -34,6 +34,7 @@ struct Plans {
     /// The new IDs of replacements that change the ID.
     renamed_to: BTreeSet<Key>,
     creates: BTreeMap<Key, Existing>,
+    is_applying: bool,
 }
 
 impl Destructions {
@@ -68,17 +69,21 @@ impl Destructions {
         })
     }
 
-    /// Forgets the planned creates, because the apply has begun one.
+    /// Ends the checks, because the apply has begun a create.
     ///
-    /// With `create_before_destroy`, Terraform then plans to destroy the deposed object. That has
-    /// the same ID if the create has resumed it, and would look like a renamed resource.
-    pub(crate) fn forget_creates(&self) {
+    /// Terraform plans each create again during the apply. With `create_before_destroy`, it then
+    /// also plans to destroy the deposed object, which would look like a removed resource. An error
+    /// would now prevent nothing, and could leave another object deposed.
+    pub(crate) fn begin_apply(&self) {
         let mut plans = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        plans.creates.clear();
+        plans.is_applying = true;
     }
 
     fn add(&self, change: impl FnOnce(&mut Plans)) -> Result<(), Diagnostic> {
         let mut plans = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if plans.is_applying {
+            return Ok(());
+        }
         change(&mut plans);
         plans.conflict().map_or(Ok(()), Err)
     }
@@ -151,11 +156,12 @@ mod tests {
     }
 
     #[test]
-    fn a_deposed_object_can_have_the_id_of_the_resource_that_resumed_it() {
+    fn a_deposed_object_does_not_stop_the_apply() {
         let run = Destructions::default();
         run.add_create(KIND, "a", Existing::Unfinished).unwrap();
-        run.forget_creates();
+        run.begin_apply();
         assert_eq!(run.add_removal(KIND, "a"), Ok(()));
+        assert_eq!(run.add_create(KIND, "b", Existing::Foreign), Ok(()));
     }
 
     #[test]

@@ -93,7 +93,7 @@ impl Resource for BackupResource {
         _planned_private: ReplacementKey,
         plan: BackupModel,
     ) -> Result<(BackupModel, ()), Diagnostics> {
-        cx.provider_data.destructions.forget_creates();
+        cx.provider_data.destructions.begin_apply();
         Ok((Box::pin(create::create(cx, plan)).await?, ()))
     }
 

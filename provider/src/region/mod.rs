@@ -98,7 +98,7 @@ impl Resource for RegionResource {
         _planned_private: ReplacementKey,
         plan: RegionModel,
     ) -> Result<(RegionModel, ()), Diagnostics> {
-        cx.provider_data.destructions.forget_creates();
+        cx.provider_data.destructions.begin_apply();
         Ok((Box::pin(create::create(cx, plan)).await?, ()))
     }
 

@@ -142,7 +142,7 @@ impl Resource for ClusterResource {
         _planned_private: PlannedPrivate,
         plan: ClusterModel,
     ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
-        cx.provider_data.destructions.forget_creates();
+        cx.provider_data.destructions.begin_apply();
         Box::pin(create::create(cx, plan)).await.map(for_state)
     }
 
