@@ -17,7 +17,8 @@ type Key = (ResourceKind, String);
 /// The resource that already has the ID of a planned one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Existing {
-    Unfinished,
+    /// Unfinished, or kept by a destroy.
+    Adoptable,
     InState,
     /// Not in the state, or not read from it yet.
     Foreign,
@@ -107,7 +108,7 @@ impl Plans {
             ));
         }
         let (failing, _) = self.creates.iter().find(|(key, existing)| match existing {
-            Existing::Unfinished => false,
+            Existing::Adoptable => false,
             Existing::InState => self.renamed_to.contains(key),
             Existing::Foreign => true,
         })?;
@@ -140,10 +141,10 @@ mod tests {
         for (created, existing, is_refused) in [
             ("a", Existing::InState, true),
             ("a", Existing::Foreign, true),
-            ("a", Existing::Unfinished, true),
+            ("a", Existing::Adoptable, true),
             ("b", Existing::Foreign, true),
             ("b", Existing::InState, false),
-            ("b", Existing::Unfinished, false),
+            ("b", Existing::Adoptable, false),
         ] {
             let run = Destructions::default();
             run.add_removal(KIND, "a").unwrap();
@@ -158,7 +159,7 @@ mod tests {
     #[test]
     fn a_deposed_object_does_not_stop_the_apply() {
         let run = Destructions::default();
-        run.add_create(KIND, "a", Existing::Unfinished).unwrap();
+        run.add_create(KIND, "a", Existing::Adoptable).unwrap();
         run.begin_apply();
         assert_eq!(run.add_removal(KIND, "a"), Ok(()));
         assert_eq!(run.add_create(KIND, "b", Existing::Foreign), Ok(()));

@@ -65,7 +65,8 @@ async fn delete_kept(world: &World) -> Output {
 async fn backups_survive_an_attack_and_a_destroy(kind: Kind) {
     let world = World::start().await;
     let settings = "keep_backups = true\nforce_destroy = true";
-    let workspace = world.workspace(kind, &with(&world, settings, ""));
+    let configuration = with(&world, settings, "");
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     for change in [
         "lock(east, bucket, 1); lock(west, replica, 1)",
@@ -81,6 +82,16 @@ async fn backups_survive_an_attack_and_a_destroy(kind: Kind) {
     workspace.destroy().await.unwrap().succeeds();
     let inventory = world.inventory().await;
     assert_eq!(inventory.of("bucket").len(), 2);
+
+    // The plan that adopts the store may also destroy something: here, it replaces a region.
+    let other_region = world.region().with(|it| {
+        it.region_name = "other".to_owned();
+        it.cidr_block = "10.20.0.0/16".to_owned();
+        it.region_extra = "provider_region = \"us-east-1\"".to_owned();
+    });
+    workspace.write("main.tf", &other_region.hcl()).unwrap();
+    workspace.apply().await.unwrap().succeeds();
+    workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace
         .plan()
         .await

@@ -239,10 +239,10 @@ pub(crate) fn plan_create(
 ) -> Result<(), Diagnostic> {
     let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
     if let Decision::Finished(anchor) | Decision::Adopt { anchor, .. } = decision {
-        let existing = match (anchor.finished, is_in_own_state) {
-            (false, _) => Existing::Unfinished,
-            (true, true) => Existing::InState,
-            (true, false) => Existing::Foreign,
+        let existing = match decision {
+            Decision::Adopt { .. } => Existing::Adoptable,
+            _ if is_in_own_state => Existing::InState,
+            _ => Existing::Foreign,
         };
         cx.provider_data
             .destructions
