@@ -55,6 +55,8 @@ impl ApiServer {
         etcd.args(["--initial-cluster", &format!("default={peers}")]);
 
         let mut command = Command::new(program("kube-apiserver"));
+        // By default, it spends a third of its time collecting garbage while it loads definitions.
+        command.envs([("GOGC", "400"), ("GOMEMLIMIT", "2GiB")]);
         let mut set = |option: &str, value: &str| {
             command.arg(format!("--{option}={value}"));
         };

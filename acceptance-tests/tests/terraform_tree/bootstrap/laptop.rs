@@ -92,6 +92,7 @@ impl Laptop {
                 ("HOME", home.path().to_str().unwrap()),
                 ("PATH", &path),
                 ("GIT_PASSWORD", READ_TOKEN),
+                ("GOGC", "400"), // less CPU time for more memory
             ]
             .map(owned),
         );

@@ -50,7 +50,7 @@ impl ApiServer {
         .unwrap();
         let kubectl = server.kubectl([format!("--token={token}")]);
         // The proxy authenticates requests.
-        let mut proxy = kubectl.command("proxy --unix-socket");
+        let mut proxy = kubectl.command("proxy --disable-compression --unix-socket");
         proxy.arg(&socket);
         server.run(&proxy, "proxy");
         let api = Api::new(socket);
