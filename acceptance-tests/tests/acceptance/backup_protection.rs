@@ -65,7 +65,7 @@ async fn delete_kept(world: &World) -> Output {
 async fn backups_survive_an_attack_and_a_destroy(kind: Kind) {
     let world = World::start().await;
     let settings = "keep_backups = true\nforce_destroy = true";
-    let configuration = with(&world, settings, "");
+    let configuration = with(&world, settings, "").with(|it| it.cidr_block = world.half_cidr(0));
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     for change in [
@@ -86,7 +86,7 @@ async fn backups_survive_an_attack_and_a_destroy(kind: Kind) {
     // The plan that adopts the store may also destroy something: here, it replaces a region.
     let other_region = world.region().with(|it| {
         it.region_name = "other".to_owned();
-        it.cidr_block = "10.20.0.0/16".to_owned();
+        it.cidr_block = world.half_cidr(1);
         it.region_extra = "provider_region = \"us-east-1\"".to_owned();
     });
     workspace.write("main.tf", &other_region.hcl()).unwrap();

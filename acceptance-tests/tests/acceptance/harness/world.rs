@@ -183,6 +183,12 @@ impl World {
         }
     }
 
+    /// Returns a template for the first (0) or second (1) half of [`Self::cidr`], for a test with
+    /// two regions.
+    pub(crate) fn half_cidr(&self, half: u8) -> String {
+        format!("${{cidrsubnet(\"{}\", 1, {half})}}", self.cidr())
+    }
+
     /// Returns a configuration with only a region.
     pub(crate) fn region(&self) -> Configuration {
         match &self.stage {

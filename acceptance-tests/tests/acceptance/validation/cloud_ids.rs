@@ -14,7 +14,7 @@ fn region_with_cluster(world: &World, half: u8, region: &str, cluster: &str) -> 
             it.workers = 0;
         })
         .with(|it| {
-            it.cidr_block = format!("${{cidrsubnet(\"{}\", 1, {half})}}", world.cidr());
+            it.cidr_block = world.half_cidr(half);
             it.region_extra = "provider_region = \"us-east-1\"".to_owned();
         });
     configuration
