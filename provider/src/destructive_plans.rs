@@ -15,7 +15,7 @@ use crate::names::resource_type;
 type Key = (ResourceKind, String);
 
 /// The resource that already has the ID of a planned one.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Existing {
     /// Unfinished, or kept by a destroy.
     Adoptable,

@@ -69,6 +69,21 @@ impl Decision<'_> {
             Self::New => false,
         }
     }
+
+    /// Returns the resource that has the name of the planned one.
+    fn existing(&self, is_in_own_state: bool) -> Option<(&AnchorResource, Existing)> {
+        match *self {
+            Self::New => None,
+            // Even if it is marked as kept: two resources of the state would share one store.
+            Self::Finished(anchor) | Self::Adopt { anchor, .. }
+                if anchor.finished && is_in_own_state =>
+            {
+                Some((anchor, Existing::InState))
+            }
+            Self::Finished(anchor) => Some((anchor, Existing::Foreign)),
+            Self::Adopt { anchor, .. } => Some((anchor, Existing::Adoptable)),
+        }
+    }
 }
 
 /// What the apply does with an unfinished resource, in sentences for the user.
@@ -238,12 +253,7 @@ pub(crate) fn plan_create(
     outcome: &AdoptionOutcome,
 ) -> Result<(), Diagnostic> {
     let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
-    if let Decision::Finished(anchor) | Decision::Adopt { anchor, .. } = decision {
-        let existing = match decision {
-            Decision::Adopt { .. } => Existing::Adoptable,
-            _ if is_in_own_state => Existing::InState,
-            _ => Existing::Foreign,
-        };
+    if let Some((anchor, existing)) = decision.existing(is_in_own_state) {
         cx.provider_data
             .destructions
             .add_create(anchor.kind, id, existing)?;
@@ -381,6 +391,19 @@ mod tests {
             cidr: None,
             tags: BTreeMap::new(),
         }
+    }
+
+    #[test]
+    fn a_plan_only_adopts_a_kept_store_that_is_not_in_its_state() {
+        let kept = [AnchorResource {
+            kind: ResourceKind::Backup,
+            tags: [(clouds::tags::KEPT.to_owned(), "true".to_owned())].into(),
+            ..anchor("bucket", true)
+        }];
+        let decision = decide(&kept, &scope(), "nyc1");
+        let existing = |is_in_own_state| decision.existing(is_in_own_state).unwrap().1;
+        assert_eq!(existing(false), Existing::Adoptable);
+        assert_eq!(existing(true), Existing::InState);
     }
 
     #[test]
