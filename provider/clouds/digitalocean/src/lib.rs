@@ -133,20 +133,3 @@ impl Cloud for DigitalOcean {
         None
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn capabilities_match_the_accessors() {
-        let settings = DigitalOceanSettings {
-            token: Some("token".to_owned().into()),
-            spaces_access_id: Some("id".to_owned()),
-            spaces_secret_key: Some("key".to_owned().into()),
-            ..DigitalOceanSettings::default()
-        };
-        let cloud = connect("nyc3", settings).unwrap();
-        assert_eq!(clouds::capability_mismatches(&*cloud), Vec::<&str>::new());
-    }
-}

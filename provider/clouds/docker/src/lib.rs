@@ -396,18 +396,3 @@ impl BackupApi for Docker {
         backup::delete(self, anchor_id, ownership_id, force).await
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn capabilities_match_the_accessors() {
-        let settings = DockerSettings {
-            host: Some("unix:///unused.sock".to_owned()),
-            ..DockerSettings::default()
-        };
-        let cloud = connect(settings).await.unwrap();
-        assert_eq!(clouds::capability_mismatches(&*cloud), Vec::<&str>::new());
-    }
-}

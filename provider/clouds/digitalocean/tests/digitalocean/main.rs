@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod connection;
 mod failures;
 mod fixture;
 mod interruptions;

@@ -15,5 +15,6 @@
 
 mod backup;
 mod cluster;
+mod connection;
 mod fixture;
 mod region;
