@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use test_support::api_server::wait_until;
 
 use super::api::Api;
-use super::cluster;
+use super::cluster::{self, Cluster};
 use super::definitions::Definitions;
 use super::dry_run::DryRun;
 use super::server::ApiServer;
@@ -190,11 +190,9 @@ fn assert_database_keeps_its_layout(api: &Api, database: &Value) {
 #[test]
 #[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn admission_policies_refuse_and_change_objects() {
-    let definitions = Definitions::installed();
-    let cluster = cluster::all()
-        .into_iter()
-        .find(|cluster| cluster.name == "prod-nyc1")
-        .unwrap();
+    let clusters = cluster::all();
+    let definitions = Definitions::used_by(&clusters);
+    let cluster = Cluster::named("prod-nyc1", clusters);
     let server = ApiServer::start(&cluster.pod_security(), &definitions);
     DryRun::prepare(&server.api, &cluster.objects);
     server

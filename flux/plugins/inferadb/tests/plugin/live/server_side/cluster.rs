@@ -12,6 +12,11 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
+    pub(crate) fn named(name: &str, clusters: Vec<Self>) -> Self {
+        let found = clusters.into_iter().find(|one| one.name == name);
+        found.unwrap_or_else(|| panic!("no cluster {name}"))
+    }
+
     /// Returns the Pod Security configuration of the cluster's environment.
     pub(crate) fn pod_security(&self) -> Value {
         let settings = self.objects.iter().find(|one| {

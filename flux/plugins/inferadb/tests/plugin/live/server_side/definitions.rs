@@ -1,6 +1,7 @@
 //! Installs CustomResourceDefinitions once for all API servers, since this takes longer than all
 //! tests.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -9,6 +10,7 @@ use test_support::api_server::wait_until;
 use test_support::{cached, charts, program, repository, schemas};
 
 use super::api::Api;
+use super::cluster::Cluster;
 use super::server::ApiServer;
 
 /// Returns the preferred version of a component in `versions.yaml`.
@@ -32,23 +34,25 @@ impl Definitions {
         Definitions { etcd: None }
     }
 
-    /// Installs the definitions, unless an earlier test has installed the same ones.
-    pub(crate) fn installed() -> Self {
-        let envoy_gateway = charts().join(format!(
-            "gateway-helm-{}/charts/crds/crds/generated",
-            preferred("envoy_gateway")
-        ));
-        let folders = [schemas().join("crd-manifests"), envoy_gateway];
+    /// Installs the definitions of the kinds in all clusters, unless an earlier test has done that.
+    /// Every start of a server compiles each definition, and most of them are unused.
+    pub(crate) fn used_by(all_clusters: &[Cluster]) -> Self {
+        let objects = all_clusters.iter().flat_map(|cluster| &cluster.objects);
+        let kinds: BTreeSet<&str> = objects.filter_map(|one| one["kind"].as_str()).collect();
+        let mut files = definition_files();
+        files.retain(|file| may_define(file, &kinds));
         let data = Path::new(env!("CARGO_TARGET_TMPDIR")).join("etcd-with-definitions");
         cached(
             &data,
-            &[&folders[..], &["etcd", "kube-apiserver"].map(program)].concat(),
+            &[&files[..], &["etcd", "kube-apiserver"].map(program)].concat(),
             |etcd| {
+                let folder = tempfile::tempdir().unwrap();
+                for (index, file) in files.iter().enumerate() {
+                    fs::copy(file, folder.path().join(format!("{index}.yaml"))).unwrap();
+                }
                 let admission = json!({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration"});
                 let server = ApiServer::start(&admission, &Definitions::none());
-                for folder in &folders {
-                    server.apply_folder(folder);
-                }
+                server.apply_folder(folder.path());
                 wait_until_served(&server.api);
                 copy(&server.stop().path().join("etcd"), etcd);
             },
@@ -62,6 +66,29 @@ impl Definitions {
             copy(etcd, folder);
         }
     }
+}
+
+/// Returns the files of all known definitions. Each contains one.
+fn definition_files() -> Vec<PathBuf> {
+    let entries = |folder: PathBuf| fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
+    let envoy_gateway = charts().join(format!(
+        "gateway-helm-{}/charts/crds/crds/generated",
+        preferred("envoy_gateway")
+    ));
+    let groups = entries(schemas().join("crd-manifests")).filter(|path| path.is_dir());
+    let mut files: Vec<PathBuf> = groups.chain([envoy_gateway]).flat_map(entries).collect();
+    files.sort();
+    files
+}
+
+/// Looks for the line with `spec.names.kind`, because parsing all files would take seconds. A file
+/// with another layout could define any kind.
+fn may_define(file: &Path, kinds: &BTreeSet<&str>) -> bool {
+    let text = fs::read_to_string(file).unwrap();
+    let kind = text
+        .lines()
+        .find_map(|line| line.strip_prefix("    kind: "));
+    kind.is_none_or(|kind| kinds.contains(kind))
 }
 
 /// Waits until the API server serves all defined kinds.

@@ -14,8 +14,9 @@ type Expected = (&'static str, &'static str);
 #[test]
 #[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn rejects_invalid_objects() {
-    let definitions = Definitions::installed();
-    let mut cluster = cluster("prod-nyc1");
+    let clusters = cluster::all();
+    let definitions = Definitions::used_by(&clusters);
+    let mut cluster = Cluster::named("prod-nyc1", clusters);
     let server = ApiServer::start(&cluster.pod_security(), &definitions);
 
     cluster.set(
@@ -124,11 +125,10 @@ fn rejects_invalid_objects() {
 }
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
+#[ignore = "needs kustomize, charts, etcd, kube-apiserver, kubectl"]
 fn applies_the_pod_security_level_of_talos() {
-    let definitions = Definitions::installed();
-    let cluster = cluster("dev-local");
-    let server = ApiServer::start(&cluster.pod_security(), &definitions);
+    let cluster = Cluster::named("dev-local", cluster::all());
+    let server = ApiServer::start(&cluster.pod_security(), &Definitions::none());
     let privileged = json!({"privileged": true});
     let pods = [
         pod("default", &json!({"allowPrivilegeEscalation": true}), None),
@@ -148,11 +148,10 @@ fn applies_the_pod_security_level_of_talos() {
 /// The API server accepts a template that violates Pod Security, so each kind of template needs a
 /// pod.
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
+#[ignore = "needs kustomize, charts, etcd, kube-apiserver, kubectl"]
 fn creates_a_pod_for_each_kind_of_template() {
-    let definitions = Definitions::installed();
-    let cluster = cluster("staging-nyc1");
-    let server = ApiServer::start(&cluster.pod_security(), &definitions);
+    let cluster = Cluster::named("staging-nyc1", cluster::all());
+    let server = ApiServer::start(&cluster.pod_security(), &Definitions::none());
     let dry_run = DryRun::prepare(&server.api, &cluster.objects);
     let labels = json!({"app": "one"});
     let mut spec = pod("inferadb", &json!({"privileged": true}), None)["spec"].take();
@@ -222,13 +221,6 @@ fn messages(rejections: Vec<Rejection>) -> Vec<(String, String)> {
         .into_iter()
         .map(|rejection| (rejection.object, rejection.message))
         .collect()
-}
-
-fn cluster(name: &str) -> Cluster {
-    cluster::all()
-        .into_iter()
-        .find(|one| one.name == name)
-        .unwrap_or_else(|| panic!("no cluster {name}"))
 }
 
 fn rejected(server: &ApiServer, objects: &[Value]) -> Vec<(String, String)> {

@@ -56,7 +56,7 @@ fn native_policy(policy: &Value) -> [Value; 2] {
 }
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
+#[ignore = "needs kustomize, charts, etcd, kube-apiserver, kubectl"]
 fn a_standby_starts_only_the_images_that_it_verified_in_advance() {
     let clusters = cluster::all();
     let cluster = |name: &str| clusters.iter().find(|it| it.name == name).unwrap();
@@ -66,10 +66,7 @@ fn a_standby_starts_only_the_images_that_it_verified_in_advance() {
             .find(|it| it["kind"] == kind && it["metadata"]["name"] == name)
             .unwrap()
     };
-    let server = ApiServer::start(
-        &cluster("prod-sfo1").pod_security(),
-        &Definitions::installed(),
-    );
+    let server = ApiServer::start(&cluster("prod-sfo1").pod_security(), &Definitions::none());
     let api = &server.api;
     let account = json!({
         "apiVersion": "v1",

@@ -8,8 +8,8 @@ use super::{cluster, pod_templates};
 #[test]
 #[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn an_api_server_accepts_all_objects_and_pods() {
-    let definitions = Definitions::installed();
     let clusters = cluster::all();
+    let definitions = Definitions::used_by(&clusters);
     let mut rejected = Vec::new();
     for cluster in &clusters {
         let server = ApiServer::start(&cluster.pod_security(), &definitions);
