@@ -1,15 +1,14 @@
 //! Turns the JSON schemas of the built-in kinds back into Kubernetes' OpenAPI v2 document.
 
 use serde_json::{Map, Value, json};
-
-use crate::schemas;
+use test_support::folders::schema_files;
 
 const QUANTITY: &str = "io.k8s.apimachinery.pkg.api.resource.Quantity";
 
 pub(crate) fn document() -> Value {
     let mut definitions = Map::new();
     definitions.insert(QUANTITY.to_owned(), json!({"type": "string"}));
-    for schema in schemas::list("k8s") {
+    for schema in schema_files("k8s") {
         let (kind, version) = schema.name.split_once('_').unwrap();
         let group = if schema.group == "core" {
             ""

@@ -4,6 +4,8 @@ use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
+use crate::folders::entries;
+
 /// Calls `create` with the empty `folder`, unless it has filled the folder since the last change to
 /// a file in `inputs`. Other processes wait meanwhile.
 pub fn cached(folder: &Path, inputs: &[PathBuf], create: impl FnOnce(&Path)) {
@@ -28,12 +30,7 @@ pub fn cached(folder: &Path, inputs: &[PathBuf], create: impl FnOnce(&Path)) {
 fn describe(path: &Path, key: &mut String) {
     let metadata = fs::metadata(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     if metadata.is_dir() {
-        let mut entries: Vec<PathBuf> = fs::read_dir(path)
-            .unwrap()
-            .map(|entry| entry.unwrap().path())
-            .collect();
-        entries.sort();
-        for entry in entries {
+        for entry in entries(path) {
             describe(&entry, key);
         }
     } else {

@@ -15,6 +15,7 @@
 pub mod api_server;
 mod cached;
 pub mod clouds;
+pub mod folders;
 pub mod machinery;
 pub mod oracle;
 mod paths;

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
+use test_support::folders::{SchemaFile, schema_files};
 use test_support::random::seed;
-use test_support::schemas;
 
 use super::samples::{self, Sampler};
 use crate::repo::Repo;
@@ -25,29 +24,18 @@ struct Case {
     objects: Vec<Value>,
 }
 
-fn definitions(folder: &Path) -> Vec<Value> {
-    let mut all = Vec::new();
-    let mut paths: Vec<PathBuf> = std::fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .collect();
-    paths.sort();
-    for path in paths {
-        if path.is_dir() {
-            all.extend(definitions(&path));
-        } else if path.extension().is_some_and(|end| end == "yaml") {
-            let text = std::fs::read_to_string(&path).unwrap();
-            if text.contains("x-kubernetes-validations") {
-                all.push(serde_saphyr::from_str(&text).unwrap());
-            }
-        }
-    }
-    all
+fn definitions_with_rules() -> Vec<Value> {
+    schema_files("crd-manifests")
+        .iter()
+        .map(SchemaFile::read)
+        .filter(|text| text.contains("x-kubernetes-validations"))
+        .map(|text| serde_saphyr::from_str(&text).unwrap())
+        .collect()
 }
 
-fn cases(folder: &Path, seed: u64) -> Vec<Case> {
+fn cases(seed: u64) -> Vec<Case> {
     let mut all = Vec::new();
-    for mut definition in definitions(folder) {
+    for mut definition in definitions_with_rules() {
         let group = format!("copy.{}", definition["spec"]["group"].as_str().unwrap());
         definition["spec"]["group"] = json!(group);
         let kind = definition["spec"]["names"]["kind"]
@@ -153,7 +141,7 @@ fn without_reason(message: &str) -> &str {
 #[ignore = "needs kustomize, crd-oracle, schemas"]
 fn validates_generated_objects_like_an_api_server() {
     let seed = seed(1);
-    let cases = cases(&schemas().join("crd-manifests"), seed);
+    let cases = cases(seed);
     let jobs: Vec<Value> = cases
         .iter()
         .map(|case| json!({"crd": case.definition, "objects": case.objects}))

@@ -4,9 +4,9 @@
 pub(crate) mod generated;
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use serde_json::{Value, json};
+use test_support::folders::copy;
 use test_support::oracle::{ask, run};
 use test_support::random::seed;
 use test_support::repository;
@@ -306,19 +306,6 @@ fn merged_lists_are_those_of_kustomize() {
         run(ORACLE, &["merged-lists"], "") == checked_in,
         "the file is out of date: run {command}"
     );
-}
-
-fn copy(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to).unwrap();
-    for entry in std::fs::read_dir(from).unwrap() {
-        let path = entry.as_ref().unwrap().path();
-        let to = to.join(entry.unwrap().file_name());
-        if path.is_dir() {
-            copy(&path, &to);
-        } else {
-            std::fs::copy(&path, &to).unwrap();
-        }
-    }
 }
 
 /// Describes the first difference between two lists of objects.

@@ -301,32 +301,14 @@ mod tests {
     #[test]
     #[ignore = "needs schemas"]
     fn the_table_has_the_fields_of_the_definitions() {
-        let list = |folder: std::path::PathBuf| {
-            std::fs::read_dir(folder)
-                .unwrap()
-                .map(|entry| entry.unwrap().path())
-        };
-        let groups = list(test_support::schemas().join("crd-manifests"));
-        let mut files: Vec<_> = groups
-            .filter(|group| {
-                group
-                    .file_name()
-                    .unwrap()
-                    .to_string_lossy()
-                    .contains("fluxcd")
-            })
-            .flat_map(list)
-            .collect();
-        files.sort();
+        let mut files = test_support::folders::schema_files("crd-manifests");
+        files.retain(|file| file.group.contains("fluxcd"));
         let mut table =
             "# The fields of Flux's kinds. flux_fields.rs describes the format, and has the test \
              that writes this file.\n"
                 .to_owned();
         for file in files {
-            let spec = yaml::parse_one(&std::fs::read_to_string(file).unwrap())
-                .unwrap()
-                .to_json()["spec"]
-                .take();
+            let spec = yaml::parse_one(&file.read()).unwrap().to_json()["spec"].take();
             let group = spec["group"].as_str().unwrap();
             let kind = spec["names"]["kind"].as_str().unwrap();
             // Only Flux Operator writes reports.

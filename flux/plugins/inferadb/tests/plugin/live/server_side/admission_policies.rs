@@ -192,7 +192,7 @@ fn assert_database_keeps_its_layout(api: &Api, database: &Value) {
 fn admission_policies_refuse_and_change_objects() {
     let clusters = cluster::all();
     let definitions = Definitions::used_by(&clusters);
-    let cluster = Cluster::named("prod-nyc1", clusters);
+    let cluster = Cluster::named("prod-nyc1", &clusters);
     let server = ApiServer::start(&cluster.pod_security(), &definitions);
     DryRun::prepare(&server.api, &cluster.objects);
     server

@@ -6,14 +6,15 @@ use super::pod_security;
 use crate::repo::build_on_every_cloud;
 
 /// A cluster and its objects.
+#[derive(Clone)]
 pub(crate) struct Cluster {
     pub(crate) name: String,
     pub(crate) objects: Vec<Value>,
 }
 
 impl Cluster {
-    pub(crate) fn named(name: &str, clusters: Vec<Self>) -> Self {
-        let found = clusters.into_iter().find(|one| one.name == name);
+    pub(crate) fn named<'c>(name: &str, clusters: &'c [Self]) -> &'c Self {
+        let found = clusters.iter().find(|one| one.name == name);
         found.unwrap_or_else(|| panic!("no cluster {name}"))
     }
 

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use test_support::api_server::wait_until;
-use test_support::{cached, charts, program, repository, schemas};
+use test_support::folders::{copy, entries, schema_files};
+use test_support::{cached, charts, program, repository};
 
 use super::api::Api;
 use super::cluster::Cluster;
@@ -70,15 +71,15 @@ impl Definitions {
 
 /// Returns the files of all known definitions. Each contains one.
 fn definition_files() -> Vec<PathBuf> {
-    let entries = |folder: PathBuf| fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
     let envoy_gateway = charts().join(format!(
         "gateway-helm-{}/charts/crds/crds/generated",
         preferred("envoy_gateway")
     ));
-    let groups = entries(schemas().join("crd-manifests")).filter(|path| path.is_dir());
-    let mut files: Vec<PathBuf> = groups.chain([envoy_gateway]).flat_map(entries).collect();
-    files.sort();
+    let files = schema_files("crd-manifests").into_iter();
     files
+        .map(|file| file.path)
+        .chain(entries(&envoy_gateway))
+        .collect()
 }
 
 /// Looks for the line with `spec.names.kind`, because parsing all files would take seconds. A file
@@ -129,17 +130,4 @@ fn is_served(api: &Api, definition: &Value) -> bool {
             api.resource(&version, spec["names"]["kind"].as_str().unwrap_or_default())
                 .is_some()
         })
-}
-
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let path = entry.as_ref().unwrap().path();
-        let to = to.join(entry.unwrap().file_name());
-        if path.is_dir() {
-            copy(&path, &to);
-        } else {
-            fs::copy(&path, &to).unwrap();
-        }
-    }
 }

@@ -16,7 +16,7 @@ type Expected = (&'static str, &'static str);
 fn rejects_invalid_objects() {
     let clusters = cluster::all();
     let definitions = Definitions::used_by(&clusters);
-    let mut cluster = Cluster::named("prod-nyc1", clusters);
+    let mut cluster = Cluster::named("prod-nyc1", &clusters).clone();
     let server = ApiServer::start(&cluster.pod_security(), &definitions);
 
     cluster.set(
@@ -127,7 +127,8 @@ fn rejects_invalid_objects() {
 #[test]
 #[ignore = "needs kustomize, charts, etcd, kube-apiserver, kubectl"]
 fn applies_the_pod_security_level_of_talos() {
-    let cluster = Cluster::named("dev-local", cluster::all());
+    let clusters = cluster::all();
+    let cluster = Cluster::named("dev-local", &clusters);
     let server = ApiServer::start(&cluster.pod_security(), &Definitions::none());
     let privileged = json!({"privileged": true});
     let pods = [
@@ -150,7 +151,8 @@ fn applies_the_pod_security_level_of_talos() {
 #[test]
 #[ignore = "needs kustomize, charts, etcd, kube-apiserver, kubectl"]
 fn creates_a_pod_for_each_kind_of_template() {
-    let cluster = Cluster::named("staging-nyc1", cluster::all());
+    let clusters = cluster::all();
+    let cluster = Cluster::named("staging-nyc1", &clusters);
     let server = ApiServer::start(&cluster.pod_security(), &Definitions::none());
     let dry_run = DryRun::prepare(&server.api, &cluster.objects);
     let labels = json!({"app": "one"});

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::admission_policies::wait_until_refused;
-use super::cluster;
+use super::cluster::{self, Cluster};
 use super::definitions::Definitions;
 use super::server::ApiServer;
 
@@ -59,14 +59,14 @@ fn native_policy(policy: &Value) -> [Value; 2] {
 #[ignore = "needs kustomize, charts, etcd, kube-apiserver, kubectl"]
 fn a_standby_starts_only_the_images_that_it_verified_in_advance() {
     let clusters = cluster::all();
-    let cluster = |name: &str| clusters.iter().find(|it| it.name == name).unwrap();
     let find = |within: &str, kind: &str, name: &str| {
-        let mut objects = cluster(within).objects.iter();
+        let mut objects = Cluster::named(within, &clusters).objects.iter();
         objects
             .find(|it| it["kind"] == kind && it["metadata"]["name"] == name)
             .unwrap()
     };
-    let server = ApiServer::start(&cluster("prod-sfo1").pod_security(), &Definitions::none());
+    let standby = Cluster::named("prod-sfo1", &clusters);
+    let server = ApiServer::start(&standby.pod_security(), &Definitions::none());
     let api = &server.api;
     let account = json!({
         "apiVersion": "v1",

@@ -1,0 +1,60 @@
+//! Lists and copies folders.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::schemas;
+
+/// A file `GROUP/NAME.EXTENSION` among the schemas of other projects.
+pub struct SchemaFile {
+    /// The API group, such as `cert-manager.io`.
+    pub group: String,
+    /// The name of the file without its extension.
+    pub name: String,
+    /// Where the file is.
+    pub path: PathBuf,
+}
+
+impl SchemaFile {
+    /// Returns the content.
+    pub fn read(&self) -> String {
+        fs::read_to_string(&self.path).unwrap()
+    }
+}
+
+/// Lists the folder `k8s` or `crd-manifests` of [`schemas`], sorted by path.
+pub fn schema_files(folder: &str) -> Vec<SchemaFile> {
+    let mut all = Vec::new();
+    let mut groups = entries(&schemas().join(folder));
+    groups.retain(|group| group.is_dir());
+    for group in groups {
+        all.extend(entries(&group).into_iter().map(|path| SchemaFile {
+            group: group.file_name().unwrap().display().to_string(),
+            name: path.file_stem().unwrap().display().to_string(),
+            path,
+        }));
+    }
+    all
+}
+
+/// Returns the files and folders directly in a folder, sorted.
+pub fn entries(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder)
+        .unwrap_or_else(|error| panic!("cannot list {}: {error}", folder.display()));
+    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    paths
+}
+
+/// Copies everything in `from` into `to`, and creates `to` if it is missing.
+pub fn copy(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for path in entries(from) {
+        let target = to.join(path.file_name().unwrap());
+        if path.is_dir() {
+            copy(&path, &target);
+        } else {
+            fs::copy(&path, &target).unwrap();
+        }
+    }
+}
