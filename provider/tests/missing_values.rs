@@ -1,8 +1,10 @@
 //! Null and unknown values never become empty strings. An empty ownership ID, for example, matches
 //! no object, so a refresh would report that the resource is gone.
 
-use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::fs;
+use std::path::Path;
+
+use test_support::folders::files_below;
 
 /// Calls that return `None` for a null or an unknown value.
 const SOURCES: [&str; 6] = [
@@ -36,25 +38,14 @@ fn has_empty_default(code: &str) -> bool {
     })
 }
 
-fn offenders(path: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut paths = Vec::new();
-    if path.is_dir() {
-        for entry in fs::read_dir(path)? {
-            paths.extend(offenders(&entry?.path())?);
-        }
-    } else if has_empty_default(&fs::read_to_string(path)?) {
-        paths.push(path.to_owned());
-    }
-    Ok(paths)
-}
-
 #[test]
 fn no_missing_value_becomes_empty() {
     assert!(has_empty_default("id\n.as_str()\n.unwrap_or_default()"));
     assert!(has_empty_default(
         "strings(&plan.zones).unwrap_or_default()"
     ));
-    let offenders = offenders(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).unwrap();
+    let mut offenders = files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    offenders.retain(|file| has_empty_default(&fs::read_to_string(file).unwrap()));
     assert!(
         offenders.is_empty(),
         "use `Value::require`, or `Value::display` in a message: {offenders:#?}"

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
+use test_support::folders::names;
 
 const CONFIG_MAP: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop}\n\
                           data: {region: '${REGION}', path: '$PATH', kept: '$${KEPT}'}\n";
@@ -38,8 +39,8 @@ fn answers(jobs: &[Json]) -> Vec<Json> {
     fs::write(source.path().join("shop/draft.yaml"), IGNORED).unwrap();
     let answers = answers_for(source.path(), jobs);
     assert_eq!(
-        fs::read_dir(source.path().join("shop")).unwrap().count(),
-        2,
+        names(&source.path().join("shop")),
+        ["config-map.yaml", "draft.yaml"],
         "the source was modified"
     );
     answers

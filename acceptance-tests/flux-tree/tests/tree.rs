@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use serde_json::Value as Json;
+use test_support::folders::{entries, files_below, names};
 use test_support::{cached, clouds, oracle, program, repository};
 
 /// Clusters that must exist.
@@ -21,14 +22,7 @@ pub(crate) const REQUIRED: [&str; 6] = [
 /// The names of the directories in `flux/clusters`, sorted.
 pub(crate) fn clusters() -> impl Iterator<Item = &'static str> {
     static CLUSTERS: OnceLock<Vec<String>> = OnceLock::new();
-    let clusters = CLUSTERS.get_or_init(|| {
-        let entries = fs::read_dir(repository().join("flux/clusters")).unwrap();
-        let mut names: Vec<String> = entries
-            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-            .collect();
-        names.sort();
-        names
-    });
+    let clusters = CLUSTERS.get_or_init(|| names(&repository().join("flux/clusters")));
     clusters.iter().map(String::as_str)
 }
 
@@ -95,25 +89,11 @@ pub(crate) fn yaml(path: &str) -> Json {
 /// Reads all files below a directory. The keys are paths relative to it.
 pub(crate) fn files(directory: &str) -> BTreeMap<String, String> {
     let root = repository().join(directory);
-    let mut pending = vec![root.clone()];
-    let mut files = BTreeMap::new();
-    while let Some(next) = pending.pop() {
-        for entry in fs::read_dir(&next).unwrap() {
-            let path: PathBuf = entry.unwrap().path();
-            if path.is_dir() {
-                pending.push(path);
-            } else {
-                let name = path
-                    .strip_prefix(&root)
-                    .unwrap()
-                    .to_str()
-                    .unwrap()
-                    .to_owned();
-                files.insert(name, fs::read_to_string(&path).unwrap_or_default());
-            }
-        }
-    }
-    files
+    let read = |file: PathBuf| {
+        let name = file.strip_prefix(&root).unwrap().display().to_string();
+        (name, fs::read_to_string(file).unwrap_or_default())
+    };
+    files_below(&root).into_iter().map(read).collect()
 }
 
 /// Returns the objects of all clusters.
@@ -143,10 +123,8 @@ fn walk(root: &Path, clusters: impl IntoIterator<Item = &'static str>) -> String
 }
 
 fn build(cache: &str, walk: impl Fn() -> String) -> Vec<BuiltObject> {
-    let entries = fs::read_dir(repository().join("flux"))
-        .unwrap()
-        .map(|entry| entry.unwrap().path());
-    let mut inputs: Vec<PathBuf> = entries.filter(|path| !path.ends_with("plugins")).collect();
+    let mut inputs = entries(&repository().join("flux"));
+    inputs.retain(|path| !path.ends_with("plugins"));
     inputs.extend([
         repository().join(".sourceignore"),
         repository().join("acceptance-tests/support/src/clouds.rs"),

@@ -29,7 +29,7 @@ pub fn schema_files(folder: &str) -> Vec<SchemaFile> {
     groups.retain(|group| group.is_dir());
     for group in groups {
         all.extend(entries(&group).into_iter().map(|path| SchemaFile {
-            group: group.file_name().unwrap().display().to_string(),
+            group: name(&group),
             name: path.file_stem().unwrap().display().to_string(),
             path,
         }));
@@ -46,15 +46,38 @@ pub fn entries(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
+/// Returns the names of the files and folders directly in a folder, sorted.
+pub fn names(folder: &Path) -> Vec<String> {
+    entries(folder).iter().map(|path| name(path)).collect()
+}
+
+/// Returns the files in a folder and in all folders below it, sorted. For a file, returns itself.
+pub fn files_below(path: &Path) -> Vec<PathBuf> {
+    if !path.is_dir() {
+        return vec![path.to_owned()];
+    }
+    let entries = entries(path);
+    entries.iter().flat_map(|path| files_below(path)).collect()
+}
+
 /// Copies everything in `from` into `to`, and creates `to` if it is missing.
 pub fn copy(from: &Path, to: &Path) {
+    copy_except(from, to, |_| false);
+}
+
+/// Like [`copy`], but skips the files and folders whose name is excluded, at any depth.
+pub fn copy_except(from: &Path, to: &Path, is_excluded: fn(&str) -> bool) {
     fs::create_dir_all(to).unwrap();
-    for path in entries(from) {
-        let target = to.join(path.file_name().unwrap());
-        if path.is_dir() {
-            copy(&path, &target);
+    for name in names(from).iter().filter(|name| !is_excluded(name)) {
+        let (source, target) = (from.join(name), to.join(name));
+        if source.is_dir() {
+            copy_except(&source, &target, is_excluded);
         } else {
-            fs::copy(&path, &target).unwrap();
+            fs::copy(source, target).unwrap();
         }
     }
+}
+
+fn name(path: &Path) -> String {
+    path.file_name().unwrap().display().to_string()
 }

@@ -44,9 +44,10 @@ impl Machinery {
 
     /// Starts all programs, the newest version last.
     pub fn all() -> Vec<Self> {
-        let programs = std::fs::read_dir(crate::tool("machinery", "machinery")).unwrap();
+        let programs = crate::folders::entries(&crate::tool("machinery", "machinery"));
         let mut all: Vec<_> = programs
-            .map(|program| Self::start(&program.unwrap().path()))
+            .iter()
+            .map(|program| Self::start(program))
             .collect();
         assert!(
             !all.is_empty(),

@@ -11,6 +11,7 @@ use ipnet::Ipv4Net;
 use sandbox::aws::Object;
 use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
+use test_support::folders::{copy_except, names};
 use test_support::repository;
 
 use crate::hashicorp::{HashicorpProvider, reattach};
@@ -350,35 +351,19 @@ pub(crate) fn read_yaml(path: &str) -> Json {
 /// Returns the names of the directories in a directory of the repository, sorted, without hidden
 /// ones.
 pub(crate) fn directories(path: &str) -> Vec<String> {
-    let entries = fs::read_dir(repository().join(path))
-        .unwrap()
-        .map(|entry| entry.unwrap().path());
-    let mut names: Vec<String> = entries
-        .filter(|path| path.is_dir())
-        .map(|path| name(&path))
-        .collect();
-    names.retain(|name| !name.starts_with('.'));
-    names.sort();
+    let folder = repository().join(path);
+    let mut names = names(&folder);
+    names.retain(|name| folder.join(name).is_dir() && !name.starts_with('.'));
     names
 }
 
 /// Returns the names of the files in a directory of the repository, sorted, without those of the
 /// user.
 pub(crate) fn files(path: &str) -> Vec<String> {
-    let entries = fs::read_dir(repository().join(path))
-        .unwrap()
-        .map(|entry| entry.unwrap().path());
-    let mut names: Vec<String> = entries
-        .filter(|path| path.is_file())
-        .map(|path| name(&path))
-        .collect();
-    names.retain(|name| !is_users(name));
-    names.sort();
+    let folder = repository().join(path);
+    let mut names = names(&folder);
+    names.retain(|name| folder.join(name).is_file() && !is_users(name));
     names
-}
-
-fn name(path: &Path) -> String {
-    path.file_name().unwrap().to_str().unwrap().to_owned()
 }
 
 /// Whether a file belongs to a user's account: states, lock files and other hidden ones, backends,
@@ -399,19 +384,7 @@ fn is_users(name: &str) -> bool {
 
 /// Copies a directory without the files of the user.
 pub(crate) fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let path = entry.unwrap().path();
-        let name = name(&path);
-        if is_users(&name) {
-            continue;
-        }
-        if path.is_dir() {
-            copy(&path, &to.join(&name));
-        } else {
-            fs::copy(&path, to.join(&name)).unwrap();
-        }
-    }
+    copy_except(from, to, is_users);
 }
 
 #[test]
@@ -429,9 +402,5 @@ fn copies_have_no_files_of_the_user() {
         fs::write(from.path().join(file), "").unwrap();
     }
     copy(from.path(), to.path());
-    let copied: Vec<String> = fs::read_dir(to.path())
-        .unwrap()
-        .map(|entry| name(&entry.unwrap().path()))
-        .collect();
-    assert_eq!(copied, ["main.tf"]);
+    assert_eq!(names(to.path()), ["main.tf"]);
 }

@@ -6,6 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
+use test_support::folders::files_below;
+
 /// A package as Cargo compiles it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Unit {
@@ -230,12 +232,9 @@ fn features_select_the_clouds_of_the_program() {
 /// Returns the Rust files and manifests below a folder of the repository, with their content in
 /// lower case.
 fn sources(folder: &str) -> Vec<(std::path::PathBuf, String)> {
-    let mut pending = vec![test_support::repository().join(folder)];
     let mut files = Vec::new();
-    while let Some(path) = pending.pop() {
-        if path.is_dir() {
-            pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
-        } else if path
+    for path in files_below(&test_support::repository().join(folder)) {
+        if path
             .extension()
             .is_some_and(|extension| extension == "rs" || extension == "toml")
         {

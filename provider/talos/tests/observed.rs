@@ -3,34 +3,26 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use serde_json::Value;
 use talos::config::MachineConfig;
 use talos::validate::validate;
 use talos::version::TalosVersion;
+use test_support::folders::entries;
 
 const RECORDINGS: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../../acceptance-tests/sandbox/recordings/v1.8.0"
 );
 
-fn files(folder: &Path) -> Vec<PathBuf> {
-    let mut files: Vec<_> = std::fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .collect();
-    files.sort();
-    files
-}
-
 /// Returns the gRPC codes of the responses to each config, by the first digits of its hash.
 fn responses() -> BTreeMap<String, Vec<String>> {
     let mut responses: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for file in files(Path::new(RECORDINGS))
+    for file in entries(Path::new(RECORDINGS))
         .iter()
         .filter(|topic| topic.is_dir())
-        .flat_map(|topic| files(topic))
+        .flat_map(|topic| entries(topic))
     {
         if file.extension().is_none_or(|extension| extension != "json") {
             continue;
@@ -61,7 +53,7 @@ fn responses() -> BTreeMap<String, Vec<String>> {
 fn accepts_and_rejects_configs_like_real_nodes() {
     let version = TalosVersion::parse("v1.8.0").unwrap();
     let responses = responses();
-    let configs = files(&Path::new(RECORDINGS).join("configs"));
+    let configs = entries(&Path::new(RECORDINGS).join("configs"));
     assert!(!configs.is_empty());
     for file in configs {
         let name = file.file_stem().unwrap().to_str().unwrap().to_owned();

@@ -5,6 +5,8 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use test_support::folders::names;
+
 fn start(state: &Path, env: &[(&str, &Path)]) -> Child {
     let sandbox = Command::new(env!("CARGO_BIN_EXE_sandbox"))
         .arg("--state-dir")
@@ -90,11 +92,7 @@ fn configures_terraform_to_use_the_provider_that_was_built() {
         .status()
         .expect("kill");
     assert!(interrupted.success() && sandbox.wait().expect("the sandbox ends").success());
-    assert_eq!(
-        fs::read_dir(&state).expect("the folder").count(),
-        0,
-        "files are left"
-    );
+    assert_eq!(names(&state), [""; 0], "files are left");
 }
 
 #[test]

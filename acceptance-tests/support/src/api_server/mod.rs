@@ -14,6 +14,7 @@ use tempfile::TempDir;
 
 pub use self::kubectl::Kubectl;
 use self::process::Process;
+use crate::folders::entries;
 use crate::program;
 
 /// Names of the log files.
@@ -160,9 +161,7 @@ impl ApiServer {
 
     /// Returns the ends of all logs.
     fn logs(&self) -> String {
-        let files = fs::read_dir(self.folder())
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
+        let files = entries(self.folder()).into_iter();
         let logs = files.filter(|file| file.extension().is_some_and(|extension| extension == LOG));
         logs.map(|log| {
             format!(

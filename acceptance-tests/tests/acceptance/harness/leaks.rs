@@ -8,6 +8,7 @@ use acceptance_tests::terraform::Workspace;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex::bytes::Regex;
+use test_support::folders::entries;
 
 /// Every key in PEM format has it.
 pub(crate) const PRIVATE_KEY: &str = "PRIVATE KEY";
@@ -41,8 +42,7 @@ pub(crate) fn assert_free_of(name: &str, bytes: &[u8], needles: &[&str]) {
 /// Checks the states, the saved plan with the states in it, and the configuration.
 #[track_caller]
 pub(crate) fn assert_files_are_free_of(workspace: &Workspace, needles: &[&str]) {
-    for entry in fs::read_dir(workspace.path()).unwrap() {
-        let path = entry.unwrap().path();
+    for path in entries(&workspace.path()) {
         let bytes = match path.file_name().unwrap().to_str() {
             _ if path.is_dir() => continue,
             Some("plan") => {

@@ -5,6 +5,7 @@ use std::fs;
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use regex::Regex;
+use test_support::folders::entries;
 use test_support::repository;
 
 use crate::harness::cloud::Cloud;
@@ -40,8 +41,8 @@ async fn of_the_examples_of_all_resources(kind: Kind) {
     let world = World::start().await;
     let region = world.region();
     let mut hcl = region.hcl().split_once("resource ").unwrap().0.to_owned();
-    for folder in fs::read_dir(repository().join("examples/resources")).unwrap() {
-        hcl += &fs::read_to_string(folder.unwrap().path().join("resource.tf")).unwrap();
+    for folder in entries(&repository().join("examples/resources")) {
+        hcl += &fs::read_to_string(folder.join("resource.tf")).unwrap();
     }
     if world.cloud() != Cloud::Aws {
         let only_on_aws = Regex::new(r"(?s)\n  (dns|replica) \{.*?\n  \}").unwrap();

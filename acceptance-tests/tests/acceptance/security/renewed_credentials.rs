@@ -11,6 +11,7 @@ use acceptance_tests::terraform::Kind;
 use sandbox::cli_config;
 use serde_json::{Value as Json, json};
 use talos::credentials::talosconfig_nodes;
+use test_support::folders::entries;
 
 use crate::harness::world::World;
 
@@ -107,12 +108,7 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
 
     // The cache is private, and makes the cloud unnecessary.
     kubectl(nodes, &[]).await.unwrap();
-    let cache = fs::read_dir(home.join(".kube/cache/inferadb"))
-        .unwrap()
-        .next()
-        .unwrap()
-        .unwrap()
-        .path();
+    let cache = entries(&home.join(".kube/cache/inferadb")).remove(0);
     let modes = [&cache, cache.parent().unwrap()]
         .map(|path| path.metadata().unwrap().permissions().mode() & 0o777);
     assert_eq!(modes, [0o600, 0o700]);

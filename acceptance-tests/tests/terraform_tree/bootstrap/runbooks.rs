@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use test_support::folders::entries;
 use test_support::repository;
 
 use super::guide;
@@ -12,8 +13,8 @@ use super::laptop::Laptop;
 
 /// Returns the plugin's part of each command.
 fn commands() -> BTreeSet<String> {
-    let pages = fs::read_dir(repository().join("docs/runbooks")).unwrap();
-    let pages = pages.map(|page| fs::read_to_string(page.unwrap().path()).unwrap());
+    let pages = entries(&repository().join("docs/runbooks")).into_iter();
+    let pages = pages.map(|page| fs::read_to_string(page).unwrap());
     let mut all = BTreeSet::new();
     for line in pages.flat_map(|page| guide::commands(&page)) {
         for program in ["cargo ", "make ", "scripts/", "terraform "] {

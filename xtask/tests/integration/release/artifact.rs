@@ -6,9 +6,10 @@ use std::process::Command;
 
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
+use test_support::folders::names;
 use test_support::{built, program, repository};
 
-use super::fixture::{Fixture, PLUGIN, VERSION, names};
+use super::fixture::{Fixture, PLUGIN, VERSION};
 use crate::checkout::git;
 use crate::task::{fails, succeeds, xtask};
 

@@ -6,10 +6,9 @@ use std::process::Command;
 
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
+use test_support::folders::names;
 
-use super::fixture::{
-    ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION, exe_amd64, names,
-};
+use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION, exe_amd64};
 use crate::checkout::read;
 use crate::task::{fails, succeeds};
 

@@ -5,7 +5,9 @@ use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
-use super::fixture::{Fixture, PLUGIN, PROVIDER, VERSION, names};
+use test_support::folders::names;
+
+use super::fixture::{Fixture, PLUGIN, PROVIDER, VERSION};
 use crate::checkout::git;
 use crate::task::{fails, succeeds, xtask};
 

@@ -8,9 +8,10 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 use serde_json::{Value as Json, json};
+use test_support::folders::names;
 use test_support::repository;
 
-use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION, names};
+use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION};
 use super::signing_key::SigningKey;
 use crate::checkout::git;
 use crate::task::{fails, succeeds, xtask};

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use serde_json::Value;
+use test_support::folders::names;
 
 /// A recorded call with its answer.
 #[derive(Clone)]
@@ -80,14 +81,13 @@ impl Recordings {
     /// Returns the recordings of each version.
     pub(crate) fn all() -> Vec<Self> {
         let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("recordings");
-        let mut all: Vec<Self> = std::fs::read_dir(root)
-            .unwrap()
-            .map(Result::unwrap)
-            .filter(|entry| entry.path().is_dir())
-            .map(|entry| Self {
-                version: entry.file_name().into_string().unwrap(),
-                folder: entry.path(),
+        let mut all: Vec<Self> = names(&root)
+            .into_iter()
+            .map(|version| Self {
+                folder: root.join(&version),
+                version,
             })
+            .filter(|recordings| recordings.folder.is_dir())
             .collect();
         assert!(!all.is_empty(), "there are no recordings");
         // A shorter number is a smaller one: v1.8.0 comes before v1.14.1.
@@ -112,10 +112,7 @@ impl Recordings {
 
     /// Returns the names of all folders.
     pub(crate) fn topics(&self) -> Vec<String> {
-        std::fs::read_dir(&self.folder)
-            .unwrap()
-            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-            .collect()
+        names(&self.folder)
     }
 
     /// Whether a topic is recorded for this version.
@@ -128,18 +125,9 @@ impl Recordings {
         if !self.has(topic) {
             return Vec::new();
         }
-        let folder = self.folder.join(topic);
-        let mut names: Vec<String> = std::fs::read_dir(&folder)
-            .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
-            .filter_map(|entry| {
-                entry
-                    .unwrap()
-                    .file_name()
-                    .into_string()
-                    .unwrap()
-                    .strip_suffix(".json")
-                    .map(str::to_owned)
-            })
+        let mut names: Vec<String> = names(&self.folder.join(topic))
+            .iter()
+            .filter_map(|file| file.strip_suffix(".json").map(str::to_owned))
             .collect();
         names.sort();
         names

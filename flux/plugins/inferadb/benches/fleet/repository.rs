@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::folders::names;
 
 const BUILD: &[&str] = &["build"];
 
@@ -109,12 +110,7 @@ impl Repository {
     }
 
     pub(crate) fn clusters(&self) -> Vec<String> {
-        let folders = std::fs::read_dir(self.folder.path().join("flux/clusters")).unwrap();
-        let mut names: Vec<String> = folders
-            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-            .collect();
-        names.sort();
-        names
+        names(&self.folder.path().join("flux/clusters"))
     }
 
     /// Returns the folders that Flux builds, for all clusters.

@@ -2,6 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use test_support::folders::entries;
+
 use crate::workspace::{Run, Workspace};
 
 const FOLDER: &str = "home/.local/state/flux-inferadb";
@@ -45,11 +47,8 @@ fn only_changing_commands_write_a_private_transcript() {
             "{command}"
         );
     }
-    for file in workspace.path(FOLDER).read_dir().unwrap() {
-        assert_eq!(
-            file.unwrap().metadata().unwrap().permissions().mode() & 0o077,
-            0
-        );
+    for file in entries(&workspace.path(FOLDER)) {
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o077, 0);
     }
 }
 

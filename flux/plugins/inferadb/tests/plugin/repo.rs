@@ -5,6 +5,7 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::folders::entries;
 use test_support::{cached, charts, clouds, program, repository};
 
 /// Returns the JSON output of `build` for this repository, with the charts of Go modules.
@@ -30,10 +31,7 @@ pub(crate) fn build_on_every_cloud(arguments: &[&str]) -> Vec<Value> {
     }
     assert_eq!(
         clusters.len(),
-        std::fs::read_dir(repository().join("flux/clusters"))
-            .unwrap()
-            .count()
-            + clouds::MOVED.len()
+        entries(&repository().join("flux/clusters")).len() + clouds::MOVED.len()
     );
     clusters
 }

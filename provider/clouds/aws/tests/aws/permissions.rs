@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde_json::Value;
+use test_support::folders::files_below;
 
 /// A call that needs no permission.
 const ALWAYS_ALLOWED: &str = "sts:GetCallerIdentity";
@@ -37,20 +38,7 @@ const IMPLICIT: [&str; 12] = [
 /// others.
 fn called() -> BTreeSet<String> {
     let mut operations = BTreeSet::new();
-    collect(
-        &Path::new(env!("CARGO_MANIFEST_DIR")).join("src"),
-        &mut operations,
-    );
-    operations
-}
-
-fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
-    for entry in std::fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            collect(&path, operations);
-            continue;
-        }
+    for path in files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")) {
         if path.extension().is_none_or(|extension| extension != "rs") {
             continue;
         }
@@ -67,6 +55,7 @@ fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
             );
         }
     }
+    operations
 }
 
 /// Removes the actions of the policies that the provider writes. It does not call them.

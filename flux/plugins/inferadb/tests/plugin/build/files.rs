@@ -3,6 +3,7 @@
 use std::process::Stdio;
 
 use serde_json::Value;
+use test_support::folders::entries;
 
 use super::{config_map, flux};
 use crate::repo::{Repo, kustomization, object};
@@ -26,7 +27,7 @@ fn does_not_modify_the_checkout() {
 #[test]
 #[ignore = "needs kustomize"]
 fn renders_equal_folders_once() {
-    let cached = |repo: &Repo| std::fs::read_dir(repo.cache()).unwrap().count();
+    let cached = |repo: &Repo| entries(repo.cache()).len();
     // Otherwise the cache also has the version of helm, if that is installed.
     let options = ["--releases", "never"];
     let repo = Repo::new(&[("apps/a.yaml", &config_map("a", "{x: y}"))]);
@@ -67,7 +68,7 @@ fn a_folder_of_transformers_is_only_built_again_for_its_own_files() {
         ("plugins/kustomization.yaml", "resources: [t.yaml]\n"),
         ("plugins/t.yaml", transformer),
     ]);
-    let cached = || std::fs::read_dir(repo.cache()).unwrap().count();
+    let cached = || entries(repo.cache()).len();
     let value = || {
         let built = repo.build(&["--releases", "never"]);
         object(kustomization(&built, "one", "apps"), "ConfigMap", "a")["data"]["x"].clone()

@@ -5,12 +5,12 @@
 //! object must be in the tree.
 
 use std::fs;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use inferadb_environment::Environment;
 use regex::{Captures, Regex};
 use serde_json::Value;
+use test_support::folders::files_below;
 use test_support::repository;
 
 use crate::repo::Repo;
@@ -73,23 +73,6 @@ fn classify<'a>(words: &'a [&'a str]) -> Option<Step<'a>> {
     }
 }
 
-/// Returns the files below a folder, without the plugin's own.
-fn files(folder: &Path) -> Vec<PathBuf> {
-    let paths = fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .filter(|path| !path.ends_with("plugins"));
-    paths
-        .flat_map(|path| {
-            if path.is_dir() {
-                files(&path)
-            } else {
-                vec![path]
-            }
-        })
-        .collect()
-}
-
 fn renovate() -> Value {
     serde_json::from_slice(&fs::read(repository().join(".github/renovate.json")).unwrap()).unwrap()
 }
@@ -119,7 +102,7 @@ fn set_release(origin: &Repo, tag: &str) {
         .iter()
         .map(regex)
         .collect();
-    for file in files(origin.path()) {
+    for file in files_below(origin.path()) {
         let path = file.strip_prefix(origin.path()).unwrap().to_str().unwrap();
         if paths.iter().any(|pattern| pattern.is_match(path)) {
             let text = fs::read_to_string(&file).unwrap();
@@ -194,7 +177,8 @@ fn the_commands_print_what_the_guide_shows() {
     let origin = Repo::new(&[]);
     for file in ["environments", "flux"]
         .iter()
-        .flat_map(|folder| files(&repository().join(folder)))
+        .flat_map(|folder| files_below(&repository().join(folder)))
+        .filter(|file| !file.starts_with(repository().join("flux/plugins")))
     {
         origin.write(
             file.strip_prefix(repository()).unwrap().to_str().unwrap(),

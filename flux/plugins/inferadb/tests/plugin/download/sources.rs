@@ -1,6 +1,7 @@
 //! Other Git and OCI sources, and the cache.
 
 use mirror::registry::archive;
+use test_support::folders::entries;
 
 use super::{LOST, TEAM, claim, expect, fleet, source};
 use crate::schemas::fixture::Fleet;
@@ -171,10 +172,7 @@ fn a_download_does_not_hide_a_change_that_is_published_later() {
 #[ignore = "needs kustomize"]
 fn the_cache_verifies_its_content_and_keeps_its_size() {
     let fleet = fleet();
-    let files = || {
-        let entries = std::fs::read_dir(fleet.repo.cache().join("downloads")).unwrap();
-        entries.map(|entry| entry.unwrap().path())
-    };
+    let files = || entries(&fleet.repo.cache().join("downloads")).into_iter();
     // Each takes about 0.4 MiB when it is compressed.
     for (seed, name) in [(1, "a"), (2, "b"), (3, "c"), (4, "d")] {
         let mut random = test_support::random::Random::new(seed);

@@ -1,5 +1,7 @@
 //! No file has two owners, and `validate` finds each generated file that is not as it should be.
 
+use test_support::folders::names;
+
 use super::user::User;
 
 const FILE: &str = "environments/qa.yaml";
@@ -48,7 +50,7 @@ fn init_follows_no_link() {
     let outside = tempfile::tempdir().unwrap();
     std::os::unix::fs::symlink(outside.path(), user.repo.path().join("terraform")).unwrap();
     user.refuses(&format!("qa {}", user.answers("dev")), "link");
-    assert_eq!(outside.path().read_dir().unwrap().count(), 0);
+    assert_eq!(names(outside.path()), [""; 0]);
 }
 
 #[test]

@@ -3,6 +3,8 @@
 use std::fs;
 use std::net::TcpListener;
 
+use test_support::folders::entries;
+
 use super::user::User;
 use crate::repo::Ran;
 
@@ -56,8 +58,7 @@ fn a_release_is_downloaded_once_and_never_skipped() {
     user.objects("qa-local")
         .get("Deployment", "inferadb-engine");
 
-    for entry in fs::read_dir(user.repo.cache().join("releases")).unwrap() {
-        let path = entry.unwrap().path();
+    for path in entries(&user.repo.cache().join("releases")) {
         let content = fs::read(&path).unwrap();
         fs::write(path, &content[..content.len() / 2]).unwrap();
     }

@@ -7,6 +7,7 @@ use std::process::Command;
 use inferadb_environment::Environment;
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value, json};
+use test_support::folders::entries;
 use test_support::{charts, repository};
 
 use crate::repo::{Ran, Repo};
@@ -119,10 +120,8 @@ impl User {
     /// Asserts that all rules hold, with the schemas of this machine in place of downloads.
     #[track_caller]
     pub(super) fn validates(&self) {
-        let mut folders = fs::read_dir(charts())
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
-        let gateway = folders
+        let gateway = entries(&charts())
+            .into_iter()
             .find(|path| path.to_string_lossy().contains("/gateway-helm-"))
             .unwrap();
         let mut validate = self.command("validate --releases never --crd-location");

@@ -12,6 +12,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::Value;
+use test_support::folders::names;
 use test_support::random::{Random, seed};
 use test_support::{charts, program};
 
@@ -93,10 +94,8 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
 fn reports_each_fault_at_its_location() {
     assert!(faults().len() >= 40, "{} faults", faults().len());
     // The fleet is compared with the version of cert-manager's chart that is available.
-    let mut names = std::fs::read_dir(charts())
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    let version = names
+    let version = names(&charts())
+        .iter()
         .find_map(|name| name.strip_prefix("cert-manager-").map(str::to_owned))
         .unwrap();
     let location = format!(

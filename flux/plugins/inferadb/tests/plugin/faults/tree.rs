@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::Path;
 
+use test_support::folders::entries;
 use test_support::random::Random;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,16 +85,10 @@ impl Tree {
     /// this repository.
     pub(crate) fn read() -> Self {
         let mut files: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for entry in std::fs::read_dir(
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/plugin/faults/fleet"),
-        )
-        .unwrap()
+        for path in
+            entries(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/plugin/faults/fleet"))
         {
-            for file in std::fs::read_to_string(entry.unwrap().path())
-                .unwrap()
-                .split("==> ")
-                .skip(1)
-            {
+            for file in std::fs::read_to_string(path).unwrap().split("==> ").skip(1) {
                 let mut lines = file.lines().map(str::to_owned);
                 files.insert(lines.next().unwrap(), lines.collect());
             }

@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use test_support::folders::entries;
 
 use crate::repo::{APPS as ROOT, Ran, Repo, helm, kustomization, release};
 
@@ -332,7 +333,7 @@ fn signals_stop_child_processes_and_delete_temporary_files() {
         // Waits until helm runs.
         let running = std::fs::read_to_string(&pipe).unwrap();
         // Those of kustomize are deleted in the background.
-        let folders = || std::fs::read_dir(scratch.path()).unwrap().count();
+        let folders = || entries(scratch.path()).len();
         let deadline = Instant::now() + Duration::from_mins(1);
         while folders() > 1 && Instant::now() < deadline {
             std::thread::sleep(Duration::from_millis(10));

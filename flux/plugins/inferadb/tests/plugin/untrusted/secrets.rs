@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use test_support::folders::entries;
+
 use super::{MAP, build, vars, with_secrets};
 use crate::repo::{APPS as ROOT, Repo, helm, release};
 
@@ -109,10 +111,8 @@ fn diff_hides_the_results_of_substitution_functions() {
 
 /// Returns the files in a folder that contain a text.
 fn files_containing(folder: &Path, text: &str) -> Vec<PathBuf> {
-    let files = std::fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path());
-    files
+    entries(folder)
+        .into_iter()
         .filter(|file| {
             std::fs::read(file)
                 .unwrap()
