@@ -53,7 +53,7 @@ pub fn names(folder: &Path) -> Vec<String> {
 
 /// Returns the files in a folder and in all folders below it, sorted. For a file, returns itself.
 pub fn files_below(path: &Path) -> Vec<PathBuf> {
-    if !path.is_dir() {
+    if path.is_file() {
         return vec![path.to_owned()];
     }
     let entries = entries(path);
