@@ -8,6 +8,7 @@ use regex::Regex;
 use serde_json::{Value as Json, json};
 
 use crate::environments::{STAGING, start};
+use crate::imports::assert_can_import;
 use crate::roles::of_type;
 use crate::tree::{Tree, read_yaml};
 
@@ -79,8 +80,9 @@ fn attribute(resources: &[Json], target: &str) -> String {
 async fn assert_case(tree: &Tree, case: &str, root: &str) {
     let cases = read_yaml(CASES);
     let rows = cases["cases"][case].as_object().unwrap();
+    let overrides = format!("terraform/{root}/override.tf");
     if root.starts_with("environments/") {
-        tree.write(&format!("terraform/{root}/override.tf"), UNKNOWN_SETTINGS);
+        tree.write(&overrides, UNKNOWN_SETTINGS);
     }
     tree.get(root).await;
     let before = tree.planned_resources(root).await;
@@ -115,6 +117,10 @@ async fn assert_case(tree: &Tree, case: &str, root: &str) {
         }
     }
     assert!(problems.is_empty(), "{problems:#?}");
+
+    // Now the root module has all optional parts. An import refuses unknown settings.
+    tree.write(&overrides, "");
+    assert_can_import(tree, root).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

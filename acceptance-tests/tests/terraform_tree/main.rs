@@ -21,6 +21,7 @@ mod environment_parity;
 mod environments;
 mod generated;
 mod hashicorp;
+mod imports;
 mod keys;
 mod layers;
 mod module_tests;

@@ -27,6 +27,8 @@ locals {
     )
   }
 
+  managed_policies = { for name, policy in local.policies : name => policy if !startswith(name, "other/") }
+
   # A plan needs no value from Secrets Manager.
   statements = flatten([for name, policy in local.policies : jsondecode(policy).Statement if name != "secrets"])
   reading_statements = [
@@ -153,15 +155,15 @@ resource "aws_iam_role_policy" "apply" {
 }
 
 resource "aws_iam_policy" "apply" {
-  for_each = { for name, policy in local.policies : name => policy if !startswith(name, "other/") }
+  for_each = local.managed_policies
 
   name   = "inferadb-${var.environment}-ci-${each.key}"
   policy = jsonencode(jsondecode(replace(each.value, "ZONE_ID", coalesce(var.zone_id, "none"))))
 }
 
 resource "aws_iam_role_policy_attachment" "apply" {
-  for_each = aws_iam_policy.apply
+  for_each = local.managed_policies
 
   role       = aws_iam_role.this["apply"].name
-  policy_arn = each.value.arn
+  policy_arn = aws_iam_policy.apply[each.key].arn
 }

@@ -5,7 +5,10 @@ output "id" {
 
 output "bucket" {
   description = "Name of the bucket."
-  value       = inferadb_fdb_backup.this.bucket
+
+  # Callers compare it with `null` in `count` and `for_each`. `terraform import` does not know the name while the bucket is not
+  # in the state, but it knows that `coalesce` never returns `null`.
+  value = coalesce(inferadb_fdb_backup.this.bucket)
 }
 
 output "host" {

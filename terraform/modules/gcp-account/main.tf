@@ -22,6 +22,12 @@ resource "google_secret_manager_secret" "marker" {
       condition     = length(local.other_markers) == 0
       error_message = "This project already has another environment: it has the secret ${join(", ", local.other_markers)}. Both would use the same secrets. Use one project for each environment."
     }
+
+    # Pods name the number when they exchange their tokens. A secret's name is `projects/NUMBER/secrets/ID`.
+    postcondition {
+      condition     = split("/", self.name)[1] == var.project_number
+      error_message = "The project ${var.project} has the number ${split("/", self.name)[1]}. Correct `gcp_project_number` in the environment's file."
+    }
   }
 }
 
@@ -49,13 +55,10 @@ resource "google_storage_bucket" "states" {
 
   lifecycle {
     prevent_destroy = true
-
-    # Pods name the number when they exchange their tokens.
-    postcondition {
-      condition     = tostring(self.project_number) == var.project_number
-      error_message = "The project ${var.project} has the number ${self.project_number}. Delete the empty bucket ${self.name}, and correct `gcp_project_number` in the environment's file."
-    }
   }
+
+  # The marker checks the number in the name.
+  depends_on = [google_secret_manager_secret.marker]
 }
 
 # By default, the project's viewers and editors can read the objects of a bucket.

@@ -7,8 +7,8 @@ use std::time::Duration;
 use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use sandbox::gcp::PROJECT;
-use sandbox::ledger::{Matcher, Plane};
+use sandbox::gcp::{PROJECT, PROJECT_NUMBER};
+use sandbox::ledger::{Fault, Injection, Matcher, Plane};
 use serde_json::{Value as Json, json};
 
 use super::domain::Resolver;
@@ -193,10 +193,26 @@ async fn the_account_is_resumed_and_proves_that_it_can_have_keys() {
     // No state gets this bucket.
     let mut session = laptop.spawn(&format!("exec {}", until("account")));
     let killer = session.killer();
-    let call = Matcher::cloud("storage", "buckets.insert");
+    let bucket = format!("inferadb-states-staging-{PROJECT_NUMBER}-us-east4");
+    let call = |action: &str| Matcher::cloud("storage", action).with("Name", &bucket);
     let ledger = laptop.sandbox.ledger();
-    ledger.on_answer(call, true, move |_| async move { killer() });
+    let kill = move |_| async move { killer() };
+    ledger.on_answer(call("buckets.insert"), true, kill);
     assert_eq!(session.finish().await.code, None);
+
+    // An import that fails does not show that the bucket is missing.
+    let fault = Injection::Fault(Fault::Refuse {
+        code: "forbidden".to_owned(),
+        message: "Not today".to_owned(),
+    });
+    let refusal = ledger.inject(call("buckets.get"), fault, None);
+    let output = laptop.run(&until("account")).await.output;
+    assert!(
+        output.contains("cannot adopt") && output.contains("Not today"),
+        "{output}"
+    );
+    assert_eq!(ledger.count(&call("buckets.insert")), 1);
+    ledger.withdraw(refusal);
 
     cloud.configure(|it| it.allows_account_keys = false);
     let ended = laptop.run(&until("infrastructure")).await;

@@ -1,8 +1,8 @@
 # Creates nothing: the provider only validates the resources.
 
 mock_provider "google" {
-  mock_resource "google_storage_bucket" {
-    defaults = { project_number = 123456789012 }
+  mock_resource "google_secret_manager_secret" {
+    defaults = { name = "projects/123456789012/secrets/inferadb-environment-production" }
   }
   mock_data "google_secret_manager_secrets" {
     defaults = { secrets = [] }

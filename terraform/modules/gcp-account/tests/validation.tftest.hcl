@@ -1,8 +1,8 @@
 # Invalid values fail during plan.
 
 mock_provider "google" {
-  mock_resource "google_storage_bucket" {
-    defaults = { project_number = 123456789012 }
+  mock_resource "google_secret_manager_secret" {
+    defaults = { name = "projects/123456789012/secrets/inferadb-environment-production" }
   }
   mock_data "google_secret_manager_secrets" {
     defaults = { secrets = [] }
@@ -36,5 +36,5 @@ run "refuses_the_number_of_another_project" {
   variables {
     project_number = "1"
   }
-  expect_failures = [google_storage_bucket.states]
+  expect_failures = [google_secret_manager_secret.marker]
 }

@@ -15,6 +15,8 @@ use crate::progress::Step;
 const LOCK_WINDOW: i64 = 120;
 /// An import can reveal the ID of a resource that depends on it: region, cluster, roles.
 const IMPORT_ROUNDS: usize = 4;
+/// The error of an import if the resource does not exist. The apply then creates it.
+const DOES_NOT_EXIST: &str = "Cannot import non-existent remote object";
 /// Creating these again only sets the same values again.
 const REPEATABLE: [&str; 9] = [
     "aws_s3_bucket_",
@@ -57,35 +59,57 @@ impl Terraform {
             self.untaint(step).await?;
         }
         let mut started = creations(&events);
-        let mut zone = adoption.zone;
+        let mut missing = BTreeSet::new();
         for _ in 0..IMPORT_ROUNDS {
             let plan = self.plan(&[]).await?;
             let mut has_imported = false;
+            let mut failure = None;
             for change in plan
                 .changes
                 .iter()
                 .filter(|change| change.action() == "create")
             {
-                let id = match started.get(&change.address) {
-                    _ if ZONES.contains(&change.kind.as_str()) => zone.take().map(str::to_owned),
-                    Some(logged) => import_id(change, logged.as_deref(), &plan, adoption),
-                    None => None,
+                let address = &change.address;
+                let Some(id) = import_id(change, &started, &plan, adoption)
+                    .filter(|_| !missing.contains(address))
+                else {
+                    continue;
                 };
-                let Some(id) = id else { continue };
-                started.remove(&change.address);
-                step.update(format!("adopting {}", change.address));
-                // It fails if the resource does not exist. The apply then creates it.
-                let import = ["import", "-input=false", "-no-color", &change.address, &id];
-                has_imported |= self.change_state(&import, step).await?.is_ok();
+                step.update(format!("adopting {address}"));
+                let import = ["import", "-input=false", "-no-color", address, &id];
+                match self.change_state(&import, step).await? {
+                    Ok(()) => has_imported = true,
+                    Err(output) if output.contains(DOES_NOT_EXIST) => {
+                        missing.insert(address.clone());
+                    }
+                    // The apply would find its name in use, and later runs would take that for
+                    // someone else's object. Or it would create a second zone.
+                    Err(output) if is_zone(change) || id_from_name(change, adoption).is_some() => {
+                        failure.get_or_insert_with(|| self.not_adopted(address, &output));
+                    }
+                    // Some types cannot be imported by the ID in the journal, such as IAM members.
+                    Err(_) => {}
+                }
             }
             if plan.is_empty() {
                 self.journal.close().await?;
             }
             if !has_imported {
-                return check_leftovers(plan, &started);
+                started.retain(|address, _| !missing.contains(address));
+                return failure.map_or_else(|| check_leftovers(plan, &started), Err);
             }
         }
         self.plan(&[]).await
+    }
+
+    fn not_adopted(&self, address: &str, output: &str) -> Error {
+        let cause = output
+            .split_once("Error: ")
+            .map_or(output, |(_, cause)| cause);
+        Error::new(format!("cannot adopt `{address}`: {}\n", cause.trim())).next(format!(
+            "Fix the cause, and run the command again. The log is in `{}`.",
+            self.journal.path().display()
+        ))
     }
 
     /// Repairs what earlier runs left behind, so that a destroy finds it in the state.
@@ -188,14 +212,21 @@ fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
     started
 }
 
+fn is_zone(change: &Change) -> bool {
+    ZONES.contains(&change.kind.as_str())
+}
+
+/// Returns the ID with which to import a resource that the plan would create, if it can be ours.
 fn import_id(
     change: &Change,
-    logged: Option<&str>,
+    started: &BTreeMap<String, Option<String>>,
     plan: &Plan,
     adoption: Adoption<'_>,
 ) -> Option<String> {
-    let account = adoption.account;
-    let name = change.planned("name");
+    if is_zone(change) {
+        return adoption.zone.map(str::to_owned);
+    }
+    let logged = started.get(&change.address)?;
     let id = match change.kind.as_str() {
         kind if REPEATABLE.iter().any(|prefix| kind.starts_with(prefix)) => return None,
         // The provider resumes an unfinished resource itself. For a finished one, it warns and
@@ -207,7 +238,20 @@ fn import_id(
                 .filter(|(address, _)| address.as_ref() == Some(&change.address));
             return warnings.find_map(|(_, text)| import_in(text));
         }
-        _ if logged.is_some() => logged?.to_owned(),
+        _ => logged.clone().or_else(|| id_from_name(change, adoption))?,
+    };
+    Some(
+        change
+            .planned("region")
+            .map_or_else(|| id.clone(), |region| format!("{id}@{region}")),
+    )
+}
+
+/// Returns the ID of a resource whose name is unique, and in the plan.
+fn id_from_name(change: &Change, adoption: Adoption<'_>) -> Option<String> {
+    let account = adoption.account;
+    let name = change.planned("name");
+    Some(match change.kind.as_str() {
         "aws_iam_role" | "aws_iam_instance_profile" | "aws_kms_alias" | "google_storage_bucket" => {
             name?.to_owned()
         }
@@ -244,12 +288,7 @@ fn import_id(
             change.planned("type")?
         ),
         _ => return None,
-    };
-    Some(
-        change
-            .planned("region")
-            .map_or_else(|| id.clone(), |region| format!("{id}@{region}")),
-    )
+    })
 }
 
 /// Returns the ID in `terraform import ADDRESS ID`.
