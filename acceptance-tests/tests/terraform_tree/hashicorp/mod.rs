@@ -1,6 +1,8 @@
 //! A provider of HashiCorp, as one process for all commands of a test. Terraform would start it
 //! several times for each command, and each start takes seconds.
 
+mod proxy;
+
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -10,12 +12,14 @@ use serde_json::Value as Json;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
+use tokio_util::task::AbortOnDropHandle;
 
 /// A running provider. Dropping it stops the provider.
 pub(crate) struct HashicorpProvider {
     name: &'static str,
     _process: Child,
-    /// Contains its socket.
+    _proxy: AbortOnDropHandle<()>,
+    /// Contains the sockets of both.
     _directory: TempDir,
     connection: Json,
 }
@@ -62,14 +66,19 @@ impl HashicorpProvider {
                 }
             }
         });
-        let connection = announced.await.expect("the provider does not start")
+        let mut connection = announced.await.expect("the provider does not start")
             [format!("registry.terraform.io/hashicorp/{name}")]
         .take();
+        let address = directory.path().join("proxy");
+        let socket = &mut connection["Addr"]["String"];
+        let proxy = proxy::start(&address, socket.as_str().unwrap().into());
+        *socket = address.to_str().into();
         // A closed pipe would end the provider when it prints.
         tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
         Self {
             name,
             _process: process,
+            _proxy: proxy,
             _directory: directory,
             connection,
         }
