@@ -3,8 +3,58 @@ package live
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
 )
+
+// largeDefinition is the size in bytes from which TestServe leaves out a definition that flux/ does not use. The stand-ins and
+// the plugin need some of the smaller ones.
+const largeDefinition = 64 << 10
+
+var (
+	kindField   = regexp.MustCompile(`kind: (\w+)`)
+	definedKind = regexp.MustCompile(`(?m)^  names:\n(?:    .*\n)*?    kind: (\w+)$`)
+)
+
+// usedKinds returns the kinds that the manifests in flux/ name.
+var usedKinds = sync.OnceValue(func() map[string]bool {
+	kinds := map[string]bool{}
+	for _, file := range yamlFiles(filepath.Join(*repository, "flux")) {
+		for _, match := range kindField.FindAllStringSubmatch(read(file), -1) {
+			kinds[match[1]] = true
+		}
+	}
+	return kinds
+})
+
+// isLeftOut returns whether a file only has a definition that the cluster does without. Such definitions would take most of the
+// API server's CPU time. Only TestServe leaves them out, because its users test the plugin, and not the charts.
+func isLeftOut(file string) bool {
+	if *served == "" {
+		return false
+	}
+	text := read(file)
+	kinds := definedKind.FindAllStringSubmatch(text, -1)
+	return len(text) >= largeDefinition && len(kinds) == 1 && !usedKinds()[kinds[0][1]]
+}
+
+// yamlFiles returns the YAML files in a folder and below it, without the plugin's test data.
+func yamlFiles(folder string) (files []string) {
+	check(filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && entry.Name() == "plugins" {
+			return filepath.SkipDir
+		}
+		if strings.HasSuffix(path, ".yaml") {
+			files = append(files, path)
+		}
+		return err
+	}))
+	return files
+}
 
 // define installs the custom resource definitions of API groups from -definitions. A group can be a pattern.
 func (c *cluster) define(groups ...string) error {
@@ -13,7 +63,7 @@ func (c *cluster) define(groups ...string) error {
 		if len(files) == 0 {
 			return fmt.Errorf("%s has no definitions of %s", *definitions, group)
 		}
-		for _, file := range files {
+		for _, file := range slices.DeleteFunc(files, isLeftOut) {
 			if err := c.create(nil, parse(read(file))[0]); err != nil {
 				return err
 			}

@@ -160,6 +160,11 @@ func copyChart(chart, directory string) string {
 	copied := filepath.Join(directory, "chart")
 	check(os.RemoveAll(copied))
 	check(os.CopyFS(copied, os.DirFS(chart)))
+	for _, file := range yamlFiles(copied) {
+		if isLeftOut(file) {
+			check(os.Remove(file))
+		}
+	}
 	if _, err := os.Stat(filepath.Join(copied, "crds")); err == nil {
 		write(filepath.Join(copied, "charts/definitions/Chart.yaml"), encode(object{"apiVersion": "v2", "name": "definitions", "version": "1.0.0"}))
 		check(os.Rename(filepath.Join(copied, "crds"), filepath.Join(copied, "charts/definitions/crds")))

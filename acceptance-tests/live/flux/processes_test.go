@@ -23,7 +23,7 @@ func (c *cluster) command(ctx context.Context, name string, args ...string) *exe
 		"PATH=" + filepath.Join(*build, "bin") + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + c.dir, "TMPDIR=" + c.dir, "KUBECONFIG=" + c.path("kubeconfig"),
 		"HELM_PLUGINS=" + c.path("helm-plugins"),
-		"GOGC=200", // less CPU time for more memory
+		"GOGC=400", "GOMEMLIMIT=2GiB", // less CPU time for more memory
 	}
 	cmd.Cancel = must(cmd.StdinPipe()).Close
 	return cmd
