@@ -234,7 +234,7 @@ require (
 	go.opentelemetry.io/otel/trace v1.44.0 // indirect
 	go.opentelemetry.io/proto/otlp v1.10.0 // indirect
 	go.yaml.in/yaml/v2 v2.4.3 // indirect
-	go.yaml.in/yaml/v3 v3.0.5 // indirect
+	go.yaml.in/yaml/v3 v3.0.4 // indirect
 	golang.org/x/crypto v0.58.0 // indirect
 	golang.org/x/exp v0.0.0-20251219203646-944ab1f22d93 // indirect
 	golang.org/x/mod v0.41.0 // indirect
@@ -273,5 +273,5 @@ replace github.com/hashicorp/hcl/v2 v2.20.1 => github.com/opentofu/hcl/v2 v2.20.
 
 tool github.com/opentofu/opentofu/cmd/tofu
 
-// As in ../kubernetes/go.mod. Otherwise, Go would compile Kubernetes' client again.
-replace go.yaml.in/yaml/v3 => go.yaml.in/yaml/v3 v3.0.4
+// Newer than in ../kubernetes/go.mod. With it, Go would compile Kubernetes' client again.
+exclude go.yaml.in/yaml/v3 v3.0.5
