@@ -9,7 +9,7 @@ fn main() -> ExitCode {
     terraform_provider_inferadb::run(Connectors {
         #[cfg(feature = "aws")]
         aws: Some(|cloud_region, settings| {
-            Box::pin(clouds_aws::connect(&cloud_region.provider_region, settings))
+            clouds_aws::connect(&cloud_region.provider_region, settings)
         }),
         #[cfg(not(feature = "aws"))]
         aws: None,

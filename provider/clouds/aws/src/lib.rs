@@ -65,6 +65,7 @@ use clouds::{
     TargetHealth, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi,
     UserDataTooLarge, Volume, VolumePolicy,
 };
+use futures_util::future::BoxFuture;
 use zeroize::Zeroizing;
 
 use self::client::Aws;
@@ -75,8 +76,13 @@ use self::inventory::CACHED;
 /// # Errors
 ///
 /// [`clouds::Error::Settings`] if a setting is invalid.
-pub async fn connect(provider_region: &str, settings: AwsSettings) -> Result<Arc<dyn Cloud>> {
-    Ok(Arc::new(Aws::connect(provider_region, settings).await?))
+pub fn connect(
+    provider_region: &str,
+    settings: AwsSettings,
+) -> BoxFuture<'_, Result<Arc<dyn Cloud>>> {
+    // rustc generates code for a `pub async fn` even if nothing calls it. For the unit tests, that
+    // would be the whole crate, and take two more minutes.
+    Box::pin(async move { Ok(Arc::new(Aws::connect(provider_region, settings).await?) as _) })
 }
 
 #[async_trait]
