@@ -1,4 +1,4 @@
-//! `terraform import` works in each root module, whatever its state contains.
+//! `terraform import` works in each root module, although its state lacks resources.
 //!
 //! After a kill, the plugin imports what Terraform had created and not saved. That command evaluates
 //! the whole configuration, and knows nothing about the resources that are not in the state.

@@ -26,7 +26,7 @@ resource "google_secret_manager_secret" "marker" {
     # Pods name the number when they exchange their tokens. A secret's name is `projects/NUMBER/secrets/ID`.
     postcondition {
       condition     = split("/", self.name)[1] == var.project_number
-      error_message = "The project ${var.project} has the number ${split("/", self.name)[1]}. Correct `gcp_project_number` in the environment's file."
+      error_message = "The project ${var.project} has the number ${split("/", self.name)[1]}. Correct `gcp_project_number` in the environment's file, and run `flux inferadb init ${var.environment} --force`."
     }
   }
 }

@@ -200,18 +200,16 @@ async fn the_account_is_resumed_and_proves_that_it_can_have_keys() {
     ledger.on_answer(call("buckets.insert"), true, kill);
     assert_eq!(session.finish().await.code, None);
 
-    // An import that fails does not show that the bucket is missing.
+    // Its import fails, so the apply finds the name in use. The next run must still adopt it.
     let fault = Injection::Fault(Fault::Refuse {
         code: "forbidden".to_owned(),
         message: "Not today".to_owned(),
     });
     let refusal = ledger.inject(call("buckets.get"), fault, None);
     let output = laptop.run(&until("account")).await.output;
-    assert!(
-        output.contains("cannot adopt") && output.contains("Not today"),
-        "{output}"
-    );
-    assert_eq!(ledger.count(&call("buckets.insert")), 1);
+    for text in ["cannot adopt", "Not today", "name is not available"] {
+        assert!(output.contains(text), "{output}");
+    }
     ledger.withdraw(refusal);
 
     cloud.configure(|it| it.allows_account_keys = false);

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::process::command_line;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
 use tokio::process::Command;
@@ -60,6 +60,20 @@ impl Journal {
         }
     }
 
+    /// Adds an event of the plugin.
+    pub(super) async fn record(&self, event: &Json, step: &Step) -> Result<()> {
+        let mut file = self.lock(step).await?.into();
+        self.append(&mut file, event).await
+    }
+
+    async fn append(&self, file: &mut tokio::fs::File, event: &Json) -> Result<()> {
+        let failed = |error| Error::file("write", &self.path, error);
+        // A killed command can leave half a line.
+        let line = format!("\n{event}\n");
+        file.write_all(line.as_bytes()).await.map_err(failed)?;
+        file.flush().await.map_err(failed)
+    }
+
     async fn lock(&self, step: &Step) -> Result<File> {
         let failed = |error| Error::file("write", &self.path, error);
         let file = tokio::fs::File::options()
@@ -97,16 +111,9 @@ impl Journal {
             .stdout(file.try_clone().map_err(failed)?)
             .stderr(file.try_clone().map_err(failed)?);
         let mut file = tokio::fs::File::from_std(file);
-        let mut note = async |event: serde_json::Value| {
-            // A killed command can leave half a line.
-            file.write_all(format!("\n{event}\n").as_bytes()).await?;
-            file.flush().await
-        };
-        note(
-            json!({ "type": "command_start", "time": OffsetDateTime::now_utc().unix_timestamp() }),
-        )
-        .await
-        .map_err(failed)?;
+        let time = OffsetDateTime::now_utc().unix_timestamp();
+        self.append(&mut file, &json!({ "type": "command_start", "time": time }))
+            .await?;
         let mut tail = Tail::open(&self.path).await?;
         tracing::debug!(
             "run {} >>{}",
@@ -142,9 +149,8 @@ impl Journal {
         tracing::debug!("Terraform ended with {status}");
         // Without an exit code, it was killed and has released no lock.
         if status.code().is_some() {
-            note(json!({ "type": "command_exit" }))
-                .await
-                .map_err(failed)?;
+            self.append(&mut file, &json!({ "type": "command_exit" }))
+                .await?;
         }
         Ok(status.success())
     }

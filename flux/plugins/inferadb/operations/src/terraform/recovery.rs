@@ -4,6 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
+use serde_json::json;
 
 use super::events::Event;
 use super::{Change, Plan, Terraform};
@@ -13,10 +15,12 @@ use crate::progress::Step;
 
 /// A command takes the lock within this many seconds of its start.
 const LOCK_WINDOW: i64 = 120;
-/// An import can reveal the ID of a resource that depends on it: region, cluster, roles.
-const IMPORT_ROUNDS: usize = 4;
 /// The error of an import if the resource does not exist. The apply then creates it.
 const DOES_NOT_EXIST: &str = "Cannot import non-existent remote object";
+/// The event in the journal for an import that has failed for another reason.
+const IMPORT_FAILED: &str = "import_failed";
+/// Parts of the errors with which clouds refuse a name that is in use.
+const NAME_IN_USE: [&str; 3] = ["already", "duplicate", "name is not available"];
 /// Creating these again only sets the same values again.
 const REPEATABLE: [&str; 9] = [
     "aws_s3_bucket_",
@@ -29,7 +33,6 @@ const REPEATABLE: [&str; 9] = [
     "google_project_iam_",
     "google_storage_bucket_iam_",
 ];
-const ZONES: [&str; 2] = ["aws_route53_zone", "google_dns_managed_zone"];
 /// These have `prevent_destroy`, so Terraform cannot plan while they are tainted.
 const PROTECTED: [&str; 4] = [
     "module.account.module.state_backend",
@@ -59,57 +62,61 @@ impl Terraform {
             self.untaint(step).await?;
         }
         let mut started = creations(&events);
-        let mut missing = BTreeSet::new();
-        for _ in 0..IMPORT_ROUNDS {
+        let mut imported = BTreeSet::new();
+        // An import can reveal the ID of a resource that depends on it: region, cluster, roles.
+        loop {
             let plan = self.plan(&[]).await?;
-            let mut has_imported = false;
-            let mut failure = None;
+            let imported_before = imported.len();
+            let mut failures = Vec::new();
             for change in plan
                 .changes
                 .iter()
                 .filter(|change| change.action() == "create")
             {
                 let address = &change.address;
-                let Some(id) = import_id(change, &started, &plan, adoption)
-                    .filter(|_| !missing.contains(address))
-                else {
-                    continue;
+                let id = match started.get(address) {
+                    _ if imported.contains(address) => None,
+                    _ if is_zone(change) => adoption.zone.map(str::to_owned),
+                    Some(logged) => import_id(change, logged.as_deref(), &plan, adoption),
+                    None => None,
                 };
+                let Some(id) = id else { continue };
                 step.update(format!("adopting {address}"));
                 let import = ["import", "-input=false", "-no-color", address, &id];
                 match self.change_state(&import, step).await? {
-                    Ok(()) => has_imported = true,
-                    Err(output) if output.contains(DOES_NOT_EXIST) => {
-                        missing.insert(address.clone());
-                    }
-                    // The apply would find its name in use, and later runs would take that for
-                    // someone else's object. Or it would create a second zone.
-                    Err(output) if is_zone(change) || id_from_name(change, adoption).is_some() => {
-                        failure.get_or_insert_with(|| self.not_adopted(address, &output));
-                    }
-                    // Some types cannot be imported by the ID in the journal, such as IAM members.
-                    Err(_) => {}
+                    Ok(()) => drop(imported.insert(address.clone())),
+                    Err(output) if output.contains(DOES_NOT_EXIST) => drop(started.remove(address)),
+                    Err(output) => failures.push((change, output)),
                 }
             }
             if plan.is_empty() {
                 self.journal.close().await?;
             }
-            if !has_imported {
-                started.retain(|address, _| !missing.contains(address));
-                return failure.map_or_else(|| check_leftovers(plan, &started), Err);
+            if imported.len() == imported_before {
+                for (change, output) in failures {
+                    self.report_failed_import(change, &output, step).await?;
+                }
+                return check_leftovers(plan, &started);
             }
         }
-        self.plan(&[]).await
     }
 
-    fn not_adopted(&self, address: &str, output: &str) -> Error {
-        let cause = output
-            .split_once("Error: ")
-            .map_or(output, |(_, cause)| cause);
-        Error::new(format!("cannot adopt `{address}`: {}\n", cause.trim())).next(format!(
-            "Fix the cause, and run the command again. The log is in `{}`.",
-            self.journal.path().display()
-        ))
+    /// The run continues, because the resource may not exist, or its import may need the apply: an
+    /// unfinished region lacks attributes that the configuration refers to.
+    async fn report_failed_import(&self, change: &Change, output: &str, step: &Step) -> Result<()> {
+        let address = &change.address;
+        let cause = output.split_once("Error: ").map_or(output, |(_, it)| it);
+        let problem = format!("cannot adopt `{address}`: {}\n", cause.trim());
+        // Zones can have the same name, so the apply would create a second one.
+        if is_zone(change) {
+            return Err(Error::new(problem).next("Fix the cause, and run the command again."));
+        }
+        print_warning(&format!(
+            "{problem}If it exists, a destroy leaves it behind, and an apply can fail. The next \
+             run after a failed apply tries to adopt it again."
+        ));
+        let event = json!({ "type": IMPORT_FAILED, "hook": { "resource": { "addr": address } } });
+        self.journal.record(&event, step).await
     }
 
     /// Repairs what earlier runs left behind, so that a destroy finds it in the state.
@@ -186,11 +193,17 @@ impl Terraform {
     }
 }
 
+fn is_zone(change: &Change) -> bool {
+    ["aws_route53_zone", "google_dns_managed_zone"].contains(&change.kind.as_str())
+}
+
 /// Returns the resources whose creation has started, with their IDs if it was completed. It leaves
-/// out those that failed because the name was in use: the existing object is not ours.
+/// out those that failed because the name was in use: the existing object is not ours. After a
+/// failed import, that error proves nothing.
 fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
     let mut started = BTreeMap::new();
     let mut taken = BTreeSet::new();
+    let mut not_imported = BTreeSet::new();
     for event in events {
         let (Some(address), hook) = (event.address(), &event.0["hook"]) else {
             continue;
@@ -200,11 +213,12 @@ fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
                 address.to_owned(),
                 hook["id_value"].as_str().map(str::to_owned),
             );
-        } else if event.error().is_some_and(|error| {
-            ["already", "duplicate"]
-                .iter()
-                .any(|it| error.to_lowercase().contains(it))
-        }) {
+        } else if event.kind() == IMPORT_FAILED {
+            not_imported.insert(address);
+        } else if let Some(error) = event.error().map(|error| error.to_lowercase())
+            && NAME_IN_USE.iter().any(|it| error.contains(it))
+            && !not_imported.contains(address)
+        {
             taken.insert(address);
         }
     }
@@ -212,21 +226,14 @@ fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
     started
 }
 
-fn is_zone(change: &Change) -> bool {
-    ZONES.contains(&change.kind.as_str())
-}
-
-/// Returns the ID with which to import a resource that the plan would create, if it can be ours.
 fn import_id(
     change: &Change,
-    started: &BTreeMap<String, Option<String>>,
+    logged: Option<&str>,
     plan: &Plan,
     adoption: Adoption<'_>,
 ) -> Option<String> {
-    if is_zone(change) {
-        return adoption.zone.map(str::to_owned);
-    }
-    let logged = started.get(&change.address)?;
+    let account = adoption.account;
+    let name = change.planned("name");
     let id = match change.kind.as_str() {
         kind if REPEATABLE.iter().any(|prefix| kind.starts_with(prefix)) => return None,
         // The provider resumes an unfinished resource itself. For a finished one, it warns and
@@ -238,20 +245,7 @@ fn import_id(
                 .filter(|(address, _)| address.as_ref() == Some(&change.address));
             return warnings.find_map(|(_, text)| import_in(text));
         }
-        _ => logged.clone().or_else(|| id_from_name(change, adoption))?,
-    };
-    Some(
-        change
-            .planned("region")
-            .map_or_else(|| id.clone(), |region| format!("{id}@{region}")),
-    )
-}
-
-/// Returns the ID of a resource whose name is unique, and in the plan.
-fn id_from_name(change: &Change, adoption: Adoption<'_>) -> Option<String> {
-    let account = adoption.account;
-    let name = change.planned("name");
-    Some(match change.kind.as_str() {
+        _ if logged.is_some() => logged?.to_owned(),
         "aws_iam_role" | "aws_iam_instance_profile" | "aws_kms_alias" | "google_storage_bucket" => {
             name?.to_owned()
         }
@@ -288,7 +282,12 @@ fn id_from_name(change: &Change, adoption: Adoption<'_>) -> Option<String> {
             change.planned("type")?
         ),
         _ => return None,
-    })
+    };
+    Some(
+        change
+            .planned("region")
+            .map_or_else(|| id.clone(), |region| format!("{id}@{region}")),
+    )
 }
 
 /// Returns the ID in `terraform import ADDRESS ID`.
@@ -390,7 +389,7 @@ fn is_own_lock(output: &str, host: &str, killed: &[i64]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value as Json, json};
+    use serde_json::Value as Json;
 
     use super::*;
 
@@ -430,14 +429,23 @@ mod tests {
                 json!({"type": kind, "hook": {"resource": {"addr": address}, "action": "create", "id_value": id}}),
             )
         };
-        let taken = json!({"type": "diagnostic", "diagnostic": {"severity": "error", "address": "c", "summary": "EntityAlreadyExists"}});
+        let error = |address: &str, summary: &str| {
+            Event(
+                json!({"diagnostic": {"severity": "error", "address": address, "summary": summary}}),
+            )
+        };
         let events = [
             hook("apply_start", "a", Json::Null),
             hook("apply_complete", "a", json!("1")),
             hook("apply_start", "b", Json::Null),
             hook("apply_start", "c", Json::Null),
-            Event(taken),
+            error("c", "EntityAlreadyExists"),
             hook("apply_start", "c", Json::Null),
+            hook("apply_start", "d", Json::Null),
+            error("d", "The requested bucket name is not available."),
+            hook(IMPORT_FAILED, "b", Json::Null),
+            hook("apply_start", "b", Json::Null),
+            error("b", "EntityAlreadyExists"),
         ];
         assert_eq!(
             creations(&events),
