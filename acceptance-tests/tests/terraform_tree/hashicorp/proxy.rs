@@ -42,7 +42,8 @@ static USED_TYPES: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     words.lines().map(str::to_owned).collect()
 });
 
-/// `GetProviderSchema.Response` of tfplugin5.proto, with the messages in it left encoded.
+/// `GetProviderSchema.Response` of tfplugin5.proto, with the messages in it left encoded. It
+/// leaves out list resources and actions.
 #[derive(Message)]
 struct Schemas {
     #[prost(bytes = "vec", optional, tag = "1")]
@@ -57,6 +58,10 @@ struct Schemas {
     provider_meta: Option<Vec<u8>>,
     #[prost(bytes = "vec", optional, tag = "6")]
     server_capabilities: Option<Vec<u8>>,
+    #[prost(btree_map = "string, bytes", tag = "7")]
+    functions: BTreeMap<String, Vec<u8>>,
+    #[prost(btree_map = "string, bytes", tag = "8")]
+    ephemeral_resources: BTreeMap<String, Vec<u8>>,
 }
 
 /// Listens on the socket `address`, until the result is dropped.
