@@ -31,8 +31,8 @@ var usedKinds = sync.OnceValue(func() map[string]bool {
 	return kinds
 })
 
-// isLeftOut returns whether a file only has a definition that the cluster does without. Such definitions would take most of the
-// API server's CPU time. Only TestServe leaves them out, because its users test the plugin, and not the charts.
+// isLeftOut returns whether a file only has a definition that the cluster does without. Such definitions would take a third of
+// the API server's CPU time. Only TestServe leaves them out, because its users test the plugin, and not the charts.
 func isLeftOut(file string) bool {
 	if *served == "" {
 		return false

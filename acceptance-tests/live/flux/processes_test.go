@@ -23,7 +23,7 @@ func (c *cluster) command(ctx context.Context, name string, args ...string) *exe
 		"PATH=" + filepath.Join(*build, "bin") + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + c.dir, "TMPDIR=" + c.dir, "KUBECONFIG=" + c.path("kubeconfig"),
 		"HELM_PLUGINS=" + c.path("helm-plugins"),
-		"GOGC=400", "GOMEMLIMIT=2GiB", // less CPU time for more memory
+		"GOGC=400", "GOMEMLIMIT=3GiB", // less CPU time for more memory
 	}
 	cmd.Cancel = must(cmd.StdinPipe()).Close
 	return cmd
@@ -51,7 +51,9 @@ func (c *cluster) serve(name string, args ...string) {
 		defer log.Close()
 		err := cmd.Wait()
 		fmt.Fprintln(log, "CPU time:", cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
-		c.stop(fmt.Errorf("%s exited (%v):\n%s", name, err, tail(read(log.Name()), 20)))
+		if c.ctx.Err() == nil { // afterwards, the user of TestServe may have deleted the log
+			c.stop(fmt.Errorf("%s exited (%v):\n%s", name, err, tail(read(log.Name()), 20)))
+		}
 	})
 }
 
