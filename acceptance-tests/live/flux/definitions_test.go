@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -34,12 +35,11 @@ var usedKinds = sync.OnceValue(func() map[string]bool {
 // isLeftOut returns whether a file only has a definition that the cluster does without. Such definitions would take a third of
 // the API server's CPU time. Only TestServe leaves them out, because its users test the plugin, and not the charts.
 func isLeftOut(file string) bool {
-	if *served == "" {
+	if *served == "" || must(os.Stat(file)).Size() < largeDefinition {
 		return false
 	}
-	text := read(file)
-	kinds := definedKind.FindAllStringSubmatch(text, -1)
-	return len(text) >= largeDefinition && len(kinds) == 1 && !usedKinds()[kinds[0][1]]
+	kinds := definedKind.FindAllStringSubmatch(read(file), -1)
+	return len(kinds) == 1 && !usedKinds()[kinds[0][1]]
 }
 
 // yamlFiles returns the YAML files in a folder and below it, without the plugin's test data.
