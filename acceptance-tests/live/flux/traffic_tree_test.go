@@ -3,7 +3,6 @@ package live
 import (
 	"flag"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -61,12 +60,9 @@ func prepareTree(root string, overlays ...string) {
 			write(file, encode(kustomization))
 		}
 	}
-	check(filepath.WalkDir(tree, func(path string, _ fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, ".yaml") {
-			write(path, []byte(shortened(read(path))))
-		}
-		return err
-	}))
+	for _, path := range yamlFiles(tree) {
+		write(path, []byte(shortened(read(path))))
+	}
 }
 
 var (
