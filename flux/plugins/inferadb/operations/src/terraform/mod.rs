@@ -1,8 +1,8 @@
 //! Runs Terraform or OpenTofu.
 //!
 //! `tool` finds the program, and `init` prepares a configuration for it. Commands that change the
-//! state write their output to a `journal`, from which `recovery` repairs what a killed run left
-//! behind. Plans take no lock, so they can be killed at any time.
+//! state write their output to a `journal`, from which `state_lock` and `recovery` repair what a
+//! killed run left behind. Plans take no lock, so they can be killed at any time.
 
 mod attributes;
 mod events;
@@ -14,6 +14,7 @@ mod recovery;
 mod rollout;
 mod spaces;
 mod state;
+mod state_lock;
 mod tool;
 
 use std::ffi::OsString;
