@@ -222,7 +222,11 @@ impl Terraform {
             .run(command, APPLY_TIMEOUT, step, follow)
             .await?
         {
-            return self.journal.close().await;
+            // Other resources can still wait for their import.
+            if !plan.is_targeted {
+                self.journal.close().await?;
+            }
+            return Ok(());
         }
         let cause = if errors.is_empty() {
             "it was stopped".to_owned()

@@ -22,6 +22,8 @@ pub(crate) struct Plan {
     /// Each warning, with the address of its resource.
     pub(crate) warnings: Vec<(Option<String>, String)>,
     has_output_changes: bool,
+    /// Whether it has only the resources of `-target`.
+    pub(super) is_targeted: bool,
     /// The most that its apply may do to nodes.
     pub(crate) max_disruption: Option<Disruption>,
 }
@@ -168,6 +170,7 @@ impl Terraform {
             changes: Vec::new(),
             warnings: Vec::new(),
             has_output_changes: false,
+            is_targeted: options.iter().any(|option| option.starts_with("-target=")),
             max_disruption: None,
         };
         let mut errors = Vec::new();

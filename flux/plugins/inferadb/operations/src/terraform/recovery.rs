@@ -29,6 +29,13 @@ const REPEATABLE: [&str; 9] = [
     "google_project_iam_",
     "google_storage_bucket_iam_",
 ];
+/// These have no unique name, so each apply that does not know of one creates another.
+const UNNAMED: [&str; 4] = [
+    "aws_instance",
+    "aws_kms_key",
+    "google_billing_budget",
+    "google_monitoring_notification_channel",
+];
 /// These have `prevent_destroy`, so Terraform cannot plan while they are tainted.
 const PROTECTED: [&str; 4] = [
     "module.account.module.state_backend",
@@ -103,8 +110,9 @@ impl Terraform {
         let address = &change.address;
         let cause = output.split_once("Error: ").map_or(output, |(_, it)| it);
         let problem = format!("cannot adopt `{address}`: {}\n", cause.trim());
-        // Zones can have the same name, so the apply would create a second one.
-        if is_zone(change) {
+        // The apply would create a second one. For our own resources, the provider would refuse that.
+        let kind = change.kind.as_str();
+        if is_zone(change) || UNNAMED.contains(&kind) || kind.starts_with("inferadb_") {
             return Err(Error::new(problem).next("Fix the cause, and run the command again."));
         }
         print_warning(&format!(
@@ -154,10 +162,12 @@ fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
             continue;
         };
         if matches!(event.kind(), "apply_start" | "apply_complete") && hook["action"] == "create" {
-            started.insert(
-                address.to_owned(),
-                hook["id_value"].as_str().map(str::to_owned),
-            );
+            let known = started.entry(address.to_owned()).or_default();
+            let id = hook["id_value"].as_str();
+            // The next attempt to import it needs the earlier ID.
+            if id.is_some() || !not_imported.contains(address) {
+                *known = id.map(str::to_owned);
+            }
         } else if event.kind() == IMPORT_FAILED {
             not_imported.insert(address);
         } else if let Some(error) = event.error().map(|error| error.to_lowercase())
@@ -262,14 +272,7 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
         return Err(Error::new(text.clone()));
     }
     let is_anonymous = |change: &&Change| {
-        [
-            "aws_kms_key",
-            "aws_instance",
-            "google_billing_budget",
-            "google_monitoring_notification_channel",
-        ]
-        .contains(&change.kind.as_str())
-            || change.planned("name_prefix").is_some()
+        UNNAMED.contains(&change.kind.as_str()) || change.planned("name_prefix").is_some()
     };
     for change in plan
         .changes
@@ -291,42 +294,105 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value as Json;
+    use tempfile::TempDir;
 
     use super::*;
+    use crate::terraform::{PinnedProvider, Tool};
+
+    fn hook(kind: &str, address: &str, id: Option<&str>) -> Event {
+        let hook = json!({"resource": {"addr": address}, "action": "create", "id_value": id});
+        Event(json!({"type": kind, "hook": hook}))
+    }
+
+    fn error(address: &str, summary: &str) -> Event {
+        Event(json!({"diagnostic": {"severity": "error", "address": address, "summary": summary}}))
+    }
+
+    /// Returns a root module with two of Terraform's built-in resources, and its folder.
+    async fn root_module() -> (Terraform, TempDir) {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path();
+        let resources = json!({"resource": {"terraform_data": {"saved": {}, "unsaved": {}}}});
+        std::fs::write(path.join("main.tf.json"), resources.to_string()).unwrap();
+        let tool = Tool::find(&path.join("cache")).await.unwrap();
+        let provider = PinnedProvider {
+            version: "0.1.0".to_owned(),
+            binary: path.join("unused"),
+        };
+        let terraform = Terraform::new(&tool, provider, path.to_owned(), path, "test");
+        (terraform, folder)
+    }
 
     #[test]
     fn never_adopts_what_existed_before() {
-        let hook = |kind: &str, address: &str, id: Json| {
-            Event(
-                json!({"type": kind, "hook": {"resource": {"addr": address}, "action": "create", "id_value": id}}),
-            )
-        };
-        let error = |address: &str, summary: &str| {
-            Event(
-                json!({"diagnostic": {"severity": "error", "address": address, "summary": summary}}),
-            )
-        };
         let events = [
-            hook("apply_start", "a", Json::Null),
-            hook("apply_complete", "a", json!("1")),
-            hook("apply_start", "b", Json::Null),
-            hook("apply_start", "c", Json::Null),
+            hook("apply_start", "a", None),
+            hook("apply_complete", "a", Some("1")),
+            hook("apply_start", "b", None),
+            hook("apply_start", "c", None),
             error("c", "EntityAlreadyExists"),
-            hook("apply_start", "c", Json::Null),
-            hook("apply_start", "d", Json::Null),
+            hook("apply_start", "c", None),
+            hook("apply_start", "d", None),
             error("d", "The requested bucket name is not available."),
-            hook(IMPORT_FAILED, "b", Json::Null),
-            hook("apply_start", "b", Json::Null),
+            hook(IMPORT_FAILED, "b", None),
+            hook("apply_start", "b", None),
             error("b", "EntityAlreadyExists"),
         ];
+        assert_eq!(json!(creations(&events)), json!({"a": "1", "b": null}));
+    }
+
+    #[test]
+    fn keeps_an_id_only_for_a_failed_import() {
+        let events = [
+            hook("apply_complete", "deleted", Some("1")),
+            hook("apply_complete", "refused", Some("2")),
+            hook(IMPORT_FAILED, "refused", None),
+            hook("apply_start", "deleted", None),
+            hook("apply_start", "refused", None),
+            error("refused", "InvalidPermission.Duplicate"),
+        ];
         assert_eq!(
-            creations(&events),
-            [
-                ("a".to_owned(), Some("1".to_owned())),
-                ("b".to_owned(), None)
-            ]
-            .into()
+            json!(creations(&events)),
+            json!({"deleted": null, "refused": "2"})
         );
+    }
+
+    #[tokio::test]
+    #[ignore = "needs terraform"]
+    async fn a_failed_import_stops_the_run_if_the_apply_would_create_a_second_object() {
+        let (terraform, _folder) = root_module().await;
+        let step = Step::start("Planning");
+        for (kind, stops) in [
+            ("aws_iam_role", false),
+            ("aws_instance", true),
+            ("aws_route53_zone", true),
+            ("inferadb_cluster", true),
+        ] {
+            let change = json!({"address": "a", "type": kind, "change": {"actions": ["create"]}});
+            let change = serde_json::from_value(change).unwrap();
+            let report = terraform.report_failed_import(&change, "Error: Throttling", &step);
+            assert_eq!(report.await.is_err(), stops, "{kind}");
+        }
+    }
+
+    #[tokio::test]
+    #[ignore = "needs terraform"]
+    async fn adopts_after_an_apply_of_other_targets() {
+        let (terraform, _folder) = root_module().await;
+        let step = Step::start("Planning");
+        let created = hook("apply_complete", "terraform_data.unsaved", Some("1"));
+        terraform.journal.record(&created.0, &step).await.unwrap();
+
+        let target = ["-target=terraform_data.saved".to_owned()];
+        let plan = terraform.plan(&target).await.unwrap();
+        terraform.apply(&plan, &step).await.unwrap();
+        drop(plan);
+
+        let adoption = Adoption {
+            account: "123456789012",
+            zone: None,
+        };
+        let plan = terraform.recover_and_plan(adoption, &step).await.unwrap();
+        assert!(plan.is_empty());
     }
 }

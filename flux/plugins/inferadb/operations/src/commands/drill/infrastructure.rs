@@ -89,7 +89,7 @@ impl<'a> Infrastructure<'a> {
             self.terraform.apply(&plan, &step).await?;
         }
         let _ = tokio::fs::remove_file(&self.marker).await;
-        step.finish(format!("Nothing of {} remains", self.region));
+        step.finish(format!("Deleted {}", self.region));
         Ok(())
     }
 }
