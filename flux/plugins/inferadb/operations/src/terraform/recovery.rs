@@ -104,13 +104,13 @@ impl Terraform {
         }
     }
 
-    /// The run continues, because the resource may not exist, or its import may need the apply: an
-    /// unfinished region lacks attributes that the configuration refers to.
+    /// Only warns where that is safe, because the resource may not exist, or its import may need
+    /// the apply: an unfinished region lacks attributes that the configuration refers to.
     async fn report_failed_import(&self, change: &Change, output: &str, step: &Step) -> Result<()> {
         let address = &change.address;
         let cause = output.split_once("Error: ").map_or(output, |(_, it)| it);
         let problem = format!("cannot adopt `{address}`: {}\n", cause.trim());
-        // The apply would create a second one. For our own resources, the provider would refuse that.
+        // The apply would create a second object, or our provider would refuse to create it.
         let kind = change.kind.as_str();
         if is_zone(change) || UNNAMED.contains(&kind) || kind.starts_with("inferadb_") {
             return Err(Error::new(problem).next("Fix the cause, and run the command again."));
