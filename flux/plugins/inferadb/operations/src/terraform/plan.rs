@@ -59,8 +59,7 @@ impl Change {
     pub(crate) fn action(&self) -> &str {
         // The provider only resumes what is unfinished. It deletes a finished cluster that somebody
         // has tainted.
-        let is_finished =
-            self.kind.starts_with("inferadb_") && self.change.before["status"] != "unfinished";
+        let is_finished = self.is_of_our_provider() && self.change.before["status"] != "unfinished";
         match self.change.actions.as_slice() {
             [action] => action,
             _ if self.action_reason.as_deref() == Some("replace_because_tainted")
@@ -70,6 +69,11 @@ impl Change {
             }
             _ => "replace",
         }
+    }
+
+    /// Whether the provider `inferadb` manages the resource.
+    pub(super) fn is_of_our_provider(&self) -> bool {
+        self.kind.starts_with("inferadb_")
     }
 
     /// Whether a boolean attribute is true in the state.

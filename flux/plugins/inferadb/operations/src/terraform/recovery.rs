@@ -104,15 +104,16 @@ impl Terraform {
         }
     }
 
-    /// Only warns where that is safe, because the resource may not exist, or its import may need
-    /// the apply: an unfinished region lacks attributes that the configuration refers to.
+    /// For most resources it only warns, because the resource may not exist, or its import may need
+    /// the apply: an unfinished region lacks attributes that the configuration refers to. The apply
+    /// can then create a second one of those that have a `name_prefix`.
     async fn report_failed_import(&self, change: &Change, output: &str, step: &Step) -> Result<()> {
         let address = &change.address;
         let cause = output.split_once("Error: ").map_or(output, |(_, it)| it);
         let problem = format!("cannot adopt `{address}`: {}\n", cause.trim());
         // The apply would create a second object, or our provider would refuse to create it.
         let kind = change.kind.as_str();
-        if is_zone(change) || UNNAMED.contains(&kind) || kind.starts_with("inferadb_") {
+        if is_zone(change) || UNNAMED.contains(&kind) || change.is_of_our_provider() {
             return Err(Error::new(problem).next("Fix the cause, and run the command again."));
         }
         print_warning(&format!(
@@ -193,7 +194,7 @@ fn import_id(
         kind if REPEATABLE.iter().any(|prefix| kind.starts_with(prefix)) => return None,
         // The provider resumes an unfinished resource itself. For a finished one, it warns and
         // names the import.
-        kind if kind.starts_with("inferadb_") => {
+        _ if change.is_of_our_provider() => {
             let mut warnings = plan
                 .warnings
                 .iter()
