@@ -28,31 +28,31 @@ impl HashicorpProvider {
     /// Starts a provider that manages the resources in a sandbox.
     pub(crate) async fn start(name: &'static str, sandbox: &Sandbox) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let mut process =
-            Command::new(test_support::program(&format!("terraform-provider-{name}")))
-                .arg("-debug")
-                .env_clear()
-                .envs(["HOME", "TMPDIR"].map(|name| (name, directory.path())))
-                .envs(sandbox.env_of_all_clouds())
-                // S3 Control puts the account in front of the endpoint's host, and no resolver
-                // knows `123456789012.127.0.0.1`.
-                .env("HTTP_PROXY", sandbox.aws().endpoint())
-                // By default, it logs everything and lets Terraform filter.
-                .envs(
-                    [
-                        "TF_LOG_SDK",
-                        "TF_LOG_SDK_PROTO",
-                        "TF_LOG_PROVIDER_AWS",
-                        "TF_LOG_PROVIDER_GOOGLE",
-                    ]
-                    .map(|name| (name, "off")),
-                )
-                .envs([("GOGC", "400"), ("GOMEMLIMIT", "1GiB")])
-                .stdout(Stdio::piped())
-                .stderr(Stdio::null())
-                .kill_on_drop(true)
-                .spawn()
-                .unwrap();
+        let program = test_support::program(&format!("terraform-provider-{name}"));
+        let mut process = Command::new(&program)
+            .arg("-debug")
+            .env_clear()
+            .envs(["HOME", "TMPDIR"].map(|name| (name, directory.path())))
+            .envs(sandbox.env_of_all_clouds())
+            // S3 Control puts the account in front of the endpoint's host, and no resolver
+            // knows `123456789012.127.0.0.1`.
+            .env("HTTP_PROXY", sandbox.aws().endpoint())
+            // By default, it logs everything and lets Terraform filter.
+            .envs(
+                [
+                    "TF_LOG_SDK",
+                    "TF_LOG_SDK_PROTO",
+                    "TF_LOG_PROVIDER_AWS",
+                    "TF_LOG_PROVIDER_GOOGLE",
+                ]
+                .map(|name| (name, "off")),
+            )
+            .envs([("GOGC", "400"), ("GOMEMLIMIT", "1GiB")])
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .kill_on_drop(true)
+            .spawn()
+            .unwrap();
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let announced = tokio::time::timeout(Duration::from_mins(5), async {
             loop {
@@ -71,7 +71,7 @@ impl HashicorpProvider {
         .take();
         let address = directory.path().join("proxy");
         let socket = &mut connection["Addr"]["String"];
-        let proxy = proxy::start(&address, socket.as_str().unwrap().into());
+        let proxy = proxy::start(&address, socket.as_str().unwrap().into(), program).await;
         *socket = address.to_str().into();
         // A closed pipe would end the provider when it prints.
         tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });

@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::error::Error;
+use std::fs;
 use std::future::ready;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use http::{HeaderMap, HeaderValue, Request, Response};
 use http_body_util::{BodyExt as _, Either, Full};
@@ -19,12 +20,15 @@ use hyper::server::conn::http2 as server;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use prost::Message;
-use test_support::repository;
+use test_support::{cached, repository};
 use tokio::net::{UnixListener, UnixStream};
-use tokio::sync::OnceCell;
+use tokio::runtime::Handle;
+use tokio::task::spawn_blocking;
 use tokio_util::task::AbortOnDropHandle;
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
+
+const GET_SCHEMA: &str = "/tfplugin5.Provider/GetSchema";
 
 /// A gRPC message starts with a flag for compression, and its length in four bytes.
 const PREFIX: usize = 5;
@@ -64,29 +68,61 @@ struct Schemas {
     ephemeral_resources: BTreeMap<String, Vec<u8>>,
 }
 
-/// Listens on the socket `address`, until the result is dropped.
-pub(super) fn start(address: &Path, provider: PathBuf) -> AbortOnDropHandle<()> {
+/// Listens on the socket `address`, until the result is dropped. `provider` is the socket of the
+/// running `program`.
+pub(super) async fn start(
+    address: &Path,
+    provider: PathBuf,
+    program: PathBuf,
+) -> AbortOnDropHandle<()> {
+    let schemas = without_unused_types(&all_schemas(provider.clone(), program).await).unwrap();
     let listener = UnixListener::bind(address).unwrap();
-    let schemas = Arc::new(OnceCell::new());
     AbortOnDropHandle::new(tokio::spawn(async move {
         loop {
             let (terraform, _) = listener.accept().await.unwrap();
             // If a connection fails, Terraform says so, unless a test has killed it.
-            tokio::spawn(serve(terraform, provider.clone(), Arc::clone(&schemas)));
+            tokio::spawn(serve(terraform, provider.clone(), schemas.clone()));
         }
     }))
 }
 
-async fn serve(
-    terraform: UnixStream,
-    provider: PathBuf,
-    schemas: Arc<OnceCell<Bytes>>,
-) -> Result<()> {
+/// Returns the provider's answer to [`GET_SCHEMA`]. Only the first test asks for it, which providers
+/// allow with the capability `get_provider_schema_optional`.
+async fn all_schemas(provider: PathBuf, program: PathBuf) -> Vec<u8> {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(program.file_name().unwrap());
+    let read = move || {
+        let file = folder.join("schemas");
+        cached(&folder, &[program], |_| {
+            let message = Handle::current().block_on(fetch_schemas(&provider));
+            fs::write(&file, message.unwrap()).unwrap();
+        });
+        fs::read(file).unwrap()
+    };
+    spawn_blocking(read).await.unwrap()
+}
+
+async fn fetch_schemas(provider: &Path) -> Result<Bytes> {
+    let (mut sender, _connection) = connect(provider).await?;
+    let request = Request::post(format!("http://localhost{GET_SCHEMA}"))
+        .header("content-type", "application/grpc")
+        .body(Full::new(Bytes::from_static(&[0; PREFIX])))?;
+    let response = sender.send_request(request).await?;
+    Ok(response.into_body().collect().await?.to_bytes())
+}
+
+/// Dropping the second result closes the connection, and the provider cancels its calls.
+async fn connect<B>(provider: &Path) -> Result<(SendRequest<B>, impl Send + use<B>)>
+where
+    B: Body<Data = Bytes, Error: Error + Send + Sync> + Send + Unpin + 'static,
+{
     let provider = TokioIo::new(UnixStream::connect(provider).await?);
     let (sender, connection) = client::handshake(TokioExecutor::new(), provider).await?;
-    // The provider cancels the calls of a Terraform that is gone.
-    let _connection = AbortOnDropHandle::new(tokio::spawn(connection));
-    let service = service_fn(|request| answer(request, sender.clone(), Arc::clone(&schemas)));
+    Ok((sender, AbortOnDropHandle::new(tokio::spawn(connection))))
+}
+
+async fn serve(terraform: UnixStream, provider: PathBuf, schemas: Bytes) -> Result<()> {
+    let (sender, _connection) = connect(&provider).await?;
+    let service = service_fn(|request| answer(request, sender.clone(), schemas.clone()));
     let server = server::Builder::new(TokioExecutor::new());
     let connection = server.serve_connection(TokioIo::new(terraform), service);
     Ok(connection.await?)
@@ -95,19 +131,14 @@ async fn serve(
 async fn answer(
     request: Request<Incoming>,
     mut provider: SendRequest<Incoming>,
-    schemas: Arc<OnceCell<Bytes>>,
+    schemas: Bytes,
 ) -> Result<Response<Either<Incoming, impl Body<Data = Bytes, Error = Infallible>>>> {
-    if request.uri().path() != "/tfplugin5.Provider/GetSchema" {
+    if request.uri().path() != GET_SCHEMA {
         return Ok(provider.send_request(request).await?.map(Either::Left));
     }
-    let fetch = || async move {
-        let response = provider.send_request(request).await?;
-        without_unused_types(&response.into_body().collect().await?.to_bytes())
-    };
-    let message = schemas.get_or_try_init(fetch).await?.clone();
     let mut trailers = HeaderMap::new();
     trailers.insert("grpc-status", HeaderValue::from_static("0"));
-    let body = Full::new(message).with_trailers(ready(Some(Ok(trailers))));
+    let body = Full::new(schemas).with_trailers(ready(Some(Ok(trailers))));
     let response = Response::builder().header("content-type", "application/grpc");
     Ok(response.body(Either::Right(body))?)
 }
