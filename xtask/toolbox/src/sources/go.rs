@@ -10,6 +10,23 @@ use super::installed::first_version;
 use crate::command::run_quietly;
 use crate::manifest::GoPackage;
 
+/// The packages in which the tools spend most of their time. They are small, and are the only ones
+/// that get inlining.
+const BUSY_PACKAGES: [&str; 8] = [
+    "std",
+    "github.com/json-iterator/...",
+    "go.yaml.in/...",
+    "google.golang.org/protobuf/...",
+    "k8s.io/apimachinery/...",
+    "k8s.io/kube-openapi/...",
+    "sigs.k8s.io/json/...",
+    "sigs.k8s.io/structured-merge-diff/...",
+];
+
+/// Several compilers run at once. So each takes the least CPU time with one thread, which stops to
+/// collect garbage.
+const COMPILER_WRAPPER: &str = "env GOMAXPROCS=1 GODEBUG=gcstoptheworld=1";
+
 /// The `go` command.
 pub(crate) struct Go<'s> {
     pub(crate) sh: &'s Shell,
@@ -61,8 +78,7 @@ impl<'s> Go<'s> {
         Ok((dir, version))
     }
 
-    /// Compiles a program with the requirements in `mod_file`, which is usually `go.mod`. Without
-    /// inlining and with fewer garbage collections, that takes 60 % of the time.
+    /// Compiles a program with the requirements in `mod_file`, which is usually `go.mod`.
     pub(crate) fn compile(&self, source: &GoPackage, mod_file: &str, output: &Path) -> Result<()> {
         let GoPackage {
             module,
@@ -77,22 +93,28 @@ impl<'s> Go<'s> {
             // The tags leave the SDKs of all clouds out of Prometheus. Other programs ignore them.
             &["build", "-tags=remove_all_sd,enable_kubernetes_sd"]
         };
-        let compiler = if self.optimize {
-            "all="
-        } else {
-            "all=-dwarf=false -l"
-        };
         let linker = format!("-s -w {}", version_flags(package, version));
         let compile = self
             .command(module)?
             .args(action)
             .args(["-modfile", mod_file, "-trimpath", "-buildvcs=false"])
-            .args(["-gcflags", compiler, "-ldflags", &linker, "-o"])
+            .args(self.compiler_flags())
+            .args(["-toolexec", COMPILER_WRAPPER, "-ldflags", &linker, "-o"])
             .arg(output)
             .arg(package)
             .env("GOGC", "400")
             .env("CGO_ENABLED", "0");
         run_quietly(compile).map(drop)
+    }
+
+    /// Without inlining, compiling takes 40 % less time. The last flag that matches a package wins.
+    fn compiler_flags(&self) -> Vec<String> {
+        if self.optimize {
+            return Vec::new();
+        }
+        let mut flags = vec!["-gcflags=all=-dwarf=false -l".to_owned()];
+        flags.extend(BUSY_PACKAGES.map(|packages| format!("-gcflags={packages}=-dwarf=false")));
+        flags
     }
 }
 
