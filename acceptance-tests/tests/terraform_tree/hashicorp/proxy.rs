@@ -11,6 +11,7 @@ use std::future::ready;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
+use std::time::Duration;
 
 use http::{HeaderMap, HeaderValue, Request, Response};
 use http_body_util::{BodyExt as _, Either, Full};
@@ -24,6 +25,7 @@ use test_support::{cached, repository};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
+use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
@@ -75,7 +77,7 @@ pub(super) async fn start(
     provider: PathBuf,
     program: PathBuf,
 ) -> AbortOnDropHandle<()> {
-    let schemas = without_unused_types(&all_schemas(provider.clone(), program).await).unwrap();
+    let schemas = without_unused_types(all_schemas(provider.clone(), program).await).unwrap();
     let listener = UnixListener::bind(address).unwrap();
     AbortOnDropHandle::new(tokio::spawn(async move {
         loop {
@@ -86,28 +88,34 @@ pub(super) async fn start(
     }))
 }
 
-/// Returns the provider's answer to [`GET_SCHEMA`]. Only the first test asks for it, which providers
-/// allow with the capability `get_provider_schema_optional`.
-async fn all_schemas(provider: PathBuf, program: PathBuf) -> Vec<u8> {
+/// Returns the provider's schemas, which are cached on disk until `program` changes. So most of its
+/// processes never get [`GET_SCHEMA`], which `get_provider_schema_optional` allows.
+async fn all_schemas(provider: PathBuf, program: PathBuf) -> Schemas {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(program.file_name().unwrap());
     let read = move || {
         let file = folder.join("schemas");
         cached(&folder, &[program], |_| {
-            let message = Handle::current().block_on(fetch_schemas(&provider));
-            fs::write(&file, message.unwrap()).unwrap();
+            let fetch = timeout(Duration::from_mins(5), fetch_schemas(&provider));
+            let schemas = Handle::current().block_on(fetch).unwrap().unwrap();
+            fs::write(&file, schemas.encode_to_vec()).unwrap();
         });
-        fs::read(file).unwrap()
+        Schemas::decode(fs::read(file).unwrap().as_slice()).unwrap()
     };
     spawn_blocking(read).await.unwrap()
 }
 
-async fn fetch_schemas(provider: &Path) -> Result<Bytes> {
+async fn fetch_schemas(provider: &Path) -> Result<Schemas> {
     let (mut sender, _connection) = connect(provider).await?;
     let request = Request::post(format!("http://localhost{GET_SCHEMA}"))
         .header("content-type", "application/grpc")
         .body(Full::new(Bytes::from_static(&[0; PREFIX])))?;
     let response = sender.send_request(request).await?;
-    Ok(response.into_body().collect().await?.to_bytes())
+    let message = response.into_body().collect().await?.to_bytes();
+    let schemas = Schemas::decode(message.get(PREFIX..).ok_or("the provider has no schema")?)?;
+    match schemas.diagnostics.first() {
+        Some(diagnostic) => Err(String::from_utf8_lossy(diagnostic).into()),
+        None => Ok(schemas),
+    }
 }
 
 /// Dropping the second result closes the connection, and the provider cancels its calls.
@@ -143,8 +151,8 @@ async fn answer(
     Ok(response.body(Either::Right(body))?)
 }
 
-fn without_unused_types(message: &[u8]) -> Result<Bytes> {
-    let mut schemas = Schemas::decode(message.get(PREFIX..).ok_or("the provider has no schema")?)?;
+/// Returns the answer to [`GET_SCHEMA`].
+fn without_unused_types(mut schemas: Schemas) -> Result<Bytes> {
     for types in [&mut schemas.resources, &mut schemas.data_sources] {
         types.retain(|name, _| USED_TYPES.contains(name));
     }

@@ -10,8 +10,8 @@ use super::installed::first_version;
 use crate::command::run_quietly;
 use crate::manifest::GoPackage;
 
-/// The packages in which the tools spend most of their time. They are small, and are the only ones
-/// that get inlining.
+/// Only these packages are compiled with inlining, because the tools spend most of their time
+/// in them.
 const BUSY_PACKAGES: [&str; 8] = [
     "std",
     "github.com/json-iterator/...",
@@ -23,8 +23,8 @@ const BUSY_PACKAGES: [&str; 8] = [
     "sigs.k8s.io/structured-merge-diff/...",
 ];
 
-/// Several compilers run at once. So each takes the least CPU time with one thread, which stops to
-/// collect garbage.
+/// Go runs several compilers at once. Each takes less CPU time with one thread, and without
+/// concurrent garbage collection.
 const COMPILER_WRAPPER: &str = "env GOMAXPROCS=1 GODEBUG=gcstoptheworld=1";
 
 /// The `go` command.
@@ -102,12 +102,12 @@ impl<'s> Go<'s> {
             .args(["-toolexec", COMPILER_WRAPPER, "-ldflags", &linker, "-o"])
             .arg(output)
             .arg(package)
-            .env("GOGC", "400")
+            .env("GOGC", "400") // less CPU time for more memory
             .env("CGO_ENABLED", "0");
         run_quietly(compile).map(drop)
     }
 
-    /// Without inlining, compiling takes 40 % less time. The last flag that matches a package wins.
+    /// Inlining makes compiling much slower. The last flag that matches a package wins.
     fn compiler_flags(&self) -> Vec<String> {
         if self.optimize {
             return Vec::new();

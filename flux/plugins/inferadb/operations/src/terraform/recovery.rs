@@ -105,8 +105,8 @@ impl Terraform {
     }
 
     /// For most resources it only warns, because the resource may not exist, or its import may need
-    /// the apply: an unfinished region lacks attributes that the configuration refers to. The apply
-    /// can then create a second one of those that have a `name_prefix`.
+    /// the apply: an unfinished region lacks attributes that the configuration refers to. If the
+    /// resource exists and has a `name_prefix`, the apply then creates a duplicate.
     async fn report_failed_import(&self, change: &Change, output: &str, step: &Step) -> Result<()> {
         let address = &change.address;
         let cause = output.split_once("Error: ").map_or(output, |(_, it)| it);
