@@ -18,7 +18,7 @@ usage: install.sh [DIRECTORY]    default: $FLUXCD_PLUGINS or ~/.fluxcd/plugins
 
 environment variables:
   FROM                  `source` builds even if there is a release, and `release` never builds
-  CLOUDS                clouds that a built provider supports: aws, digitalocean, docker, gcp. Default: `aws,docker`
+  CLOUDS                clouds to add to those of your earlier builds: aws, digitalocean, docker, gcp. Default: `aws,docker`
   INFERADB_HOME         where the releases are kept. Default: ~/.local/share/inferadb
   INFERADB_RELEASES     where releases are published, such as https://github.com/OWNER/REPOSITORY/releases/download
   INFERADB_SIGNING_KEY  file with the public GnuPG key of these releases, in ASCII armor
@@ -51,6 +51,7 @@ store=${INFERADB_HOME:-$HOME/.local/share/inferadb}/releases
 mkdir -p "$directory" "$store"
 directory=$(cd "$directory" && pwd)
 store=$(cd "$store" && pwd)
+clouds_file=$(dirname "$store")/clouds
 
 if [ -n "$published_version" ]; then
   [ "$from" != source ] || fail 'FROM=source needs a checkout. Clone the repository, and run "make install" there.'
@@ -143,33 +144,49 @@ describe_checkout() {
     return
   fi
   # Over HTTPS, and without credentials, because the URL is committed.
-  url=$(sed -E 's|^(https?://)[^/]*@|\1|; s|^ssh://([^/]*@)?([^/:]+)(:[0-9]+)?/|https://\2/|; s|^[^/:]+@([^/:]+):|https://\1/|' <<<"$url")
+  url=$(sed -E 's|^(https?://)[^/]*@|\1|
+    s|^ssh://([^/]*@)?([^/:]+)(:[0-9]+)?/|https://\2/|
+    s|^([^/:]+@)?([^/:]+):/?([^/])|https://\2/\3|' <<<"$url")
+  case $url in
+    https://* | http://127.0.0.1[:/]*) echo "Terraform and Flux will read this commit from $url" >&2 ;;
+    *) echo "warning: Other repositories cannot use $url as their release. Set the remote \"origin\" to an HTTPS URL." >&2 ;;
+  esac
   printf '{"version": "%s", "git": "%s", "commit": "%s"}\n' "$version" "$url" "$release" >"$work/ready/release.json"
   if ! git diff --quiet HEAD || [ -z "$(git branch --remotes --contains HEAD)" ]; then
     echo "warning: Other repositories only get what you have pushed to $url. Push your changes, and install again." >&2
   fi
 }
 
+# The new provider replaces the one that manages the existing clusters, so it keeps that one's clouds.
+list_clouds() {
+  {
+    echo "${CLOUDS:-aws,docker}"
+    [ ! -f "$clouds_file" ] || cat "$clouds_file"
+  } | tr , ' ' | xargs -n 1 | sort -u | xargs
+}
+
 build() {
   command -v cargo >/dev/null || fail 'Building the programs needs Rust. Install it: https://rustup.rs'
-  local options=(--locked --profile laptop --no-default-features) program clouds cloud
-  for program in "${programs[@]}"; do
-    options+=(--package "$program")
-    [ "$program" = $provider ] || continue
-    clouds=${CLOUDS:-aws,docker}
-    for cloud in ${clouds//,/ }; do
-      [ -f "provider/clouds/$cloud/Cargo.toml" ] || fail "\`$cloud\` is not a cloud. Use aws, digitalocean, docker or gcp."
-      options+=(--features "$provider/$cloud")
-    done
-    echo "The provider will support: $clouds. To change that, set CLOUDS." >&2
-    case ,${clouds// /,}, in *,aws,*) cargo xtask preflight ;; esac
+  local options=(--locked --profile laptop --no-default-features --package "$plugin" --package "$provider") program clouds cloud
+  clouds=$(list_clouds)
+  for cloud in $clouds; do
+    [ -f "provider/clouds/$cloud/Cargo.toml" ] || fail "\`$cloud\` is not a cloud. Use aws, digitalocean, docker or gcp."
+    options+=(--features "$provider/$cloud")
   done
+  echo "The provider will support: ${clouds// /, }. To change that, set CLOUDS." >&2
+  [ ! -f "$clouds_file" ] || echo "It keeps the clouds of your earlier builds. To drop them, delete $clouds_file" >&2
+  # Its warnings must come before the long build.
+  describe_checkout
+  if [[ " $clouds " == *' aws '* ]]; then
+    echo 'Checking the memory for the AWS SDK. The first check compiles for a few minutes.' >&2
+    cargo xtask preflight laptop || fail 'Nothing was installed. If you do not need AWS, set CLOUDS, such as CLOUDS=docker.'
+  fi
   cargo build "${options[@]}"
   for program in "${programs[@]}"; do
     cp "${CARGO_TARGET_DIR:-target}/laptop/$program" "$work/ready/"
   done
   cp provider/package/address provider/package/launcher.sh "$work/ready/"
-  describe_checkout
+  echo "$clouds" >"$clouds_file"
 }
 
 # Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/0025).

@@ -4,7 +4,7 @@
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::preflight;
+use crate::{preflight, workspace};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Build {
@@ -33,7 +33,7 @@ impl Build {
     /// Compiles the targets that Cargo's options such as `--bins` select.
     pub(crate) fn compile(self, sh: &Shell, targets: &[&str]) -> Result<()> {
         if self == Self::Full {
-            preflight::memory(sh)?;
+            preflight::memory(sh, workspace::DEBUG)?;
         }
         let build = cmd!(sh, "cargo build").args(self.options()).args(targets);
         Ok(build.quiet().run()?)

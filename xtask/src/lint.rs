@@ -6,7 +6,7 @@ use xshell::{Shell, cmd};
 
 use crate::cargo::Build;
 use crate::report::Report;
-use crate::workspace::files;
+use crate::workspace::{self, files};
 use crate::{docs, links, preflight, site};
 
 type Check = fn(&Shell) -> Result<()>;
@@ -63,7 +63,7 @@ fn clippy(sh: &Shell) -> Result<()> {
     if wrapper.is_ok_and(|wrapper| wrapper.ends_with("/rustc-with-clippy")) {
         return Build::Full.compile(sh, &["--all-targets"]);
     }
-    preflight::memory(sh)?;
+    preflight::memory(sh, workspace::DEBUG)?;
     Ok(cmd!(
         sh,
         "cargo clippy --locked --workspace --all-targets -- --deny warnings"

@@ -57,7 +57,11 @@ enum Task {
     /// Build and validate all clusters in flux/
     Flux(flux::Args),
     /// Check that this machine has the memory to compile the AWS SDK
-    Preflight,
+    Preflight {
+        /// The folder in `target` of the profile that will be built
+        #[arg(default_value = workspace::DEBUG)]
+        profile_folder: String,
+    },
     /// Change the version of a component in versions.yaml and wherever it is used
     SetVersion(versions::Args),
     /// Build, package and publish the provider and the Flux plugin
@@ -87,7 +91,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         }
         Task::Site => site::run(&sh),
         Task::Flux(args) => flux::run(&sh, &args),
-        Task::Preflight => preflight::memory(&sh),
+        Task::Preflight { profile_folder } => preflight::memory(&sh, &profile_folder),
         Task::SetVersion(args) => versions::run(&sh, args),
         Task::Release(args) => release::run(&sh, args),
     }

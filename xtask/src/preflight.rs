@@ -5,16 +5,17 @@ use anyhow::{Result, bail};
 use sysinfo::System;
 use xshell::Shell;
 
-use crate::workspace::built;
+use crate::workspace::target_dir;
 
 const GB: u64 = 1_000_000_000;
 /// The compiler's peak for `aws-sdk-ec2` is 7.3 GB.
 const NEEDED: u64 = 8 * GB;
 
 /// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other
-/// programs are closed.
-pub(crate) fn memory(sh: &Shell) -> Result<()> {
-    let compiled = sh.read_dir(built(sh, "deps")).unwrap_or_default();
+/// programs are closed. Each profile compiles the SDK again, in its own folder of `target`.
+pub(crate) fn memory(sh: &Shell, profile_folder: &str) -> Result<()> {
+    let dependencies = target_dir(sh).join(profile_folder).join("deps");
+    let compiled = sh.read_dir(dependencies).unwrap_or_default();
     let is_sdk =
         |name: &str| name.starts_with("libaws_sdk_ec2-") && name.rsplit('.').next() == Some("rlib");
     if compiled

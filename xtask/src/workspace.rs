@@ -25,15 +25,19 @@ pub(crate) fn files(sh: &Shell, patterns: &[&str]) -> Result<Vec<String>> {
         .collect())
 }
 
+/// The folder in `target` for Cargo's development profile.
+pub(crate) const DEBUG: &str = "debug";
+
 /// Returns the path of a build result in Cargo's development profile.
 pub(crate) fn built(sh: &Shell, name: &str) -> PathBuf {
-    sh.current_dir()
-        .join(
-            sh.var_os("CARGO_TARGET_DIR")
-                .unwrap_or_else(|| "target".into()),
-        )
-        .join("debug")
-        .join(name)
+    target_dir(sh).join(DEBUG).join(name)
+}
+
+pub(crate) fn target_dir(sh: &Shell) -> PathBuf {
+    sh.current_dir().join(
+        sh.var_os("CARGO_TARGET_DIR")
+            .unwrap_or_else(|| "target".into()),
+    )
 }
 
 /// Returns the provider's source address: `HOST/NAMESPACE/inferadb`.

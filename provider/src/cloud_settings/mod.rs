@@ -127,8 +127,8 @@ fn not_included(cloud: ProviderType) -> Diagnostic {
     ))
     .detail(format!(
         "It was built without the Cargo feature `{cloud}`. Nothing was changed. To use \
-         `provider_type = \"{cloud}\"`, build the provider with `--features {cloud}`, or without \
-         `--no-default-features`."
+         `provider_type = \"{cloud}\"`, run `make install CLOUDS={cloud}` in the clone that you \
+         built it from."
     ))
 }
 
@@ -196,7 +196,7 @@ mod tests {
                 .unwrap()
                 .to_string()
         };
-        insta::assert_snapshot!(error(ProviderType::Aws).await, @r#"This build of the provider does not support `aws`: It was built without the Cargo feature `aws`. Nothing was changed. To use `provider_type = "aws"`, build the provider with `--features aws`, or without `--no-default-features`."#);
+        insta::assert_snapshot!(error(ProviderType::Aws).await, @r#"This build of the provider does not support `aws`: It was built without the Cargo feature `aws`. Nothing was changed. To use `provider_type = "aws"`, run `make install CLOUDS=aws` in the clone that you built it from."#);
         assert!(
             error(ProviderType::Docker)
                 .await

@@ -7,6 +7,7 @@ use xshell::{Shell, cmd};
 
 use super::names::{PLUGIN, PROGRAMS_FOLDER, PROVIDER};
 use super::platform::Platform;
+use crate::workspace::target_dir;
 
 /// Links at a fixed address, as the provider's `build.rs` does with glibc. A program with musl
 /// crashes if only the linker knows of that, because rustc chooses its startup code.
@@ -23,11 +24,7 @@ pub(super) struct Args {
 }
 
 pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
-    let mut built = PathBuf::from(
-        shell
-            .var_os("CARGO_TARGET_DIR")
-            .unwrap_or_else(|| "target".into()),
-    );
+    let mut built = target_dir(shell);
     let mut options = Vec::new();
     if let Some(target) = &args.target {
         cmd!(shell, "rustup target add {target}").run()?;

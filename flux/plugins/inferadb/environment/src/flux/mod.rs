@@ -27,7 +27,8 @@ pub(crate) fn files(
     if !tree.has_file(sources::INSTANCE_TEMPLATE) {
         return Err(EnvironmentError::Usage(format!(
             "the release `{release}` has no GitOps tree. Outside of the product's repository, use a \
-             plugin from install.sh or `make install`, which pins its own release."
+             plugin that pins its own release. Install a published one, or run `make install` in a \
+             clone that has the remote `origin`."
         )));
     }
     let mut files = vec![

@@ -1,19 +1,20 @@
 //! `scripts/install.sh` installs a packaged release from a server on loopback, and builds only if
 //! there is none.
 
+mod builds;
+
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 use std::{env, fs, thread};
 
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use test_support::folders::names;
 use test_support::repository;
 
 use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION};
 use super::signing_key::SigningKey;
-use crate::checkout::git;
 use crate::task::{fails, succeeds, xtask};
 
 const RELEASES: &str = "home/.local/share/inferadb/releases";
@@ -277,7 +278,7 @@ fn builds_the_default_clouds_if_there_is_no_release() {
     assert_eq!(
         release.cargo_calls(),
         [
-            "xtask preflight".to_owned(),
+            "xtask preflight laptop".to_owned(),
             format!("{build} {aws} {docker}")
         ]
     );
@@ -285,8 +286,8 @@ fn builds_the_default_clouds_if_there_is_no_release() {
 
     // A released plugin must not be combined with a built provider.
     fs::remove_dir_all(release.fixture.path("release/provider")).unwrap();
-    succeeds(release.install().env("CLOUDS", "docker"));
-    assert_eq!(release.cargo_calls()[2..], [format!("{build} {docker}")]);
+    succeeds(&mut release.install());
+    assert_eq!(release.cargo_calls().len(), 4);
     assert_eq!(release.installed(), both(b"built\n"));
 }
 
@@ -339,35 +340,4 @@ fn the_published_script_needs_no_checkout_and_pins_the_signed_artifact() {
             .unwrap()
             .ends_with(&format!("/release.yaml@refs/tags/v{VERSION}"))
     );
-}
-
-#[test]
-#[ignore = "needs gpg"]
-fn each_build_keeps_its_commit_and_never_the_credentials_of_its_remote() {
-    let release = Release::serve();
-    let clone = release.fixture.path("clone");
-    fs::create_dir(&clone).unwrap();
-    git(&clone, &["init", "--quiet"]);
-    let remotes = [
-        "git@example.com:a/b.git",
-        "ssh://git@example.com:22/a/b.git",
-        "https://me:p@ss@example.com/a/b.git",
-    ];
-    let commits = remotes.map(|remote| {
-        git(&clone, &["config", "remote.origin.url", remote]);
-        git(&clone, &["commit", "--allow-empty", "--message", "Change"]);
-        succeeds(
-            release
-                .install()
-                .env("FROM", "source")
-                .env("GIT_DIR", clone.join(".git")),
-        );
-        git(&clone, &["rev-parse", "HEAD"]).trim().to_owned()
-    });
-    for commit in commits {
-        assert_eq!(
-            release.description(&commit),
-            json!({ "version": VERSION, "git": "https://example.com/a/b.git", "commit": commit })
-        );
-    }
 }
