@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::json;
 use test_support::repository;
 
-use super::Release;
+use super::{EARLIER_CLOUDS, Release};
 use crate::checkout::git;
 use crate::release::fixture::{PROVIDER, VERSION};
 use crate::task::{fails, succeeds, xtask};
@@ -87,7 +87,7 @@ fn keeps_the_clouds_of_earlier_builds_until_the_user_drops_them() {
     assert_eq!(features("docker"), ["docker", "gcp"]);
     assert_eq!(features("gcp, aws"), ["aws", "docker", "gcp"]);
 
-    fs::remove_file(release.fixture.path("home/.local/share/inferadb/clouds")).unwrap();
+    fs::remove_file(release.fixture.path(EARLIER_CLOUDS)).unwrap();
     assert_eq!(features("docker"), ["docker"]);
 }
 

@@ -18,6 +18,7 @@ use super::signing_key::SigningKey;
 use crate::task::{fails, succeeds, xtask};
 
 const RELEASES: &str = "home/.local/share/inferadb/releases";
+const EARLIER_CLOUDS: &str = "home/.local/share/inferadb/clouds";
 
 /// Records its arguments, and writes the programs of a build.
 const CARGO: &str = r#"#!/bin/sh
@@ -286,8 +287,9 @@ fn builds_the_default_clouds_if_there_is_no_release() {
 
     // A released plugin must not be combined with a built provider.
     fs::remove_dir_all(release.fixture.path("release/provider")).unwrap();
-    succeeds(&mut release.install());
-    assert_eq!(release.cargo_calls().len(), 4);
+    fs::remove_file(release.fixture.path(EARLIER_CLOUDS)).unwrap();
+    succeeds(release.install().env("CLOUDS", "docker"));
+    assert_eq!(release.cargo_calls()[2..], [format!("{build} {docker}")]);
     assert_eq!(release.installed(), both(b"built\n"));
 }
 
