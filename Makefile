@@ -57,7 +57,7 @@ test-database: ## Test backup, restore and failover on real FoundationDB servers
 
 fuzz: ## Fuzz the parsers, each for ten CPU minutes; needs Linux (TARGET=yaml, CPU_SECONDS=60)
 	@$(call require,cargo,Rust: https://rustup.rs)$(call require,c++,a C++ compiler such as GCC or Clang)
-	@acceptance-tests/fuzz/run $(or $(CPU_SECONDS),600) $(TARGET)
+	@acceptance-tests/tests/fuzz/run $(or $(CPU_SECONDS),600) $(TARGET)
 
 # The sandbox uses all of 127.0.0.0/8, and /proc.
 linux:

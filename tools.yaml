@@ -204,7 +204,7 @@ terraform-docs:
   release:
     url: https://github.com/terraform-docs/terraform-docs/releases/download/v{version}/terraform-docs-v{version}-{os}-{arch}.tar.gz
     checksums: "terraform-docs-v{version}.sha256sum"
-  go: { module: tools/terraform-docs, package: github.com/terraform-docs/terraform-docs }
+  go: { module: tools/go-modules/terraform-docs, package: github.com/terraform-docs/terraform-docs }
 
 tfplugindocs:
   version: 0.25.0
@@ -212,7 +212,7 @@ tfplugindocs:
   release:
     url: https://github.com/hashicorp/terraform-plugin-docs/releases/download/v{version}/tfplugindocs_{version}_{os}_{arch}.zip
     checksums: "tfplugindocs_{version}_SHA256SUMS"
-  go: { module: tools/tfplugindocs, package: github.com/hashicorp/terraform-plugin-docs/cmd/tfplugindocs }
+  go: { module: tools/go-modules/tfplugindocs, package: github.com/hashicorp/terraform-plugin-docs/cmd/tfplugindocs }
 
 # ── OpenTofu and the other clouds
 
@@ -222,7 +222,7 @@ tofu:
   release:
     url: https://github.com/opentofu/opentofu/releases/download/v{version}/tofu_{version}_{os}_{arch}.tar.gz
     checksums: "tofu_{version}_SHA256SUMS"
-  go: { module: tools/tofu, package: github.com/opentofu/opentofu/cmd/tofu }
+  go: { module: tools/go-modules/tofu, package: github.com/opentofu/opentofu/cmd/tofu }
 
 # A version with resource identity and `terraform query`.
 terraform-query:
@@ -284,7 +284,7 @@ cloud-clients:
 # The tests copy it into an empty image, so it must be built for Linux without C libraries.
 versitygw:
   version: 1.8.0
-  go: { module: tools/versitygw, package: github.com/versity/versitygw/cmd/versitygw }
+  go: { module: tools/go-modules/versitygw, package: github.com/versity/versitygw/cmd/versitygw }
 
 # ── What scripts and runbooks call
 
@@ -327,7 +327,7 @@ kubectl:
     url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kubectl
     checksums: "{file}.sha256"
   conda: { package: "kubernetes-client=1.34" }
-  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kubectl }
+  go: { module: tools/go-modules/kubernetes, package: k8s.io/kubernetes/cmd/kubectl }
 
 kube-apiserver:
   version: 1.36.8
@@ -335,7 +335,7 @@ kube-apiserver:
   release:
     url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kube-apiserver
     checksums: "{file}.sha256"
-  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kube-apiserver }
+  go: { module: tools/go-modules/kubernetes, package: k8s.io/kubernetes/cmd/kube-apiserver }
 
 kube-controller-manager:
   version: 1.36.8
@@ -343,7 +343,7 @@ kube-controller-manager:
   release:
     url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kube-controller-manager
     checksums: "{file}.sha256"
-  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kube-controller-manager }
+  go: { module: tools/go-modules/kubernetes, package: k8s.io/kubernetes/cmd/kube-controller-manager }
 
 kube-scheduler:
   version: 1.36.8
@@ -351,7 +351,7 @@ kube-scheduler:
   release:
     url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kube-scheduler
     checksums: "{file}.sha256"
-  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kube-scheduler }
+  go: { module: tools/go-modules/kubernetes, package: k8s.io/kubernetes/cmd/kube-scheduler }
 
 etcd:
   version: 3.6.8
@@ -359,20 +359,20 @@ etcd:
   release:
     url: https://github.com/etcd-io/etcd/releases/download/v{version}/etcd-v{version}-{os}-{arch}.tar.gz
     checksums: "SHA256SUMS"
-  go: { module: tools/kubernetes, package: go.etcd.io/etcd/server/v3 }
+  go: { module: tools/go-modules/kubernetes, package: go.etcd.io/etcd/server/v3 }
 
 source-controller:
   version: 1.9.5
-  go: { module: live/flux, package: github.com/fluxcd/source-controller }
+  go: { module: tests/live/flux, package: github.com/fluxcd/source-controller }
 
 kustomize-controller:
   version: 1.9.5
-  go: { module: live/flux, package: github.com/fluxcd/kustomize-controller }
+  go: { module: tests/live/flux, package: github.com/fluxcd/kustomize-controller }
 
 kwok:
   version: 0.8.0
   installed: { arguments: [--version] }
-  go: { module: live/flux, package: sigs.k8s.io/kwok/cmd/kwok }
+  go: { module: tests/live/flux, package: sigs.k8s.io/kwok/cmd/kwok }
 
 flux:
   version: 2.9.5
@@ -383,16 +383,16 @@ flux:
 
 flux-live:
   needs: [etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, source-controller, kustomize-controller, kwok]
-  go: { module: live/flux, package: ., tests: true }
+  go: { module: tests/live/flux, package: ., tests: true }
 
 # Its release contains a version of cosign that the module excludes.
 kyverno:
   version: 1.19.1
-  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/cli/kubectl-kyverno }
+  go: { module: tests/live/kyverno, package: github.com/kyverno/kyverno/cmd/cli/kubectl-kyverno }
 
 flux-policies:
   needs: [etcd, kube-apiserver, kubectl, kyverno]
-  go: { module: live/kyverno, package: ., tests: true }
+  go: { module: tests/live/kyverno, package: ., tests: true }
 
 crd-oracle:
   go: { module: oracles/crd, package: . }
@@ -408,7 +408,7 @@ prometheus:
   release:
     url: https://github.com/prometheus/prometheus/releases/download/v{version}/prometheus-{version}.{os}-{arch}.tar.gz
     checksums: "sha256sums.txt"
-  go: { module: live/observability, package: github.com/prometheus/prometheus/cmd/prometheus }
+  go: { module: tests/live/observability, package: github.com/prometheus/prometheus/cmd/prometheus }
 
 promtool:
   version: 3.14.0
@@ -416,7 +416,7 @@ promtool:
   release:
     url: https://github.com/prometheus/prometheus/releases/download/v{version}/prometheus-{version}.{os}-{arch}.tar.gz
     checksums: "sha256sums.txt"
-  go: { module: live/observability, package: github.com/prometheus/prometheus/cmd/promtool }
+  go: { module: tests/live/observability, package: github.com/prometheus/prometheus/cmd/promtool }
 
 amtool:
   version: 0.34.0
@@ -424,7 +424,7 @@ amtool:
   release:
     url: https://github.com/prometheus/alertmanager/releases/download/v{version}/alertmanager-{version}.{os}-{arch}.tar.gz
     checksums: "sha256sums.txt"
-  go: { module: live/observability, package: github.com/prometheus/alertmanager/cmd/amtool }
+  go: { module: tests/live/observability, package: github.com/prometheus/alertmanager/cmd/amtool }
 
 blackbox_exporter:
   version: 0.28.0
@@ -432,7 +432,7 @@ blackbox_exporter:
   release:
     url: https://github.com/prometheus/blackbox_exporter/releases/download/v{version}/blackbox_exporter-{version}.{os}-{arch}.tar.gz
     checksums: "sha256sums.txt"
-  go: { module: live/observability, package: github.com/prometheus/blackbox_exporter }
+  go: { module: tests/live/observability, package: github.com/prometheus/blackbox_exporter }
 
 node_exporter:
   version: 1.12.1
@@ -440,7 +440,7 @@ node_exporter:
   release:
     url: https://github.com/prometheus/node_exporter/releases/download/v{version}/node_exporter-{version}.{os}-{arch}.tar.gz
     checksums: "sha256sums.txt"
-  go: { module: live/observability, package: github.com/prometheus/node_exporter }
+  go: { module: tests/live/observability, package: github.com/prometheus/node_exporter }
 
 pushgateway:
   version: 1.11.3
@@ -448,16 +448,16 @@ pushgateway:
   release:
     url: https://github.com/prometheus/pushgateway/releases/download/v{version}/pushgateway-{version}.{os}-{arch}.tar.gz
     checksums: "sha256sums.txt"
-  go: { module: live/observability, package: github.com/prometheus/pushgateway }
+  go: { module: tests/live/observability, package: github.com/prometheus/pushgateway }
 
 # A release would write its version into the generated rules.
 sloth:
   version: 0.16.0
-  go: { module: tools/sloth, package: github.com/slok/sloth/cmd/sloth }
+  go: { module: tools/go-modules/sloth, package: github.com/slok/sloth/cmd/sloth }
 
 flux-observability:
   needs: [promtool]
-  go: { module: live/observability, package: ., tests: true }
+  go: { module: tests/live/observability, package: ., tests: true }
 
 # ── The node and the pods of the suite `traffic`
 
@@ -505,57 +505,57 @@ envoy:
 
 envoy-gateway:
   version: 1.9.1
-  go: { module: tools/pods, package: github.com/envoyproxy/gateway/cmd/envoy-gateway }
+  go: { module: tools/go-modules/pods, package: github.com/envoyproxy/gateway/cmd/envoy-gateway }
 
 ratelimit:
   version: 1.4.1-0.20260122083618-3fb702589d36
-  go: { module: tools/ratelimit, package: github.com/envoyproxy/ratelimit/src/service_cmd }
+  go: { module: tools/go-modules/ratelimit, package: github.com/envoyproxy/ratelimit/src/service_cmd }
 
 flagger:
   version: 1.44.0
-  go: { module: tools/pods, package: github.com/fluxcd/flagger/cmd/flagger }
+  go: { module: tools/go-modules/pods, package: github.com/fluxcd/flagger/cmd/flagger }
 
 helm-controller:
   version: 1.6.4
-  go: { module: tools/pods, package: github.com/fluxcd/helm-controller }
+  go: { module: tools/go-modules/pods, package: github.com/fluxcd/helm-controller }
 
 kyverno-admission:
   version: 1.19.1
-  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/kyverno }
+  go: { module: tests/live/kyverno, package: github.com/kyverno/kyverno/cmd/kyverno }
 
 kyverno-init:
   version: 1.19.1
-  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/kyverno-init }
+  go: { module: tests/live/kyverno, package: github.com/kyverno/kyverno/cmd/kyverno-init }
 
 kyverno-reports:
   version: 1.19.1
-  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/reports-controller }
+  go: { module: tests/live/kyverno, package: github.com/kyverno/kyverno/cmd/reports-controller }
 
 kube-state-metrics:
   version: 2.20.0
-  go: { module: tools/pods, package: k8s.io/kube-state-metrics/v2 }
+  go: { module: tools/go-modules/pods, package: k8s.io/kube-state-metrics/v2 }
 
 prometheus-operator:
   version: 0.93.0
-  go: { module: tools/pods, package: github.com/prometheus-operator/prometheus-operator/cmd/operator }
+  go: { module: tools/go-modules/pods, package: github.com/prometheus-operator/prometheus-operator/cmd/operator }
 
 prometheus-config-reloader:
   version: 0.93.0
-  go: { module: tools/pods, package: github.com/prometheus-operator/prometheus-operator/cmd/prometheus-config-reloader }
+  go: { module: tools/go-modules/pods, package: github.com/prometheus-operator/prometheus-operator/cmd/prometheus-config-reloader }
 
 alertmanager:
   version: 0.31.1
-  go: { module: tools/alertmanager, package: github.com/prometheus/alertmanager/cmd/alertmanager }
+  go: { module: tools/go-modules/alertmanager, package: github.com/prometheus/alertmanager/cmd/alertmanager }
 
 # ── What benchmarks compare with
 
 flate:
   version: 0.6.5
-  go: { module: tools/flate, package: github.com/home-operations/flate/cmd/flate }
+  go: { module: tools/go-modules/flate, package: github.com/home-operations/flate/cmd/flate }
 
 terraform-provider-time:
   version: 0.14.2
   release:
     url: https://releases.hashicorp.com/terraform-provider-time/{version}/terraform-provider-time_{version}_{os}_{arch}.zip
     checksums: "terraform-provider-time_{version}_SHA256SUMS"
-  go: { module: tools/provider-time, package: github.com/hashicorp/terraform-provider-time }
+  go: { module: tools/go-modules/provider-time, package: github.com/hashicorp/terraform-provider-time }

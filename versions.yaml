@@ -117,7 +117,7 @@ valkey:
 
 kyverno:
   preferred: v1.19.1
-  source: kyverno/kyverno v1.19.1; acceptance-tests/live/kyverno/go.mod builds its CLI. Its chart requires Kubernetes 1.25 or later
+  source: kyverno/kyverno v1.19.1; acceptance-tests/tests/live/kyverno/go.mod builds its CLI. Its chart requires Kubernetes 1.25 or later
 
 kyverno_chart:
   # renovate: datasource=docker depName=ghcr.io/kyverno/charts/kyverno
@@ -126,7 +126,7 @@ kyverno_chart:
   source: kyverno/kyverno v1.19.1, charts/kyverno/Chart.yaml and .github/workflows/helm-release.yaml
 
 # Signs images in .github/workflows/sign-image.yaml. Kyverno verifies them with the same version.
-# The tests of the policies use the patch release before it: acceptance-tests/live/kyverno/go.mod.
+# The tests of the policies use the patch release before it: acceptance-tests/tests/live/kyverno/go.mod.
 cosign:
   preferred: v3.1.2
   source: kyverno/kyverno v1.19.1, go.mod
@@ -352,12 +352,12 @@ terraform:
 opentofu:
   preferred: 1.12.6
   supported: { from: "1.12" }
-  source: acceptance-tests/tools/tofu/go.mod builds it
+  source: acceptance-tests/tools/go-modules/tofu/go.mod builds it
 
 kwok:
   preferred: v0.8.0
-  source: acceptance-tests/live/flux/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
+  source: acceptance-tests/tests/live/flux/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
 
 moto:
   preferred: 5.2.5
-  source: acceptance-tests/sandbox/moto/requirements.txt installs it
+  source: acceptance-tests/simulators/sandbox/moto/requirements.txt installs it

@@ -7,7 +7,7 @@ updates:
     groups:
       crates: { update-types: [minor, patch] }
   - package-ecosystem: gomod
-    directories: [/acceptance-tests/live/*, /acceptance-tests/oracles/*, /acceptance-tests/tools/*]
+    directories: [/acceptance-tests/tests/live/*, /acceptance-tests/oracles/*, /acceptance-tests/tools/go-modules/*]
     schedule: { interval: weekly }
     groups:
       tools: { update-types: [minor, patch] }
@@ -24,10 +24,10 @@ updates:
       - dependency-name: github.com/sigstore/cosign/v3
         versions: [3.1.2, 3.1.3]
   - package-ecosystem: npm
-    directory: /acceptance-tests/load
+    directory: /acceptance-tests/tests/load
     schedule: { interval: weekly }
   - package-ecosystem: pip
-    directory: /acceptance-tests/sandbox/moto
+    directory: /acceptance-tests/simulators/sandbox/moto
     schedule: { interval: weekly }
   - package-ecosystem: terraform
     directories: [/terraform/modules/*]

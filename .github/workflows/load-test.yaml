@@ -1,4 +1,4 @@
-# Puts load on staging, and saves the result with pictures of the dashboards: acceptance-tests/load/README.md
+# Puts load on staging, and saves the result with pictures of the dashboards: acceptance-tests/tests/load/README.md
 name: Load test
 on:
   workflow_dispatch:
@@ -21,13 +21,13 @@ jobs:
           persist-credentials: false
       - run: scripts/check-runner.sh
       - uses: grafana/setup-k6-action@ffe7d7290dfa715e48c2ccc924d068444c94bde2 # v1.1.0
-      - run: acceptance-tests/load/run.sh "$TEST"
+      - run: acceptance-tests/tests/load/run.sh "$TEST"
         env:
           TEST: ${{ inputs.test }}
           BASE_URL: ${{ vars.BASE_URL }}
           K6_INSECURE_SKIP_TLS_VERIFY: "true" # Let's Encrypt's staging CA
       - if: ${{ !cancelled() }}
-        run: printenv CONTENT >"$KUBECONFIG" && acceptance-tests/load/screenshots.sh .build/load-tests
+        run: printenv CONTENT >"$KUBECONFIG" && acceptance-tests/tests/load/screenshots.sh .build/load-tests
         env:
           CONTENT: ${{ secrets.KUBECONFIG }}
           KUBECONFIG: ${{ runner.temp }}/kubeconfig

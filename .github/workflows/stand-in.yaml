@@ -1,9 +1,9 @@
-# Publishes the stand-in that `bootstrap dev` offers: acceptance-tests/stand-in/README.md
+# Publishes the stand-in that `bootstrap dev` offers: acceptance-tests/simulators/stand-in/README.md
 name: Stand-in
 on:
   push:
     branches: [main]
-    paths: [acceptance-tests/stand-in/**, Cargo.lock] # GitHub ignores this for tags
+    paths: [acceptance-tests/simulators/stand-in/**, Cargo.lock] # GitHub ignores this for tags
     tags: [v*]
   workflow_dispatch:
 permissions:
@@ -21,7 +21,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: acceptance-tests/stand-in/image.sh build
+      - run: acceptance-tests/simulators/stand-in/image.sh build
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ${{ matrix.runner }}
@@ -47,4 +47,4 @@ jobs:
       - run: printenv TOKEN | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
         env:
           TOKEN: ${{ github.token }}
-      - run: acceptance-tests/stand-in/image.sh push ghcr.io/inferadb/stand-in "$GITHUB_REF_NAME"
+      - run: acceptance-tests/simulators/stand-in/image.sh push ghcr.io/inferadb/stand-in "$GITHUB_REF_NAME"

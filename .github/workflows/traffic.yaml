@@ -21,7 +21,7 @@ jobs:
           persist-credentials: false
       - run: xtask/scripts/make-room.sh
       - uses: ./.github/actions/setup
-      - run: acceptance-tests/live/flux/published.sh "$SCENARIOS"
+      - run: acceptance-tests/tests/live/flux/published.sh "$SCENARIOS"
         env:
           SCENARIOS: ${{ matrix.scenarios }}
       - if: always()

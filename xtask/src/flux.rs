@@ -161,7 +161,7 @@ pub(crate) fn validate(sh: &Shell, plugin: &Path, schemas: Option<&Path>) -> Res
     )
     .context(
         "the tree is invalid for the clusters on other clouds in \
-         acceptance-tests/support/src/clouds.rs",
+         acceptance-tests/tools/support/src/clouds.rs",
     )
 }
 

@@ -1,9 +1,9 @@
 //! Regions on other clouds with their DNS record in Route 53 and their backups in S3.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import;

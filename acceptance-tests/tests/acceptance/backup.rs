@@ -1,8 +1,8 @@
 //! `inferadb_fdb_backup`.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Fault, Injection, Matcher};
+use terraform_driver::Kind;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::policies::{

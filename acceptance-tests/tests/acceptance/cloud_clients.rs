@@ -2,7 +2,7 @@
 //! own.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::cloud::Cloud;
 use crate::harness::world::World;

@@ -1,9 +1,9 @@
 //! What only DigitalOcean does. Tests with `every_cloud` or without a cloud cover the rest.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;

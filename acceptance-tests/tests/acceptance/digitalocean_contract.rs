@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::digitalocean::{Config, Contract, operations};
 use serde_json::json;
+use terraform_driver::Kind;
 
 use crate::drift;
 use crate::harness::assertions;

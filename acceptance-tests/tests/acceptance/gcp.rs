@@ -1,9 +1,9 @@
 //! What only Google Cloud does. Tests with `every_cloud` or without a cloud cover the rest.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::imports::import;

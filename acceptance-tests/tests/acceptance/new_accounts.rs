@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::SandboxConfig;
 use serde_json::{Value as Json, json};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;

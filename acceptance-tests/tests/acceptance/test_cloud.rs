@@ -1,11 +1,10 @@
 //! `make test-cloud`, with the sandbox in place of a real account.
 
-use std::path::Path;
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Outcome, Run, Workspace, process};
 use sandbox::ledger::{Fault, Injection, Matcher};
+use terraform_driver::{Kind, Outcome, Run, Workspace, process};
 
 use crate::harness::world::World;
 
@@ -24,7 +23,7 @@ fn start(world: &World, workspace: &Workspace, account: &str) -> Run {
         account,
     ];
     workspace
-        .start_program(Path::new(env!("CARGO_BIN_EXE_test-cloud")), &arguments)
+        .start_program(&test_support::built("test-cloud"), &arguments)
         .unwrap()
 }
 

@@ -1,9 +1,9 @@
 //! `terraform/accounts`.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
 use regex::Regex;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 
 use crate::page::commands;
 use crate::tree::{Tree, directories, read};

@@ -1,9 +1,9 @@
 //! Follows `docs/operate/adding-regions.md`. Regions must not affect each other's roots and states.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
 use inferadb_environment::{Environment, NewRegion, terraform};
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 use test_support::repository;
 
 use crate::environments::{NYC1, SFO1};

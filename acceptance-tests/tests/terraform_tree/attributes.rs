@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use serde::Deserialize;
 use serde_json::Value as Json;
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Tool, Workspace};
 
 use crate::keys::schema_keys;
 use crate::layers::{Layer, Path};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 
 use crate::environments::DRILL;
 use crate::generated::assert_up_to_date;

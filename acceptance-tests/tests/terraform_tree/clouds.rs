@@ -3,10 +3,10 @@
 
 use std::net::TcpListener;
 
-use acceptance_tests::terraform::Kind;
 use clouds::ProviderType;
 use sandbox::digitalocean::Contract;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 
 use crate::environments::{
     DRILL, NYC1, SFO1, STAGING, assert_failover, delete_etcd_snapshots, enable_etcd_snapshots,

@@ -6,13 +6,13 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use inferadb_environment::Draft;
 use sandbox::cli_config::ADDRESS;
 use sandbox::docker_engine::DockerEngine;
 use sandbox::ledger::Ledger;
 use serde_json::{Value as Json, json};
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Tool, Workspace};
 use test_support::repository;
 
 use crate::roots::set_all;

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, TcpListener};
 use std::time::Duration;
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
 use sandbox::aws::Object;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 
 use crate::roles::{
     assert_backup_agents_get_a_session, assert_documented_roles, assert_limited_permissions,

@@ -91,7 +91,7 @@ fn configuration_uses_the_preferred_versions() {
     assert!(talconfig.contains(&format!("talosVersion: {talos}\n")));
     assert!(talconfig.contains(&format!("kubernetesVersion: v{kubernetes}\n")));
     assert!(
-        read("acceptance-tests/tools/charts/go.mod")
+        read("acceptance-tests/tools/go-modules/charts/go.mod")
             .contains(&format!("\tgithub.com/cilium/cilium {cilium}\n"))
     );
     assert!(

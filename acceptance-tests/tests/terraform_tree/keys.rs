@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use acceptance_tests::terraform::Kind;
 use clouds::ProviderType;
 use regex::Regex;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 
 use crate::environments::{STAGING, start};
 use crate::imports::assert_can_import;

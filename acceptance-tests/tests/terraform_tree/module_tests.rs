@@ -4,8 +4,8 @@
 //! known. So this reads the plan that `-verbose` prints. `-json` would also print all schemas of
 //! the providers for each run.
 
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Outcome, Tool, Workspace};
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Outcome, Tool, Workspace};
 
 use crate::tree::TreeCopy;
 

@@ -1,7 +1,7 @@
 //! The tests and the example of each module, in the sandbox.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 
 use crate::module_tests;
 use crate::tree::{Tree, directories, files, read};

@@ -1,9 +1,9 @@
 //! Plain Terraform repairs a cluster while us-east-1 fails every call, as `terraform/README.md`
 //! describes. The module `bootstrap` tests the same through the plugin, with states in S3.
 
-use acceptance_tests::terraform::Kind;
 use inferadb_environment::terraform::{CLUSTER_ADDRESS, REPAIR_OVERRIDE};
 use serde_json::json;
+use terraform_driver::Kind;
 use tokio::process::Command;
 
 use crate::environments::{SFO1, start};

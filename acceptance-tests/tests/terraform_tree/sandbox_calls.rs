@@ -1,8 +1,8 @@
 //! The sandbox keeps the state behind the calls that only `hashicorp/aws` makes. Otherwise, an
 //! empty plan would prove nothing.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 
 use crate::tree::Tree;
 

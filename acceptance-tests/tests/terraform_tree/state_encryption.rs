@@ -1,9 +1,9 @@
 //! The key `state_encryption`, with the generated backend and a resource that needs no provider.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
 use inferadb_environment::terraform::region_backend;
 use serde_json::json;
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 
 use crate::page::fenced_blocks;
 use crate::tree::{Tree, read};

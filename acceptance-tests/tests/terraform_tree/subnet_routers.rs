@@ -4,8 +4,8 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Tool, Workspace};
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Tool, Workspace};
 use test_support::repository;
 use tokio::process::Command;
 

@@ -5,12 +5,12 @@ use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Outcome, Tool, Workspace};
 use ipnet::Ipv4Net;
 use sandbox::aws::Object;
 use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Outcome, Tool, Workspace};
 use test_support::folders::{copy_except, names};
 use test_support::repository;
 

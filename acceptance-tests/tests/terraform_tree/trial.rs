@@ -1,9 +1,9 @@
 //! The trial, applied from its own files. Only the CIDR block of its network changes, so that this
 //! machine answers it.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
 use serde_json::json;
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 
 use crate::roles::of_type;
 use crate::settings;

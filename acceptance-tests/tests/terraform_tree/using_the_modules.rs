@@ -1,8 +1,8 @@
 //! Follows `docs/deploy/using-the-modules.md`, with the modules in a Git repository and without the
 //! plugin.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::workspace::Install;
+use terraform_driver::Kind;
+use terraform_driver::workspace::Install;
 use tokio::process::Command;
 
 use crate::page::fenced_blocks;

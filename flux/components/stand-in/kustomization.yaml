@@ -1,4 +1,4 @@
-# Where the stand-in for InferaDB keeps its data: acceptance-tests/stand-in/README.md
+# Where the stand-in for InferaDB keeps its data: acceptance-tests/simulators/stand-in/README.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

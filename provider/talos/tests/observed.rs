@@ -13,7 +13,7 @@ use test_support::folders::entries;
 
 const RECORDINGS: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../../acceptance-tests/sandbox/recordings/v1.8.0"
+    "/../../acceptance-tests/simulators/sandbox/recordings/v1.8.0"
 );
 
 /// Returns the gRPC codes of the responses to each config, by the first digits of its hash.

@@ -12,7 +12,7 @@ use super::sources;
 
 const SOURCES: &str = "flux/observability/slos";
 const PAGE: &str = "docs/reference/slos.md";
-const THRESHOLDS: &str = "acceptance-tests/load/k6/lib/thresholds.js";
+const THRESHOLDS: &str = "acceptance-tests/tests/load/k6/lib/thresholds.js";
 
 #[derive(Deserialize)]
 struct ServiceLevel {

@@ -77,7 +77,7 @@ fn traffic_cluster(sh: &Shell, scenarios: &str, logs: &str) -> Result<()> {
     let root = &sh.current_dir();
     let mut test = cmd!(
         sh,
-        "acceptance-tests/live/flux/isolate.sh flux-live -test.run=TestOffline/{scenarios}"
+        "acceptance-tests/tests/live/flux/isolate.sh flux-live -test.run=TestOffline/{scenarios}"
     )
     .args(["-test.v", "-test.timeout=100m", "-patience=5m"])
     .args(["-logs", logs])
@@ -112,10 +112,10 @@ pub(super) fn observability(sh: &Shell) -> Result<()> {
     go_tests(sh, "observability", "flux-observability", "")
 }
 
-/// Runs the tests of a folder in `acceptance-tests/live`, except those that match `skip`.
+/// Runs the tests of a folder in `acceptance-tests/tests/live`, except those that match `skip`.
 fn go_tests(sh: &Shell, folder: &str, program: &str, skip: &str) -> Result<()> {
     let plugin = built(sh, "flux-inferadb");
-    let _folder = sh.push_dir(format!("acceptance-tests/live/{folder}"));
+    let _folder = sh.push_dir(format!("acceptance-tests/tests/live/{folder}"));
     let tests = cmd!(sh, "{program} -test.timeout=30m -test.skip={skip}");
     Ok(tests.env("FLUX_INFERADB_CLI", plugin).quiet().run()?)
 }

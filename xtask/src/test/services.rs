@@ -13,7 +13,7 @@ use xshell::{Shell, cmd};
 
 use crate::workspace::built;
 
-const ENGINE: &str = "acceptance-tests/engine";
+const ENGINE: &str = "acceptance-tests/tools/docker-engine";
 
 /// Running services. They stop when this is dropped.
 pub(super) struct Services<'s> {

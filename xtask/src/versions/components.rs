@@ -85,7 +85,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             "Run `go -C acceptance-tests/oracles/machinery get -modfile=v1.{minor}.mod \
              github.com/siderolabs/talos/pkg/machinery@v{version}`.",
             "Add v{version} to `talos_versions` and `NEWEST_PATCHES` in \
-             acceptance-tests/sandbox/src, so that the sandbox has its image.",
+             acceptance-tests/simulators/sandbox/src, so that the sandbox has its image.",
             GENERATE,
         ],
     ),
@@ -122,7 +122,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[
             "Check that flux_operator includes this version, and set kustomize and helm to the \
              versions in its controllers.",
-            "Update the controllers in acceptance-tests/live/flux and \
+            "Update the controllers in acceptance-tests/tests/live/flux and \
              acceptance-tests/oracles/flux with `go get`.",
         ],
     ),
@@ -165,7 +165,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             SOURCE_TAG,
         )],
         &[
-            go_get!("tools/charts", "github.com/cilium/cilium"),
+            go_get!("tools/go-modules/charts", "github.com/cilium/cilium"),
             go_get!("oracles/network", "github.com/cilium/cilium"),
             GENERATE,
         ],
@@ -177,7 +177,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             SOURCE_TAG,
         )],
         &[go_get!(
-            "tools/charts",
+            "tools/go-modules/charts",
             "github.com/cert-manager/cert-manager"
         )],
     ),
@@ -187,15 +187,18 @@ pub(super) const COMPONENTS: &[Component] = &[
             "flux/infrastructure/base/sources/envoy-gateway.yaml",
             SOURCE_TAG,
         )],
-        &[go_get!("tools/charts", "github.com/envoyproxy/gateway")],
+        &[go_get!(
+            "tools/go-modules/charts",
+            "github.com/envoyproxy/gateway"
+        )],
     ),
     component("valkey", &[Image("docker.io/valkey/valkey")], &[]),
     component(
         "kyverno",
         &[Key(TOOLS, "kyverno/version")],
         &[
-            go_get!("tools/charts", "github.com/kyverno/kyverno"),
-            go_get!("live/kyverno", "github.com/kyverno/kyverno"),
+            go_get!("tools/go-modules/charts", "github.com/kyverno/kyverno"),
+            go_get!("tests/live/kyverno", "github.com/kyverno/kyverno"),
             "Set kyverno_chart and cosign to the versions of this release.",
         ],
     ),
@@ -210,7 +213,10 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "cosign",
         &[Text(WORKFLOWS, "^ *cosign-release: {version}")],
-        &[go_get!("live/kyverno", "github.com/sigstore/cosign/v3")],
+        &[go_get!(
+            "tests/live/kyverno",
+            "github.com/sigstore/cosign/v3"
+        )],
     ),
     component(
         "trivy_operator",
@@ -226,7 +232,10 @@ pub(super) const COMPONENTS: &[Component] = &[
             "flux/infrastructure/**/flagger/source.yaml",
             SOURCE_TAG,
         )],
-        &[go_get!("tools/charts", "github.com/fluxcd/flagger")],
+        &[go_get!(
+            "tools/go-modules/charts",
+            "github.com/fluxcd/flagger"
+        )],
     ),
     component(
         "external_secrets",
@@ -243,7 +252,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             SOURCE_TAG,
         )],
         &[
-            "Update Prometheus and Alertmanager in acceptance-tests/live/observability to the \
+            "Update Prometheus and Alertmanager in acceptance-tests/tests/live/observability to the \
              versions of the chart.",
         ],
     ),
@@ -254,7 +263,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             SOURCE_TAG,
         )],
         &[go_get!(
-            "tools/charts",
+            "tools/go-modules/charts",
             "github.com/rancher/local-path-provisioner"
         )],
     ),
@@ -275,7 +284,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             ),
             Image("docker.io/tailscale/tailscale"),
         ],
-        &[go_get!("tools/charts", "tailscale.com")],
+        &[go_get!("tools/go-modules/charts", "tailscale.com")],
     ),
     component(
         "grafana",
@@ -501,21 +510,24 @@ pub(super) const COMPONENTS: &[Component] = &[
             Key(TOOLS, "tofu/version"),
             Text(CI_INSTALLER, "^tofu_version={version}"),
         ],
-        &[go_get!("tools/tofu", "github.com/opentofu/opentofu")],
+        &[go_get!(
+            "tools/go-modules/tofu",
+            "github.com/opentofu/opentofu"
+        )],
     ),
     component(
         "kwok",
         &[Key(TOOLS, "kwok/version")],
-        &[go_get!("live/flux", "sigs.k8s.io/kwok")],
+        &[go_get!("tests/live/flux", "sigs.k8s.io/kwok")],
     ),
     component(
         "moto",
         &[Text(
-            "acceptance-tests/sandbox/moto/requirements.in",
+            "acceptance-tests/simulators/sandbox/moto/requirements.in",
             r"^moto\[.*\]=={version}",
         )],
         &[
-            "Generate acceptance-tests/sandbox/moto/requirements.txt again, with the command in \
+            "Generate acceptance-tests/simulators/sandbox/moto/requirements.txt again, with the command in \
              requirements.in.",
         ],
     ),

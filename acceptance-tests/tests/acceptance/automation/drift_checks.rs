@@ -1,9 +1,9 @@
 //! The exit code of a plan tells "no drift" from "not checked".
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
 use serde_json::Value as Json;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::world::World;
 

@@ -1,8 +1,8 @@
 //! `rollout`, `max_disruption` and the example policy.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::{Value as Json, json};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::cluster;
 use crate::harness::cloud::Cloud;

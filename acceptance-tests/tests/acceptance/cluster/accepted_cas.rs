@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::kube_api::PodKind;
 use serde_json::json;
 use talos::client::{Clients, Identity};
@@ -13,6 +12,7 @@ use talos::kubernetes::KubernetesClient;
 use talos::lifecycle::Operation;
 use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
+use terraform_driver::Kind;
 use tokio::time::Instant;
 
 use crate::harness::assertions::cluster;

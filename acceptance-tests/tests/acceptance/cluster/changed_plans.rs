@@ -3,12 +3,12 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value as Json, json};
 use talos::credentials::{expiry, kubeconfig, kubernetes_certificate};
 use talos::secrets::SecretsBundle;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;

@@ -1,8 +1,8 @@
 //! Data sources read what another configuration manages, and whether a cluster is healthy.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::{Value as Json, json};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;

@@ -1,7 +1,7 @@
 //! Talos' own encryption of the system volumes.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::{cluster, valid_configs};
 use crate::harness::imports::import_region_and_cluster;

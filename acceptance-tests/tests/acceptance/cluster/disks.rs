@@ -1,10 +1,10 @@
 //! Changes to the disks of existing nodes.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::Object;
 use sandbox::ledger::Matcher;
 use serde_json::json;
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::cloud::Cloud;

@@ -1,7 +1,7 @@
 //! The name of the Kubernetes API, and a new address behind it.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::{cluster, credentials, valid_configs};
 use crate::harness::imports::assert_state_is_a_configuration;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Outcome};
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Plane};
 use serde_json::Value as Json;
+use terraform_driver::{Kind, Outcome};
 
 use super::snapshot_bucket::{
     BUCKET, KEY, create_bucket, delete_bucket, objects, restored_from, with_snapshots,

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Injection, Matcher};
 use sandbox::{DiskImageSize, SandboxConfig};
+use terraform_driver::Kind;
 
 use super::extensions::{assert_extended, finish, images, installed_after, small};
 use crate::harness::assertions::cluster;

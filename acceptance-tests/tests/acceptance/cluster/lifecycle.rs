@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::cloud::Cloud;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Call, Matcher};
+use terraform_driver::Kind;
 
 use crate::harness::world::World;
 

@@ -4,9 +4,9 @@ use std::path::Path;
 use std::process::Command;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::json;
+use terraform_driver::{Kind, Workspace};
 
 use super::snapshot_bucket::{
     KEY, create_bucket, delete_bucket, objects, restored_from, with_snapshots,

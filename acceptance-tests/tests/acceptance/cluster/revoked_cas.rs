@@ -1,7 +1,7 @@
 //! Revoked CAs stay revoked, or the plan says that they are back.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use super::snapshot_bucket::{BUCKET, create_bucket, objects};
 use crate::harness::assertions;

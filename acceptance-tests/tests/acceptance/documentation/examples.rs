@@ -3,8 +3,8 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Workspace};
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Workspace};
 use test_support::repository;
 
 use crate::harness::configuration::Configuration;

@@ -15,9 +15,9 @@ use std::fs;
 use std::path::Path;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Workspace};
 use regex::Regex;
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Workspace};
 use test_support::repository;
 
 use crate::harness::world::{World, tool};

@@ -89,11 +89,11 @@ fn tools_use_the_preferred_versions() {
     let versions = versions();
     let opentofu = text(&versions, "/opentofu/preferred");
     assert!(
-        read("acceptance-tests/tools/tofu/go.mod")
+        read("acceptance-tests/tools/go-modules/tofu/go.mod")
             .contains(&format!("github.com/opentofu/opentofu v{opentofu} "))
     );
     assert!(
-        read("acceptance-tests/sandbox/moto/requirements.txt")
+        read("acceptance-tests/simulators/sandbox/moto/requirements.txt")
             .contains(&format!("moto=={}", text(&versions, "/moto/preferred")))
     );
     let talos = text(&versions, "/talos/preferred");

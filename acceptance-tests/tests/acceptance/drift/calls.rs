@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Plane;
+use terraform_driver::{Kind, Workspace};
 
 use super::deployment::small;
 use crate::harness::cloud::Cloud;

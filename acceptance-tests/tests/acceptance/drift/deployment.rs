@@ -1,7 +1,7 @@
 //! The region, cluster and backup store whose objects the tests change.
 
-use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::Value as Json;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;

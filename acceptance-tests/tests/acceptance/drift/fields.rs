@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use regex::Regex;
+use terraform_driver::{Kind, Workspace};
 
 use super::deployment::{complete, create, planned_drift};
 use super::exceptions::{Exceptions, Treatment};

@@ -1,8 +1,8 @@
 //! The firewall of a cluster has the configured rules, and no others.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use serde_json::json;
+use terraform_driver::Kind;
 
 use super::deployment::{create, planned_drift, refreshed, small};
 use super::objects::{self, Object};

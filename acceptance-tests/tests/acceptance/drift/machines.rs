@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use serde_json::json;
+use terraform_driver::Kind;
 
 use super::deployment::{create, planned_drift, small};
 use super::mutations::mutations;

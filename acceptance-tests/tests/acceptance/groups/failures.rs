@@ -1,9 +1,9 @@
 //! Groups whose nodes cannot be launched, or whose apply is killed.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::json;
+use terraform_driver::Kind;
 use tokio::sync::oneshot;
 
 use super::pools::{

@@ -1,7 +1,7 @@
 //! New groups start with as many nodes as those that they take over from.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
+use terraform_driver::{Kind, Workspace};
 
 use super::pools::{
     ONE_ZONE, TWO_ZONES, apply, assert_healthy, autoscaling, cluster, instances, pool, scaling,

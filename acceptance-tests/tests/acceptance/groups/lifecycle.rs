@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 
 use super::pools::{
     ONE_ZONE, PATCH, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use acceptance_tests::terraform::Workspace;
 use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::{Value as Json, json};
+use terraform_driver::Workspace;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::kubernetes;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use acceptance_tests::terraform::Workspace;
 use sandbox::cli_config;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
+use terraform_driver::Workspace;
 
 use super::world::{World, was_applied};
 use test_support::machinery::Machinery;

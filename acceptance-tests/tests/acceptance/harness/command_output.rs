@@ -1,9 +1,9 @@
 //! Tests of the code that runs Terraform and OpenTofu and reads their output.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Error, Kind, Workspace, process};
 use std::time::Duration;
+use terraform_driver::workspace::Install;
+use terraform_driver::{Error, Kind, Workspace, process};
 
 use super::world::tool;
 

@@ -3,9 +3,9 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Diagnostic, Outcome, Workspace};
 use sandbox::cli_config::ADDRESS;
+use terraform_driver::workspace::Install;
+use terraform_driver::{Diagnostic, Outcome, Workspace};
 
 /// Runs the import command in the errors of an apply. Returns the address of the resource.
 async fn import_as_printed(workspace: &Workspace, refused: &Outcome) -> String {

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use acceptance_tests::terraform::Workspace;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::{Value as Json, json};
+use terraform_driver::Workspace;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 

@@ -4,10 +4,10 @@ use std::fs;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use acceptance_tests::terraform::Workspace;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex::bytes::Regex;
+use terraform_driver::Workspace;
 use test_support::folders::entries;
 
 /// Every key in PEM format has it.

@@ -1,8 +1,8 @@
 //! A running cluster whose configuration a test changes step by step.
 
-use acceptance_tests::terraform::{Kind, Outcome, Workspace};
 use sandbox::kube_api::{KubeCluster, PodKind};
 use serde_json::Value as Json;
+use terraform_driver::{Kind, Outcome, Workspace};
 
 use super::assertions::cluster;
 use super::configuration::{Cluster, Configuration};

@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
-use acceptance_tests::terraform::{Outcome, Workspace, process};
 use sandbox::ledger::{Matcher, Trigger};
+use terraform_driver::{Outcome, Workspace, process};
 use tokio::sync::{oneshot, watch};
 
 use super::world::World;

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use sandbox::ledger::{Call, Ledger, Outcome, Plane};
 use sandbox::nodes::NodeHost;
 use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, digitalocean, gcp};
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Tool, Workspace};
 
 use super::cloud::Cloud;
 use super::configuration::Configuration;
@@ -19,7 +19,7 @@ const ADDRESS: &str = "inferadb.com/address";
 /// CAs takes a debug build 0.1 s each time.
 const TRUSTED_CA: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/tests/acceptance/harness/unused-ca.crt"
+    "/acceptance/harness/unused-ca.crt"
 );
 /// Timeout of Terraform commands with real nodes, which pull images.
 const REAL_NODES: Duration = Duration::from_mins(30);

@@ -1,9 +1,9 @@
 //! The cloud controller manager, the roles of nodes, and the objects that controllers create.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::aws;

@@ -1,8 +1,8 @@
 //! Enabling `cloud_integration` on a running cluster.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
+use terraform_driver::{Kind, Workspace};
 
 use super::cloud_controller::{
     create_objects_of_controllers, nodes_are_initialized, remaining_kinds,

@@ -1,9 +1,9 @@
 //! Clusters whose pods use AWS.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;

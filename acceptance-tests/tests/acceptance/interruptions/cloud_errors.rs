@@ -2,8 +2,8 @@
 //! state. The next apply resumes it.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Fault, Injection, Matcher};
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::cloud::Cloud;

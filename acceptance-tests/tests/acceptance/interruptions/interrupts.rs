@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::docker_engine;
 use sandbox::ledger::Matcher;
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::cloud::Cloud;

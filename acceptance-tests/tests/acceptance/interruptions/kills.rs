@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, process};
 use regex::Regex;
 use sandbox::ledger::{Call, Matcher, Outcome};
+use terraform_driver::{Kind, process};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
+use terraform_driver::{Kind, Workspace};
 
 use super::repair::hang;
 use super::replacement::{each, is_complete};

@@ -1,8 +1,8 @@
 //! What happens to containers outside Terraform, and what the host must support.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;

@@ -1,7 +1,7 @@
 //! `node_generations` replaces single nodes.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use super::replacement::{each, is_complete, surge};
 use crate::harness::assertions::cluster;

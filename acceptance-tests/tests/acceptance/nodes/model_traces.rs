@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use clouds::tags::{INDEX, POOL};
 use planner_model::{Apply, Config, Fault, Id, Nodes, Operation, Plans};
 use sandbox::ledger::Matcher;
+use terraform_driver::{Kind, Workspace};
 
 use super::repair::hang;
 use super::replacement::{each, is_complete};

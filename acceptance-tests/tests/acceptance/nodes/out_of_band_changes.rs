@@ -1,7 +1,7 @@
 //! Plans show out-of-band changes to a cluster, and applies revert them.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::kubernetes;
 use crate::harness::world::World;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions;
 use crate::harness::aws;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Call;
 use serde_json::Value as Json;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::cloud::Cloud;

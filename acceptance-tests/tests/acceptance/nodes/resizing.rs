@@ -1,8 +1,8 @@
 //! Resizing the control plane of a running cluster.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Matcher, Plane};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;

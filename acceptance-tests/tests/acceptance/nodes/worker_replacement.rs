@@ -1,9 +1,9 @@
 //! Replacing a worker pool by another one.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::kubernetes;

@@ -1,7 +1,7 @@
 //! New nodes go to the zone with the fewest nodes of their pool.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
+use terraform_driver::{Kind, Workspace};
 
 use super::replacement::{each, is_complete};
 use crate::harness::assertions::cluster;

@@ -2,8 +2,8 @@
 //! depends on it has this setting.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;

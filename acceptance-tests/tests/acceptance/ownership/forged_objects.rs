@@ -4,7 +4,7 @@
 //! another policy could.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Outcome, Workspace};
+use terraform_driver::{Kind, Outcome, Workspace};
 
 use crate::harness::assertions::{cluster, credentials};
 use crate::harness::configuration::Configuration;

@@ -3,8 +3,8 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use regex::Regex;
+use terraform_driver::{Kind, Workspace};
 use test_support::folders::entries;
 use test_support::repository;
 

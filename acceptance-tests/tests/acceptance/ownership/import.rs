@@ -1,8 +1,8 @@
 //! Imports of clusters that another state has created. The plan after the import is empty.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use serde_json::json;
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::aws;

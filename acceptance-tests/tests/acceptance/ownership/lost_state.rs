@@ -3,7 +3,7 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import;

@@ -3,9 +3,9 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use serde_json::Value as Json;
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Tool, Workspace};
 use test_support::{program, repository};
 
 use crate::harness::world::World;

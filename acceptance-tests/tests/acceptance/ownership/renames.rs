@@ -1,7 +1,7 @@
 //! A plan that is known to fail destroys nothing.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::world::World;
 

@@ -1,7 +1,7 @@
 //! Resources of others in the same account are not changed, and do not disturb the provider.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::world::World;
 

@@ -1,7 +1,7 @@
 //! Two states cannot manage the same resources.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;

@@ -1,9 +1,9 @@
 //! Regions in a network that the provider has not created.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;

@@ -1,10 +1,10 @@
 //! Regions that are created, replaced and destroyed.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Fault, Injection, Matcher};
+use terraform_driver::workspace::Install;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::world::{self, World};
 

@@ -1,8 +1,8 @@
 //! Regions whose nodes have no public addresses.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::aws;

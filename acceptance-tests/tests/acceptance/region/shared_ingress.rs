@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Outcome, Workspace};
 use sandbox::ledger::Matcher;
+use terraform_driver::{Kind, Outcome, Workspace};
 
 use crate::groups::pools::{ingress_targets, wait_for_healthy_ingress};
 use crate::harness::aws;

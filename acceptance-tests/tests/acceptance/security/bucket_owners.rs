@@ -1,7 +1,7 @@
 //! Secrets go to no bucket of a stranger, and come from none.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::world::World;
 

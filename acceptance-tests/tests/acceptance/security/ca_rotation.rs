@@ -3,9 +3,9 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
+use terraform_driver::{Kind, Workspace};
 
 use super::short_lived_credentials::{CONSUMER, talos_client};
 use crate::harness::assertions::{self, cluster};

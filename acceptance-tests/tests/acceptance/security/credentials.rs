@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value as Json;
 use talos::client::{Client, ErrorKind, Identity};
+use terraform_driver::Kind;
 
 use crate::harness::assertions;
 use crate::harness::world::World;

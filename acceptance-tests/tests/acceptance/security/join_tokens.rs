@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::json;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::parsed_config;
 use crate::harness::kubernetes;

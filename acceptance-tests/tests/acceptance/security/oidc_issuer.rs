@@ -1,8 +1,8 @@
 //! Only the cluster can issue tokens that AWS accepts for its pods.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;

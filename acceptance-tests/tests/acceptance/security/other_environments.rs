@@ -2,8 +2,8 @@
 //! account itself.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 use test_support::repository;
 
 use crate::harness::policies::{

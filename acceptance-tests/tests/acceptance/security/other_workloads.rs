@@ -1,8 +1,8 @@
 //! What the credentials of an environment can do to objects that belong to no environment.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 use test_support::repository;
 
 use super::other_environments::boundary;

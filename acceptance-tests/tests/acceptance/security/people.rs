@@ -1,10 +1,10 @@
 //! Whose name a kubeconfig has, and what gives it its permissions.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Plane;
 use serde_json::{Value as Json, json};
 use talos::credentials::PROVIDER_USER;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::credentials_with;
 use crate::harness::kubernetes;

@@ -4,8 +4,8 @@
 //! images, snapshots, backup stores and pools are compared in the tests of those features.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;

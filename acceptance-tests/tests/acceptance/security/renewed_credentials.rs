@@ -7,10 +7,10 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::cli_config;
 use serde_json::{Value as Json, json};
 use talos::credentials::talosconfig_nodes;
+use terraform_driver::Kind;
 use test_support::folders::entries;
 
 use crate::harness::world::World;

@@ -3,11 +3,11 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Outcome, Workspace};
 use sandbox::cli_config;
 use sandbox::gcp::PROJECT;
 use sandbox::ledger::{Fault, Injection, InjectionId, Matcher, Plane};
 use serde_json::json;
+use terraform_driver::{Kind, Outcome, Workspace};
 
 use super::short_lived_credentials::CONSUMER;
 use super::write_only::secrets_file;

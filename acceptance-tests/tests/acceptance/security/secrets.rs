@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, process};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
+use terraform_driver::{Kind, process};
 use tokio::sync::watch;
 
 use crate::harness::assertions;

@@ -7,13 +7,13 @@ use std::path::Path;
 use std::process::{Output, Stdio};
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sandbox::cli_config;
 use serde_json::{Value as Json, json};
 use talos::client::{Client, ErrorKind, Identity};
 use talos::credentials::expiry;
+use terraform_driver::{Kind, Workspace};
 use time::{Duration, OffsetDateTime};
 
 use crate::harness::configuration::Configuration;

@@ -1,8 +1,8 @@
 //! Each block keeps the patches that the state lacks, whatever the other blocks have.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::json;
+use terraform_driver::{Kind, Workspace};
 
 use super::write_only::workspace;
 use crate::harness::assertions;

@@ -3,13 +3,13 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Outcome, Workspace};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex::Regex;
 use sandbox::ledger::Matcher;
 use serde_json::json;
 use talos::secrets::{ClusterDetails, SecretsBundle};
+use terraform_driver::{Kind, Outcome, Workspace};
 
 use crate::harness::assertions;
 use crate::harness::configuration::{Cluster, Configuration};

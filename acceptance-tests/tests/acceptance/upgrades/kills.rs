@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
+use terraform_driver::Kind;
 
 use super::talos_in_place::{
     all, assert_available, configuration, create, finish, installed_after, instances, versions,

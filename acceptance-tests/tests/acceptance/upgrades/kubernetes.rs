@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace, process};
 use sandbox::ledger::{Call, Matcher};
 use serde_json::json;
+use terraform_driver::{Kind, Workspace, process};
 use tokio::sync::watch;
 
 use crate::harness::assertions::{self, cluster};

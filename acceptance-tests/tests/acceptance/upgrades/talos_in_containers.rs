@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::docker_engine;
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;

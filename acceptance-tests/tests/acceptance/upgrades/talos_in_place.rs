@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Outcome};
 use sandbox::nodes::{Availability, NodeHost};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;

@@ -1,7 +1,7 @@
 //! Wrong credentials, accounts, endpoints and environments.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use super::attributes::{assert_refused, create_region};
 use crate::harness::world::World;

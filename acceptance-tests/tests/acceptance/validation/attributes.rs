@@ -1,7 +1,7 @@
 //! Plans refuse invalid configurations with an error for the attribute, and change nothing.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::{Kind, Workspace};
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;

@@ -1,7 +1,7 @@
 //! Plans refuse two clusters with one `cloud_cluster_id`.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::world::World;
 

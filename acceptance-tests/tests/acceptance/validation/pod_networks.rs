@@ -1,7 +1,7 @@
 //! Plans refuse networks in which pods or the API server cannot run.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 use test_support::repository;
 
 use crate::harness::configuration::Configuration;

@@ -1,7 +1,7 @@
 //! Settings in the `provider` block override those of the environment.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::world::World;
 

@@ -1,7 +1,7 @@
 //! A PodDisruptionBudget stops an apply early, and keeps no node from being added.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::one_etcd_cluster;
 use crate::harness::cloud::Cloud;

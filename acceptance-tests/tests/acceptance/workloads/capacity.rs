@@ -1,7 +1,7 @@
 //! A worker goes only while enough others can take its pods.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::kubernetes;
 use crate::harness::running::Running;

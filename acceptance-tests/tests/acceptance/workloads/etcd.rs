@@ -1,7 +1,7 @@
 //! Changes while etcd cannot store an eviction.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use terraform_driver::Kind;
 
 use crate::harness::assertions::etcd_kept_its_quorum;
 use crate::harness::running::Running;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
 use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Fault, Injection, Matcher};
 use serde_json::json;
+use terraform_driver::Kind;
 
 use crate::harness::kubernetes;
 use crate::harness::running::Running;

@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use acceptance_tests::terraform::Kind;
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use super::existing_flux::versions;
 use super::guide::section;

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
 use std::time::Duration;
 
-use acceptance_tests::terraform::Kind;
 use sandbox::digitalocean::Contract;
 use sandbox::ledger::{Matcher, Plane};
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 use test_support::program;
 
 use super::domain::Resolver;

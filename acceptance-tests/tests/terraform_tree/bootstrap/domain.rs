@@ -3,10 +3,10 @@
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex};
 
-use acceptance_tests::terraform::Kind;
 use serde_json::Value as Json;
 use simple_dns::rdata::{NS, RData};
 use simple_dns::{CLASS, Name, Packet, RCODE, ResourceRecord};
+use terraform_driver::Kind;
 
 use super::laptop::Laptop;
 

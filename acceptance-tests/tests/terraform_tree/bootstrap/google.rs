@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::net::TcpListener;
 use std::time::Duration;
 
-use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sandbox::gcp::{PROJECT, PROJECT_NUMBER};
 use sandbox::ledger::{Fault, Injection, Matcher, Plane};
 use serde_json::{Value as Json, json};
+use terraform_driver::Kind;
 
 use super::domain::Resolver;
 use super::guide::section;

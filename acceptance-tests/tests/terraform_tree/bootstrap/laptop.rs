@@ -7,10 +7,10 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use acceptance_tests::terraform::{Kind, Tool};
 use sandbox::ledger::Plane;
 use sandbox::{Sandbox, SandboxConfig};
 use tempfile::TempDir;
+use terraform_driver::{Kind, Tool};
 use test_support::{built, program};
 use tokio::process::Command;
 

@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 use std::fs;
 use std::time::Duration;
 
-use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
 use stand_in::Fault;
+use terraform_driver::Kind;
 
 use super::existing_flux::{self, versions};
 use super::guide::commands;

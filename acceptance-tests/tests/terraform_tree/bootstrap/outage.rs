@@ -1,8 +1,8 @@
 //! Production gets a third region, and a colleague replaces nodes before and during an outage. The
 //! clusters are as small as the profile allows, and have no Flux.
 
-use acceptance_tests::terraform::Kind;
 use serde_json::Value as Json;
+use terraform_driver::Kind;
 
 use super::domain::Resolver;
 use super::guide::section;

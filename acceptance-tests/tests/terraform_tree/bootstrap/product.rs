@@ -3,9 +3,9 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use acceptance_tests::terraform::Kind;
 use sandbox::Sandbox;
 use sandbox::cli_config::VERSION;
+use terraform_driver::Kind;
 use test_support::{built, program, repository};
 
 use super::guide;

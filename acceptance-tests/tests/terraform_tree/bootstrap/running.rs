@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use acceptance_tests::terraform::Kind;
 use stand_in::Services;
+use terraform_driver::Kind;
 
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;

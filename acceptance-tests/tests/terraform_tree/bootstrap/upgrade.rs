@@ -1,8 +1,8 @@
 //! One environment moves from the published release to a Git revision and back, so Flux reads both
 //! kinds of sources.
 
-use acceptance_tests::terraform::Kind;
 use sandbox::cli_config::VERSION;
+use terraform_driver::Kind;
 
 use super::guide::section;
 use super::running::Running;

@@ -6,10 +6,10 @@ mod proxy;
 use std::process::Stdio;
 use std::time::Duration;
 
-use acceptance_tests::terraform::Kind;
 use sandbox::Sandbox;
 use serde_json::Value as Json;
 use tempfile::TempDir;
+use terraform_driver::Kind;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio_util::task::AbortOnDropHandle;

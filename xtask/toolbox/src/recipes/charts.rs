@@ -8,7 +8,7 @@ use xshell::{Shell, cmd};
 use crate::command::run_quietly;
 use crate::sources::go::Go;
 
-pub(super) const MODULE: &str = "tools/charts";
+pub(super) const MODULE: &str = "tools/go-modules/charts";
 
 /// Copies the charts to `folder/NAME-VERSION`. Where a project's release process completes a chart,
 /// this does the same.

@@ -136,7 +136,7 @@ fn stand_ins(release: &Value) -> Vec<Pod> {
     let Some(workloads) = all[name].as_object() else {
         panic!(
             "The chart of HelmRelease {name} is not rendered. Add it to \
-             acceptance-tests/tools/charts, or its workloads to {file}."
+             acceptance-tests/tools/go-modules/charts, or its workloads to {file}."
         );
     };
     let is_enabled = |pod: &Value| {

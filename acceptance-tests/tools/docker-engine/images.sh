@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# Builds the images for the tests and loads them into a Docker engine, without an image registry: `images.sh HOST FOLDER`.
+#   tests/haproxy:1      HAProxy from this machine's release of Debian or Ubuntu
+#   tests/versitygw:1    Versity's S3 gateway, from `cargo xtask tools versitygw`
+#   tests/talos:VERSION  a simulated Talos node (../../simulators/sandbox/src/bin/talos-node.rs)
+# INFERADB_TEST_TALOS_VERSIONS lists the versions (default: v1.13.9 v1.14.1).
+set -euo pipefail
+
+host=$1
+work=$(mkdir -p "$2" && cd "$2" && pwd)
+here=$(cd "$(dirname "$0")" && pwd)
+
+import() { # NAME ROOT CHANGE...
+    local name=$1 root=$2 changes=()
+    shift 2
+    for change in "$@"; do changes+=(--change "$change"); done
+    tar -C "$root" -c . | docker --host "$host" import "${changes[@]}" - "$name" >/dev/null
+}
+
+haproxy() {
+    local root=$work/haproxy/root packages=$work/haproxy/packages unpacked=$work/haproxy/unpacked
+    local package libraries library
+    rm -rf "$work/haproxy"
+    mkdir -p "$root/usr/sbin" "$root/usr/local/etc/haproxy" "$root/tmp" "$packages"
+    # The names of HAProxy's libraries differ between releases, so apt says which ones this machine lacks.
+    apt-get install --simulate --reinstall --no-install-recommends haproxy | awk '$1 == "Inst" { print $2 }' |
+        (cd "$packages" && xargs apt-get download -qq)
+    for package in "$packages"/*.deb; do dpkg -x "$package" "$unpacked"; done
+    cp "$unpacked/usr/sbin/haproxy" "$root/usr/sbin/"
+    local folder
+    folder=lib/$(uname -m)-linux-gnu
+    libraries=$(LD_LIBRARY_PATH=$unpacked/usr/$folder:$unpacked/$folder ldd "$root/usr/sbin/haproxy")
+    if grep 'not found' <<<"$libraries" >&2; then
+        echo "error: HAProxy needs these libraries, and its packages do not contain them" >&2
+        return 1
+    fi
+    grep -oE '/[^ ]+\.so[^ ]*' <<<"$libraries" | while read -r library; do
+        local target=${library#"$unpacked"}
+        mkdir -p "$root$(dirname "$target")"
+        cp -L "$library" "$root$target"
+    done
+    import tests/haproxy:1 "$root" 'ENV PATH=/usr/sbin'
+}
+
+versitygw() {
+    local root=$work/versitygw
+    mkdir -p "$root/app" "$root/data" "$root/tmp"
+    cp "$here/../../../.build/bin/versitygw" "$root/app/"
+    import tests/versitygw:1 "$root" 'ENTRYPOINT ["/app/versitygw"]'
+}
+
+talos() {
+    local root=$work/talos version
+    mkdir -p "$root/etc" "$root/talos-world"
+    rustc --edition 2024 -C target-feature=+crt-static -C opt-level=s -C strip=symbols -o "$root/talos-node" \
+        "$here/../../simulators/sandbox/src/bin/talos-node.rs"
+    # The program ignores SIGTERM as PID 1, so the image needs another stop signal, which `docker import` cannot set.
+    for version in ${INFERADB_TEST_TALOS_VERSIONS:-v1.13.9 v1.14.1}; do
+        printf 'FROM scratch\nCOPY . /\nENV TALOS_VERSION=%s\nSTOPSIGNAL SIGKILL\nENTRYPOINT ["/talos-node"]\n' "$version" |
+            DOCKER_BUILDKIT=0 docker --host "$host" build --quiet --tag "tests/talos:$version" --file - "$root" >"$work/build.log" 2>&1 ||
+            { cat "$work/build.log" >&2 && return 1; }
+    done
+}
+
+haproxy
+versitygw
+talos
