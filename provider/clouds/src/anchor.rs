@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 
 use crate::error::list;
-use crate::{Error, Result, tags};
+use crate::{Error, ResourceKind, Result, tags};
 
 /// The environment and InferaDB region that a resource belongs to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -34,20 +34,6 @@ impl fmt::Display for OwnershipId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
-}
-
-/// Kind of resource that an anchor belongs to. On Google Cloud, every anchor is a secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum ResourceKind {
-    /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress
-    /// load balancer in an existing network.
-    Region,
-    /// A cluster. Its anchor is the nodes' security group on AWS, a record in Spaces on
-    /// DigitalOcean, and a volume on Docker.
-    Cluster,
-    /// A backup store. Its anchor is the bucket on AWS, a record in Spaces on DigitalOcean, and a
-    /// volume on Docker.
-    Backup,
 }
 
 /// The first cloud object of a resource, as the cloud reports it now.

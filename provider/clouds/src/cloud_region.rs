@@ -3,10 +3,13 @@
 use std::fmt;
 use std::str::FromStr;
 
+use serde::{Deserialize, Serialize};
+
 use crate::Descriptor;
 
 /// A supported cloud. Each has a module in this crate, and a crate that implements it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum ProviderType {
     /// Amazon Web Services.
     Aws,
@@ -68,7 +71,7 @@ impl FromStr for ProviderType {
 }
 
 /// A region of a cloud. A [`crate::Cloud`] client is bound to one.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize)]
 pub struct CloudRegion {
     /// The cloud.
     pub provider_type: ProviderType,

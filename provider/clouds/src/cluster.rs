@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use ipnet::Ipv4Net;
 
 use crate::{
-    ApplyContext, FirewallRules, IntegrationSpec, IntegrationState, Machine, MachineRole,
-    MachineStatus, OwnershipId, RegionState, Result, RootDisk, Scope, TokenIssuer, VolumePolicy,
+    ApplyContext, FirewallRules, IntegrationSpec, IntegrationState, Machine, MachineCopy,
+    MachineRole, MachineStatus, OwnershipId, RegionState, Result, RootDisk, Scope, TokenIssuer,
+    VolumePolicy,
 };
 
 /// Manages the objects of a cluster other than its machines.
@@ -203,18 +204,6 @@ impl ClusterState {
         });
         tags
     }
-}
-
-/// A machine that has the tags of a cluster's node, because somebody copied that node.
-///
-/// It is not part of the cluster: [`crate::MachineApi::machines`] leaves it out, and nothing
-/// deletes it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MachineCopy {
-    /// The cloud's ID of the copy.
-    pub id: String,
-    /// Name of the node in its tags.
-    pub node: String,
 }
 
 /// Details that an import reads besides the state of a cluster.

@@ -39,15 +39,14 @@ pub mod poll;
 mod project;
 mod quota;
 mod region;
+mod resource_kind;
 mod secrets;
 pub mod shared_read;
 pub mod tags;
 mod token_issuer;
 mod user_data;
 
-pub use anchor::{
-    AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope, check_no_members,
-};
+pub use anchor::{AnchorApi, AnchorResource, AnchorTag, OwnershipId, Scope, check_no_members};
 pub use apply_context::{ApplyContext, Progress, StateObserver};
 pub use backup::{BackupApi, BackupSpec, BackupState, Lock, LockMode, ReplicaSpec, ReplicaState};
 pub use bytes::Bytes;
@@ -55,8 +54,7 @@ pub use capabilities::{Capabilities, Support};
 pub use cloud::{Cloud, capability_mismatches};
 pub use cloud_region::{CloudRegion, ProviderType};
 pub use cluster::{
-    ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth,
-    api_target_drift,
+    ClusterApi, ClusterImport, ClusterSpec, ClusterState, TargetHealth, api_target_drift,
 };
 pub use cluster_secrets::ClusterSecretsApi;
 pub use container_host::ContainerHostApi;
@@ -80,8 +78,8 @@ pub use integration::{
     IntegrationState, LateIntegrationApi, NodeIdentity, TokenSecret, Volume, VolumePolicy,
 };
 pub use machine::{
-    ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType,
-    Pricing, RootDisk, RootDiskApi, StatusCheckApi, machine_name,
+    ClusterRef, Image, Machine, MachineApi, MachineCopy, MachineRole, MachineSpec, MachineStatus,
+    MachineType, Pricing, RootDisk, RootDiskApi, StatusCheckApi, machine_name,
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use project::ProjectApi;
@@ -91,6 +89,7 @@ pub use region::{
     NetworkProblem, NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet, Topology,
     existing_network_unsupported,
 };
+pub use resource_kind::ResourceKind;
 pub use secrets::{SecretApi, StoredSecret};
 pub use tags::PREFIX as TAG_PREFIX;
 pub use token_issuer::{

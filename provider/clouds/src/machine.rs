@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::SystemTime;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::tags::Tags;
-use crate::{MachineCopy, Result, Scope};
+use crate::{Result, Scope};
 
 /// Manages the machines of clusters.
 #[async_trait]
@@ -253,6 +253,18 @@ pub enum Pricing {
     OnDemand,
     /// At a lower price, but the cloud can interrupt it.
     Spot,
+}
+
+/// A machine that has the tags of a cluster's node, because somebody copied that node.
+///
+/// It is not part of the cluster: [`MachineApi::machines`] leaves it out, and nothing
+/// deletes it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MachineCopy {
+    /// The cloud's ID of the copy.
+    pub id: String,
+    /// Name of the node in its tags.
+    pub node: String,
 }
 
 /// A bootable image.

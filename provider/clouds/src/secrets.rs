@@ -2,13 +2,14 @@
 
 use std::time::SystemTime;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
+use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use crate::Result;
 
 /// A secret in a list, without its value.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct StoredSecret {
     /// Its full name.
     pub name: String,

@@ -5,7 +5,7 @@ mod control_plane;
 mod creation;
 mod groups;
 mod guards;
-mod recovery;
+mod repair;
 mod settings;
 mod versions;
 mod workers;
@@ -46,17 +46,17 @@ fn update(view: &View<'_>) -> Rule {
     control_plane::refuse_lost_quorum(view)?;
     versions::refuse_skew(view)?;
     // Before any wait, because a stopped machine never responds, and may be needed for the quorum.
-    recovery::start(view)?;
+    repair::start(view)?;
     // A node with a reverted installation on its disk would start it in any reboot, and Talos is
     // never downgraded. So the revert precedes all reboots.
     versions::revert_installations(view)?;
     // Before the wait for the quorum, which would time out if a bad config is what keeps etcd down.
-    recovery::repair_control_plane(view)?;
+    repair::repair_control_plane(view)?;
     let change = change(view);
     // Without a quorum, drains and changes of members would hang. A cluster that needs no step does
     // not wait, so that an outage alone plans no update.
     if change.is_break() {
-        recovery::wait_for_quorum(view)?;
+        repair::wait_for_quorum(view)?;
     }
     change
 }
@@ -69,9 +69,9 @@ fn change(view: &View<'_>) -> Rule {
     // Finish what is half done. Otherwise, the next step would take a second node down while the
     // first one is still out of service.
     control_plane::remove_broken(view)?;
-    recovery::verify_control_plane(view)?;
+    repair::verify_control_plane(view)?;
     workers::remove_broken(view)?;
-    recovery::verify_workers(view)?;
+    repair::verify_workers(view)?;
     // Before old workers go. Otherwise, the load balancer could run out of targets.
     workers::add_targets(view)?;
 

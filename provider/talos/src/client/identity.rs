@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
-use super::node::split_port;
+use super::address::split_port;
 use crate::{
     credentials,
     pki::{self, PkiError},

@@ -6,6 +6,7 @@
 //! A node in maintenance mode has a temporary CA, so every call fails with
 //! [`ErrorKind::Untrusted`].
 
+mod address;
 mod clients;
 mod connection;
 mod error;

@@ -1,6 +1,6 @@
 //! The client of a single node: connecting, timeouts and retries.
 
-use std::{future::Future, net::IpAddr, sync::Arc, time::Duration};
+use std::{future::Future, sync::Arc, time::Duration};
 
 use error_causes::root_cause;
 use http::{HeaderValue, Uri};
@@ -17,7 +17,8 @@ use tokio_rustls::TlsConnector;
 use tonic::{Request, Status};
 
 use super::{
-    API_PORT, Error, ErrorKind, Identity, IdentityError,
+    Error, ErrorKind, Identity, IdentityError,
+    address::split_port,
     connection::{Connection, Http, Pings, is_local},
 };
 
@@ -61,7 +62,8 @@ pub(super) enum Retry {
 
 impl Client {
     /// Creates a client for `address`: an IP address or hostname, with `:PORT` if it is not
-    /// [`API_PORT`]. The node's certificate must be valid for the address. Does not connect yet.
+    /// [`super::API_PORT`]. The node's certificate must be valid for the address. Does not connect
+    /// yet.
     ///
     /// For `HOST/NODE` or `HOST:PORT/NODE`, the control-plane node at `HOST` forwards all calls to
     /// the IP address `NODE`.
@@ -306,32 +308,4 @@ fn is_forwarding_error(status: &Status) -> bool {
         && causes
             .iter()
             .any(|cause| status.message().starts_with(cause))
-}
-
-/// Splits `HOST`, `HOST:PORT`, `IPV6` or `[IPV6]:PORT` into host and port.
-pub(super) fn split_port(address: &str) -> (&str, u16) {
-    if address.parse::<IpAddr>().is_ok() {
-        return (address, API_PORT);
-    }
-    match address.rsplit_once(':') {
-        Some((host, port)) => match port.parse() {
-            Ok(port) => (host.trim_start_matches('[').trim_end_matches(']'), port),
-            Err(_) => (address, API_PORT),
-        },
-        None => (address, API_PORT),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::split_port;
-
-    #[test]
-    fn uses_the_default_port_if_there_is_none() {
-        assert_eq!(split_port("10.0.0.1"), ("10.0.0.1", 50000));
-        assert_eq!(split_port("10.0.0.1:5"), ("10.0.0.1", 5));
-        assert_eq!(split_port("node.example.org"), ("node.example.org", 50000));
-        assert_eq!(split_port("fd00::1"), ("fd00::1", 50000));
-        assert_eq!(split_port("[fd00::1]:5"), ("fd00::1", 5));
-    }
 }

@@ -10,7 +10,7 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::duration::before;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::progress::Step;
 use crate::provider::{HomeRegion, Provider};
 

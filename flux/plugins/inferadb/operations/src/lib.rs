@@ -1,12 +1,12 @@
 //! The commands of `flux inferadb` that work on running clusters and cloud accounts.
 //!
 //! `cli` lists the commands, and `commands` has the arguments and the steps of each. A command
-//! finds its clusters in the repository (`fleet`), gets credentials from the provider's binary
+//! finds its clusters in the repository (`inventory`), gets credentials from the provider's binary
 //! (`provider`), and then uses their API (`kubernetes`). kubectl's current context is never used.
 //! Results go to standard output (`output`), and progress to standard error (`progress`). `init`,
 //! `bootstrap`, `plan`, `apply`, `upgrade` and `destroy` work on a whole environment (`deployment`),
 //! with `terraform`, `git` and the installed `releases`. `preview` is the report of a plan.
-//! `recovery` has the procedures for the `database`. `log` writes the transcript.
+//! `procedures` fails over and restores the `database`. `log` writes the transcript.
 
 mod certificates;
 mod cli;
@@ -16,18 +16,18 @@ mod deployment;
 mod dns_record;
 mod doctor;
 pub mod duration;
-pub mod fleet;
 mod git;
+pub mod inventory;
 pub mod kubernetes;
 mod log;
 pub mod output;
 mod preview;
+mod procedures;
 pub mod process;
 pub mod progress;
 pub mod prompt;
 pub mod provider;
 mod readiness;
-mod recovery;
 mod redaction;
 mod releases;
 mod remote;

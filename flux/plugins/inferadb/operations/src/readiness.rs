@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use inferadb_terminal::error::Result;
 
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::one_line;
 use crate::progress::{Poll, Step, wait_until};

@@ -243,7 +243,7 @@ pub(crate) fn run(context: &Context<'_>) -> Report {
         .filter(|rule| context.rules.includes(rule))
     {
         for violation in rule.violations(&checker) {
-            let waiver = checker.used_waivers.borrow_mut().find(rule, &violation);
+            let waiver = checker.used_waivers.borrow_mut().find(rule.id, &violation);
             if context.rules.is_strict || !violation.is_strict {
                 findings.add(rule, violation, waiver);
             }

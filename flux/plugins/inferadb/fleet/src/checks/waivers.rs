@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use inferadb_go_compat::field_path::PathSegment;
 
-use super::{Checker, Rule, Violation};
+use super::{Checker, Violation};
 use crate::builder::Cluster;
 use crate::kubernetes::object::Object;
 
@@ -16,13 +16,13 @@ pub(super) struct UsedWaivers(BTreeSet<(String, &'static str)>);
 
 impl UsedWaivers {
     /// Returns the reason why a violation is waived, and marks the waiver as used.
-    pub(super) fn find(&mut self, rule: &Rule, violation: &Violation<'_>) -> Option<String> {
+    pub(super) fn find(&mut self, rule: &'static str, violation: &Violation<'_>) -> Option<String> {
         [Some(violation.object), violation.release]
             .into_iter()
             .flatten()
             .find_map(|object| {
-                let reason = reason(object, rule.id)?;
-                self.0.insert((object.id().to_string(), rule.id));
+                let reason = reason(object, rule)?;
+                self.0.insert((object.id().to_string(), rule));
                 Some(reason.to_owned())
             })
     }

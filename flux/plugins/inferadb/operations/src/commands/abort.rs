@@ -6,7 +6,7 @@ use inferadb_terminal::error::Result;
 use serde::Serialize;
 
 use crate::output::Report;
-use crate::recovery::{RecoveryArgs, Session};
+use crate::procedures::{RecoveryArgs, Session};
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]

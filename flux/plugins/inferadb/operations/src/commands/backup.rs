@@ -9,10 +9,10 @@ use serde::Serialize;
 
 use crate::database::{Backup, Bucket, Timestamp};
 use crate::duration;
-use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
+use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, Table, bytes};
+use crate::procedures::{Plan, Region};
 use crate::progress::{Poll, Step, wait_until};
-use crate::recovery::{Plan, Region};
 
 /// Show the backups of the database, or bring the current one up to date.
 #[derive(Args, Debug)]

@@ -9,10 +9,10 @@ use serde::Serialize;
 
 use super::abort;
 use crate::database::Bucket;
-use crate::fleet::Fleet;
 use crate::git::Branch;
+use crate::inventory::Fleet;
 use crate::output::Report;
-use crate::recovery::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
+use crate::procedures::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
 
 /// Make a region a standby of the one with the newest data.
 ///

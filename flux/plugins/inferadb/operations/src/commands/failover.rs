@@ -13,10 +13,10 @@ use super::abort;
 use crate::database;
 use crate::dns_record::{DnsRecord, Rewrite};
 use crate::duration::{self, short};
-use crate::fleet::{Fleet, Role};
 use crate::git::Branch;
+use crate::inventory::{Fleet, Role};
 use crate::output::{Report, Table};
-use crate::recovery::{
+use crate::procedures::{
     LeaseArgs, LossReport, Proposal, RecoveryArgs, Region, Regions, Session, resumable,
 };
 use crate::smoke::{self, Target, TargetArgs};

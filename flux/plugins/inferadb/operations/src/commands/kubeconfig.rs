@@ -11,7 +11,7 @@ use inferadb_terminal::error::{Error, Result};
 use serde::{Deserialize, Serialize};
 
 use crate::duration;
-use crate::fleet::{Cluster, Fleet, RepositoryArgs};
+use crate::inventory::{Cluster, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, count};
 use crate::process::Program;
 use crate::progress::Step;

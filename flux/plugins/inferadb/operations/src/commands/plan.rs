@@ -8,8 +8,8 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print;
 
 use crate::deployment::{Deployment, Plans, Purpose};
-use crate::fleet::RepositoryArgs;
 use crate::git::Branch;
+use crate::inventory::RepositoryArgs;
 use crate::preview::{self, Format};
 
 /// Show what the working tree would change in an environment.

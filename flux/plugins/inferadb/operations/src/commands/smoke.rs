@@ -4,7 +4,7 @@ use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 
-use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
+use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::OutputArgs;
 use crate::progress::Step;
 use crate::smoke::{self, Target, TargetArgs};

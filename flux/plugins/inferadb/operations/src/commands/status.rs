@@ -11,7 +11,7 @@ use inferadb_terminal::output::escape_lines;
 use time::OffsetDateTime;
 
 use crate::duration::{self, format_time};
-use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
+use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;
 use crate::provider::Provider;

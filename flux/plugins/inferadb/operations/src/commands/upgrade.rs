@@ -10,7 +10,7 @@ use inferadb_terminal::output::print_message;
 
 use super::plan::{self, ReportArgs};
 use crate::deployment::{Deployment, advance_release, write_changed};
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::inventory::{Fleet, RepositoryArgs};
 use crate::process::blocking;
 use crate::progress::Step;
 use crate::releases;

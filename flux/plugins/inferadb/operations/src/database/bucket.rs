@@ -3,7 +3,7 @@
 use inferadb_environment::Home;
 use inferadb_terminal::error::{Error, Result};
 
-use crate::fleet::{Cluster, Fleet};
+use crate::inventory::{Cluster, Fleet};
 
 /// A bucket with backups, as one cluster reaches it.
 pub(crate) struct Bucket {

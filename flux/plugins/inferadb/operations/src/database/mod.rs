@@ -2,7 +2,7 @@
 //!
 //! `client` reads one database, and `guard` changes it. `link` is the replication between two, and
 //! `backups` has the buckets. `sample` only reads a log, and so needs no permission to run
-//! programs. The procedures are in `recovery`.
+//! programs. Failover and restore are in `procedures`.
 
 mod backup_status;
 mod backups;

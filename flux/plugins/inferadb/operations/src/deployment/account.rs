@@ -8,7 +8,7 @@ use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 
 use super::Deployment;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::process::Program;
 use crate::provider::Provider;
 use crate::terraform::Adoption;

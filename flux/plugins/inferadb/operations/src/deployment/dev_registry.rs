@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use inferadb_terminal::error::{Error, Result};
 
 use super::Deployment;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::process::Program;
 
 const REGISTRY_VERSION: &str = "3.1.2";

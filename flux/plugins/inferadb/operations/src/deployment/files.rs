@@ -5,7 +5,7 @@ use std::path::Path;
 use inferadb_environment::{Environment, GeneratedFile};
 use inferadb_terminal::error::Result;
 
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 
 /// Writes the files that differ, and returns their paths.
 pub(crate) fn write_changed(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Deployment, Leftovers};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::progress::Step;
 use crate::terraform::{Change, Plan};
 

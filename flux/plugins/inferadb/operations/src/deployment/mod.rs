@@ -17,8 +17,8 @@ use inferadb_environment::{
 };
 use inferadb_terminal::error::{Error, Result};
 
-use crate::fleet::{Cluster, Fleet};
 use crate::git::{BRANCH, Branch, Checkout, check_origin};
+use crate::inventory::{Cluster, Fleet};
 use crate::process::blocking;
 use crate::provider::Provider;
 use crate::terraform::Tool;

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use inferadb_terminal::error::Result;
 
 use super::{Deployment, HomePlan};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::output::count;
 use crate::progress::Step;
 use crate::terraform::{Adoption, Disruption, Plan, Terraform};

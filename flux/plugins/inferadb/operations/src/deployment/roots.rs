@@ -5,7 +5,7 @@ use inferadb_environment::{Home, Release};
 use inferadb_terminal::error::Result;
 
 use super::Deployment;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::progress::Step;
 use crate::releases;
 use crate::terraform::{Adoption, Terraform};

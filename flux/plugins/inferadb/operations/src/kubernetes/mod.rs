@@ -21,7 +21,7 @@ use time::OffsetDateTime;
 use zeroize::Zeroizing;
 
 use crate::duration::{format_time, short};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::output::{excerpt, one_line};
 use crate::provider::Provider;
 use crate::secret::Secret;

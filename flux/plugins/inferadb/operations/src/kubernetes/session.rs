@@ -9,7 +9,7 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 use tokio::sync::Mutex;
 use tokio::task::spawn_blocking;
 
-use crate::fleet::{Cluster, KubeconfigContext};
+use crate::inventory::{Cluster, KubeconfigContext};
 use crate::provider::Provider;
 use crate::secret::Secret;
 

@@ -11,8 +11,8 @@ use super::report::{Cost, Format, Preview, RegionChanges, ReleaseChange};
 use super::resources::RootChanges;
 use super::text::budget_warning;
 use crate::deployment::{Deployment, Plans, advance_release};
-use crate::fleet::Fleet;
 use crate::git::Draft;
+use crate::inventory::Fleet;
 
 /// Reports the plans. With a `base`, it also compares Flux' objects and the cost with that
 /// revision.

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use inferadb_terminal::error::{Error, Result};
 
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::process::Program;
 use crate::secret::Secret;
 pub use health::Health;

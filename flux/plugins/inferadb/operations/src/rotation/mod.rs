@@ -13,7 +13,7 @@ use futures_util::future::join_all;
 use inferadb_terminal::error::{ErrorKind, Result};
 
 use crate::duration::before;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::Kubernetes;
 pub(crate) use consumers::{Consumers, Inventory};
 

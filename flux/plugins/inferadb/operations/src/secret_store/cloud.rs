@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::values::{Properties, StoredKey, VersionId, changed_meanwhile, expose};
 use crate::duration::before;
-use crate::fleet::{Cluster, Fleet};
+use crate::inventory::{Cluster, Fleet};
 use crate::process::Program;
 use crate::provider::Provider;
 use crate::secret::Secret;

@@ -9,7 +9,7 @@ mod values;
 
 use inferadb_terminal::error::{Error, Result};
 
-use crate::fleet::Fleet;
+use crate::inventory::Fleet;
 use crate::provider::Provider;
 pub use cloud::CloudStore;
 pub use git::GitStore;

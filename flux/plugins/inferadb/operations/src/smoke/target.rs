@@ -9,7 +9,7 @@ use inferadb_terminal::error::{Error, Result};
 use rustls::RootCertStore;
 
 use crate::certificates;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 
 /// The only issuer whose certificates clients trust by themselves.

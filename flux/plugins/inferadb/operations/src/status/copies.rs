@@ -2,7 +2,7 @@
 //! cut off from the others.
 
 use super::model::{ClusterStatus, Problem, Severity};
-use crate::fleet::Role;
+use crate::inventory::Role;
 
 /// Reports the regions that are fenced, or whose data is not that of the others.
 pub(crate) fn compare_copies(clusters: &mut [ClusterStatus]) {

@@ -18,7 +18,7 @@ use inferadb_terminal::error::{Error, ErrorKind};
 use tokio::time::Instant;
 
 use crate::duration::before;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
 use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::fleet::Role;
+use crate::inventory::Role;
 use crate::standby::Gap;
 
 #[derive(Serialize)]

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::monitoring::Monitoring;
 use crate::database::Sample;
 use crate::duration::before;
-use crate::fleet::Role;
+use crate::inventory::Role;
 use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 use crate::standby::{self, Readiness};
 

@@ -1,16 +1,16 @@
 //! Runs Terraform or OpenTofu.
 //!
 //! `tool` finds the program, and `init` prepares a configuration for it. Commands that change the
-//! state write their output to a `journal`, from which `state_lock` and `recovery` repair what a
+//! state write their output to a `journal`, from which `state_lock` and `adoption` repair what a
 //! killed run left behind. Plans take no lock, so they can be killed at any time.
 
+mod adoption;
 mod attributes;
 mod events;
 mod init;
 mod journal;
 mod lock_file;
 mod plan;
-mod recovery;
 mod rollout;
 mod spaces;
 mod state;
@@ -27,11 +27,11 @@ use serde_json::Value as Json;
 
 use crate::process::Program;
 use crate::progress::Step;
+pub(crate) use adoption::Adoption;
 pub(crate) use attributes::AttributeChange;
 use events::{Event, Progress};
 use journal::Journal;
 pub(crate) use plan::{Change, Plan};
-pub(crate) use recovery::Adoption;
 pub(crate) use rollout::{Disruption, Rollout};
 use state::State;
 pub(crate) use tool::{PinnedProvider, Tool};

@@ -1,4 +1,4 @@
-//! What each step does. `operations/src/recovery/steps` is the real counterpart.
+//! What each step does. `operations/src/procedures/steps` is the real counterpart.
 
 use inferadb_recovery::{
     Action, Operation, Replication, RestoreState, Stage, Stamp, Step, Version,

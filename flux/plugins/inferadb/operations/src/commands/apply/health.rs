@@ -13,7 +13,7 @@ use serde_json::json;
 use super::baseline::{self, Baseline};
 use crate::database::Sample;
 use crate::deployment::Deployment;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::to_json;
 use crate::progress::{Poll, Step, wait_until};

@@ -18,10 +18,10 @@ use inferadb_terminal::output::{print_error, print_message};
 use serde::Serialize;
 
 use crate::deployment::{Deployment, Plans, Purpose};
-use crate::fleet::{Cluster, RepositoryArgs};
+use crate::inventory::{Cluster, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::preview::{self, Format, Preview, RootChanges};
-use crate::recovery::check_role;
+use crate::procedures::check_role;
 use crate::smoke::TargetArgs;
 use crate::terraform::{Disruption, Rollout};
 use crate::{duration, prompt};

@@ -8,11 +8,11 @@ use inferadb_terminal::output::print_warning;
 use super::baseline::Baseline;
 use super::health::{self, Health};
 use crate::deployment::{Planned, RegionPlan, advance_release};
-use crate::fleet::Cluster;
 use crate::git::{Branch, Draft};
+use crate::inventory::Cluster;
 use crate::preview::{Preview, RegionChanges, inputs_digest};
+use crate::procedures::check_role;
 use crate::progress::Step;
-use crate::recovery::check_role;
 use crate::terraform::Disruption;
 
 /// Applies an approved plan, one region at a time.

@@ -6,9 +6,9 @@ use inferadb_terminal::error::{Error, Result};
 
 use super::{Phase, Run};
 use crate::database::Bucket;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
+use crate::procedures::Region;
 use crate::progress::Step;
-use crate::recovery::Region;
 
 pub(super) async fn prove(run: &Run<'_>, cluster: &Cluster) -> Result<()> {
     // A standby writes no backup.

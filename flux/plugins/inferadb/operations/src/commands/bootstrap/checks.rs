@@ -11,7 +11,7 @@ use inferadb_terminal::process::find_on_path;
 use super::git::{self, Git};
 use super::secrets::{self, Secrets};
 use super::{Phase, Run, delegation, flux, images, manifests, quotas};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::process::Program;
 use crate::progress::Step;

@@ -13,7 +13,7 @@ use super::Run;
 use super::git::Git;
 use super::manifests::{instance, of_release, read_object};
 use crate::deployment::dev_registry;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::process::Program;
 use crate::progress::{Poll, Step, wait_until};

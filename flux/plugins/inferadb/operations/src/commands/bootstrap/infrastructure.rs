@@ -4,7 +4,7 @@ use inferadb_terminal::error::{Error, Result};
 
 use super::{Phase, Run, delegation};
 use crate::deployment::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::progress::Step;
 
 pub(super) async fn plan<'a>(run: &Run<'a>) -> Result<Plans<'a>> {

@@ -5,7 +5,7 @@ use clouds::encryption::EncryptionKey;
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Phase, Run};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::prompt;
 
 /// Returns a cluster on this cloud, if the run applies Terraform.

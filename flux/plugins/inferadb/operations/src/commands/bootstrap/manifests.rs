@@ -5,7 +5,7 @@ use std::path::Path;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::Deployment;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::Object;
 
 pub(super) async fn read_object(path: &Path) -> Result<Object> {

@@ -28,7 +28,7 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message};
 
 use crate::deployment::Deployment;
-use crate::fleet::{Cluster, RepositoryArgs};
+use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
 use crate::smoke::{self, Target, TargetArgs};

@@ -6,7 +6,7 @@ use clouds::{CloudRegion, ProviderType, QuotaTotals};
 use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::Account;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 
 /// What the new clusters need together.
 #[derive(Default)]

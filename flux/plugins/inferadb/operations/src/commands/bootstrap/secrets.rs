@@ -7,7 +7,7 @@ use inferadb_terminal::error::{Error, Result};
 
 use super::{Phase, Run};
 use crate::deployment::kept_backups;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::progress::Step;
 use crate::prompt;

@@ -15,8 +15,8 @@ use serde_json::{Value as Json, json};
 use crate::database::containers::{NAME_LABEL, NAMESPACE, SERVER, SERVER_LABEL, STATUS};
 use crate::duration::short;
 use crate::kubernetes::{Container, Object, kinds};
+use crate::procedures::Region;
 use crate::progress::{Poll, Step, wait_until};
-use crate::recovery::Region;
 
 const NAME: &str = "inferadb-chaos";
 const TAILSCALE: &str = "tailscale";

@@ -10,8 +10,8 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::duration::{self, short};
-use crate::fleet::Fleet;
-use crate::recovery::{Plan, RecoveryArgs, Region};
+use crate::inventory::Fleet;
+use crate::procedures::{Plan, RecoveryArgs, Region};
 use crate::smoke::{self, Target, TargetArgs};
 use fault::Fault;
 use watch::Watch;

@@ -11,8 +11,8 @@ use tokio::time::sleep;
 use super::fault::Fault;
 use crate::database::Timestamp;
 use crate::output::{Report, Table};
+use crate::procedures::Region;
 use crate::progress::{Poll, Step, wait_until};
-use crate::recovery::Region;
 use crate::smoke::{self, Target};
 
 const COMMIT_INTERVAL: Duration = Duration::from_millis(250);

@@ -9,11 +9,11 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_message, print_warning};
 
 use crate::deployment::{Deployment, Leftovers, dev_registry, kept_backups};
-use crate::fleet::{Cluster, RepositoryArgs};
+use crate::inventory::{Cluster, RepositoryArgs};
 use crate::output::{OutputArgs, count};
+use crate::procedures::check_role;
 use crate::progress::Step;
 use crate::prompt;
-use crate::recovery::check_role;
 use outcome::Outcome;
 use region::Deletion;
 

@@ -7,7 +7,7 @@ use inferadb_terminal::error::Result;
 use serde::Serialize;
 
 use crate::deployment::{Deployment, Leftovers, kept_backups};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::output::{Report, Table};
 use crate::secret_store::{CloudStore, SecretStore};
 

@@ -3,7 +3,7 @@
 use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::{Deployment, kept_backups};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::progress::Step;
 use crate::terraform::Terraform;
 

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use inferadb_recovery::{Limit, Method, Request};
 use inferadb_terminal::error::{Error, Result};
 
-use crate::fleet::{Cluster, Fleet};
+use crate::inventory::{Cluster, Fleet};
+use crate::procedures::{LeaseArgs, Region, Regions, Session, way_home};
 use crate::progress::{Poll, Step, wait_until};
-use crate::recovery::{LeaseArgs, Region, Regions, Session, way_home};
 use crate::smoke::{self, Target, TargetArgs, TestData};
 
 /// More commands than `return_home` ever needs.

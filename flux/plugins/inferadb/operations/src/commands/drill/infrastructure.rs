@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::Deployment;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::progress::Step;
 use crate::terraform::{Adoption, Terraform};
 

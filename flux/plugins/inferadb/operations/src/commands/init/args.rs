@@ -6,7 +6,7 @@ use inferadb_go_compat::yaml;
 use inferadb_terminal::error::{Error, Result};
 use serde_json::{Value as Json, json};
 
-use crate::fleet::RepositoryArgs;
+use crate::inventory::RepositoryArgs;
 use crate::output::OutputArgs;
 use crate::terraform::Tool;
 

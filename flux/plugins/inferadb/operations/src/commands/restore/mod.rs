@@ -10,10 +10,10 @@ use serde::Serialize;
 
 use super::abort;
 use crate::database::{Bucket, Timestamp};
-use crate::fleet::{Cluster, Fleet};
+use crate::inventory::{Cluster, Fleet};
 use crate::output::Report;
+use crate::procedures::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
 use crate::progress::Step;
-use crate::recovery::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
 use crate::smoke::{self, Target, TargetArgs};
 use source::Selection;
 

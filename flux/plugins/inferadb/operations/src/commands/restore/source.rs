@@ -5,8 +5,8 @@ use inferadb_terminal::error::{Error, Result};
 
 use crate::database::{Bucket, RestorePoint, State, Timestamp};
 use crate::output::bytes;
+use crate::procedures::{Proposal, Region};
 use crate::progress::Step;
-use crate::recovery::{Proposal, Region};
 
 /// What the user wants to restore.
 pub(super) struct Selection<'a> {

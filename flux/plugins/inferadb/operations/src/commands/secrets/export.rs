@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
 use crate::deployment::Account;
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::inventory::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::process::Program;
 use crate::process::blocking;

@@ -8,7 +8,7 @@ use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
 use super::export::{Export, open_store};
-use crate::fleet::RepositoryArgs;
+use crate::inventory::RepositoryArgs;
 use crate::output::{OutputArgs, Report};
 use crate::process::blocking;
 use crate::secret::Secret;

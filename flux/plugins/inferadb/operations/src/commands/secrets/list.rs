@@ -10,7 +10,7 @@ use inferadb_terminal::error::Result;
 use serde::Serialize;
 
 use crate::duration::{format_time, parse_time, short, since};
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::inventory::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, Table};
 use crate::progress::Step;
 use crate::provider::Provider;

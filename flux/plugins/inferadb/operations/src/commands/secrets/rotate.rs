@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::change;
 use crate::deployment::Account;
 use crate::duration;
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::inventory::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::progress::Step;
 use crate::prompt::confirm;

@@ -14,7 +14,7 @@ use time::OffsetDateTime;
 use tokio::time::Instant;
 
 use crate::duration::{self, before, format_time};
-use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
+use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::kubernetes::Kubernetes;
 use crate::output::{OutputArgs, Report, count};
 use crate::progress::Step;

@@ -8,7 +8,7 @@ use inferadb_terminal::error::Result;
 use super::desired::{self, Bucket, Content};
 use crate::deployment::Deployment;
 use crate::dns_record::{DnsRecord, Target};
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::progress::Step;
 
 /// What the plugin has created in the home for some regions. It is empty if Terraform manages the

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use crate::database::{MAX_BACKUP_LAG, Sample};
 use crate::duration::{short, since};
-use crate::fleet::{Cluster, Role};
+use crate::inventory::{Cluster, Role};
 use crate::kubernetes::kinds;
-use crate::recovery::is_pinned;
+use crate::procedures::is_pinned;
 use crate::standby;
 use crate::status::model::{ClusterStatus, Database, DatabaseHealth};
 use crate::status::snapshot::{Snapshot, role};

@@ -14,7 +14,7 @@ use inferadb_terminal::error::{Error, Result};
 
 use super::model::ClusterStatus;
 use super::snapshot::Snapshot;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object};
 use crate::provider::Health;
 pub(super) use nodes::report_machines;

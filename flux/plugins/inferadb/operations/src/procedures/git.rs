@@ -8,8 +8,8 @@ use inferadb_terminal::error::Result;
 use super::region::Region;
 use super::wait::until;
 use crate::deployment::write_changed;
-use crate::fleet::{Cluster, Fleet};
 use crate::git::{Branch, Draft};
+use crate::inventory::{Cluster, Fleet};
 use crate::kubernetes::kinds;
 use crate::progress::Step;
 

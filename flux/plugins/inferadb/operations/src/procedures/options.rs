@@ -7,7 +7,7 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_message;
 use serde::Serialize;
 
-use crate::fleet::{AccessArgs, RepositoryArgs};
+use crate::inventory::{AccessArgs, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::{duration, prompt};
 

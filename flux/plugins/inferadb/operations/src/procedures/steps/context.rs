@@ -6,22 +6,22 @@ use inferadb_recovery::{Plan, Step};
 use inferadb_terminal::error::{Error, Result};
 
 use crate::database::{Changes, Details, Guard, Holder, RestorePoint, State};
+use crate::procedures::region::Region;
+use crate::procedures::regions::Regions;
+use crate::procedures::snapshot::Snapshot;
 use crate::progress;
-use crate::recovery::region::Region;
-use crate::recovery::regions::Regions;
-use crate::recovery::snapshot::Snapshot;
 
-pub(in crate::recovery) struct Context<'a> {
-    pub(in crate::recovery) regions: &'a Regions,
+pub(in crate::procedures) struct Context<'a> {
+    pub(in crate::procedures) regions: &'a Regions,
     /// The observation from which the step was decided.
-    pub(in crate::recovery) snapshot: &'a Snapshot,
-    pub(in crate::recovery) plan: &'a Plan,
-    pub(in crate::recovery) step: Step,
-    pub(in crate::recovery) progress: &'a progress::Step,
-    pub(in crate::recovery) holder: &'a Holder,
-    pub(in crate::recovery) restore_point: Option<&'a RestorePoint>,
+    pub(in crate::procedures) snapshot: &'a Snapshot,
+    pub(in crate::procedures) plan: &'a Plan,
+    pub(in crate::procedures) step: Step,
+    pub(in crate::procedures) progress: &'a progress::Step,
+    pub(in crate::procedures) holder: &'a Holder,
+    pub(in crate::procedures) restore_point: Option<&'a RestorePoint>,
     /// How long a wait may go without progress before it fails.
-    pub(in crate::recovery) patience: Duration,
+    pub(in crate::procedures) patience: Duration,
 }
 
 impl<'a> Context<'a> {

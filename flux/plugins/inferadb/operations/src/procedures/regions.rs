@@ -16,7 +16,7 @@ use super::snapshot::{ClusterReading, DatabaseReading, Reading, Snapshot, no_clu
 use crate::database::{Database, State};
 use crate::deployment::open_environment;
 use crate::duration::before;
-use crate::fleet::{self, Cluster, Fleet};
+use crate::inventory::{self, Cluster, Fleet};
 
 /// The timeout for a region that did not answer last time. It is short because every step of a
 /// promotion observes again, and so waits this long for a lost region.
@@ -203,9 +203,9 @@ impl Regions {
         let role = match (assignment.role, active) {
             // A kill can leave a role half set. Trusting the ConfigMap alone would skip the repair.
             _ if !region.is_applied(assignment.role).await? => Role::Mixed,
-            (fleet::Role::Active, _) => Role::Active,
-            (fleet::Role::Standby, Some((name, _))) => Role::StandbyOf(*name),
-            (fleet::Role::Standby, None) => Role::Mixed,
+            (inventory::Role::Active, _) => Role::Active,
+            (inventory::Role::Standby, Some((name, _))) => Role::StandbyOf(*name),
+            (inventory::Role::Standby, None) => Role::Mixed,
         };
         Ok(ClusterReading {
             role,

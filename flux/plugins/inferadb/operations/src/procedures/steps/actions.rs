@@ -8,8 +8,8 @@ use inferadb_terminal::error::Result;
 
 use super::context::{Context, missing_details};
 use crate::database::{Changes, Details, Guard, Outcome};
-use crate::fleet::Role;
-use crate::recovery::clients;
+use crate::inventory::Role;
+use crate::procedures::clients;
 
 /// The keys that describe the previous data or epoch. If they stayed, the new data would look
 /// locked, fenced or restored.
@@ -18,7 +18,7 @@ const PREVIOUS: [&str; 7] = [
 ];
 
 impl Context<'_> {
-    pub(in crate::recovery) async fn take(&self) -> Result<()> {
+    pub(in crate::procedures) async fn take(&self) -> Result<()> {
         let changes = Changes::default();
         let locked = || self.state().map(|state| Changes::default().lock(state));
         let transaction = match self.step.action {

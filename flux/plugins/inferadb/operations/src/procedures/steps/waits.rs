@@ -8,7 +8,7 @@ use inferadb_terminal::error::{Error, Result};
 use super::context::Context;
 use crate::duration::short;
 use crate::output::bytes;
-use crate::recovery::wait::{Progress, until, while_progressing};
+use crate::procedures::wait::{Progress, until, while_progressing};
 
 /// How long a promotion waits for the last commits of a locked database.
 const LAST_COMMITS: Duration = Duration::from_secs(15);

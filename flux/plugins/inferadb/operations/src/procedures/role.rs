@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::region::Region;
-use crate::fleet::{Cluster, Role};
+use crate::inventory::{Cluster, Role};
 use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 
 const FLUX: &str = "flux-system";

@@ -5,7 +5,7 @@ use inferadb_terminal::error::Result;
 use super::context::Context;
 use crate::database::{BackupStatus, Bucket, Changes, Details};
 use crate::output::bytes;
-use crate::recovery::wait::{Progress, while_progressing};
+use crate::procedures::wait::{Progress, while_progressing};
 
 const TAG: &str = "saved";
 

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::wait::{Progress, while_progressing};
 use crate::database::{BackupStatus, Backups, Changes, Database, Guard, Link, State};
 use crate::duration::before;
-use crate::fleet::Cluster;
+use crate::inventory::Cluster;
 use crate::kubernetes::Kubernetes;
 use crate::output::bytes;
 use crate::progress::Step;
