@@ -15,7 +15,6 @@
 // For the code that the derive macros generate.
 extern crate self as tf_provider;
 
-mod basic_resource;
 mod consistency;
 mod context;
 mod cty;
@@ -48,7 +47,6 @@ mod transform;
 mod validation;
 mod value;
 
-pub use basic_resource::BasicResource;
 pub use context::{ConfigureContext, PlanContext, ReadContext};
 pub use cty::number::Number;
 pub use cty::refinement::{Bound, Refinement};

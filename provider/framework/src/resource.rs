@@ -22,8 +22,7 @@ use crate::value::Value;
 pub type ReadResult<R> =
     Result<Option<(<R as Resource>::Model, Option<<R as Resource>::Private>)>, Diagnostics>;
 
-/// A managed resource with private state. Without one, implement
-/// [`BasicResource`](crate::BasicResource). Methods can be `async fn`.
+/// A managed resource. Methods can be `async fn`.
 ///
 /// Write-only attributes have their values in `config` and `plan`, and are null in `prior` and in
 /// a state. The framework removes them from all that a method returns.
@@ -152,7 +151,11 @@ pub trait Resource: Send + Sync + 'static {
     ) -> impl Future<Output = Result<(Self::Model, Option<Self::Private>), Diagnostics>> + Send
     {
         let _ = (cx, id);
-        async { Err(import_unsupported()) }
+        async {
+            Err(Diagnostic::error("Import is not supported")
+                .detail("Resources of this type cannot be imported.")
+                .into())
+        }
     }
 
     /// Returns the ID for an `import` block with `identity`. Only the model's `identity` attributes
@@ -173,14 +176,8 @@ pub trait Resource: Send + Sync + 'static {
     }
 }
 
-pub(crate) fn import_unsupported() -> Diagnostics {
-    Diagnostic::error("Import is not supported")
-        .detail("Resources of this type cannot be imported.")
-        .into()
-}
-
 /// Returns the value of an identity that consists of one string or number.
-pub(crate) fn only_attribute<M: Model>(identity: &M) -> Result<String, Diagnostics> {
+fn only_attribute<M: Model>(identity: &M) -> Result<String, Diagnostics> {
     let (names, identity) = (M::schema().identity().attributes, identity.to_cty());
     let values: Vec<&Cty> = names.keys().map(|name| identity.get(name)).collect();
     match values.as_slice() {

@@ -47,14 +47,17 @@ enum Action {
 ///     #[attr(optional)]
 ///     count: Value<i64>,
 /// }
-/// # impl BasicResource for Pool {
+/// # type Applied = Result<(Pool, ()), Diagnostics>;
+/// # impl Resource for Pool {
 /// #     const NAME: &'static str = "pool";
 /// #     type ProviderData = ();
 /// #     type Model = Self;
-/// #     async fn create(&self, _: &ApplyContext<Self>, plan: Self) -> Result<Self, Diagnostics> { Ok(plan) }
-/// #     async fn read(&self, _: &ReadContext<()>, _: Self) -> Result<Option<Self>, Diagnostics> { Ok(None) }
-/// #     async fn update(&self, _: &ApplyContext<Self>, _: Self, plan: Self) -> Result<Self, Diagnostics> { Ok(plan) }
-/// #     async fn delete(&self, _: &ApplyContext<Self>, _: Self) -> Result<(), Diagnostics> { Ok(()) }
+/// #     type Private = ();
+/// #     type PlannedPrivate = ();
+/// #     async fn create(&self, _: &ApplyContext<Self>, _: (), plan: Self) -> Applied { Ok((plan, ())) }
+/// #     async fn read(&self, _: &ReadContext<()>, _: Option<()>, _: Self) -> ReadResult<Self> { Ok(None) }
+/// #     async fn update(&self, _: &ApplyContext<Self>, _: Option<()>, _: (), _: Self, plan: Self) -> Applied { Ok((plan, ())) }
+/// #     async fn delete(&self, _: &ApplyContext<Self>, _: Option<()>, _: (), _: Self) -> Result<(), Diagnostics> { Ok(()) }
 /// # }
 /// # resource(Pool { count: Value::Null });
 /// ```

@@ -360,11 +360,10 @@ async fn logs_in_the_format_of_hclog() {
 }
 
 #[tokio::test]
-async fn the_example_refuses_an_unknown_directory() {
+async fn a_provider_can_refuse_an_unknown_setting() {
     let identity = Identity::generate();
     let socket_directory = TempDir::new().unwrap();
-    let example = env!("CARGO_BIN_EXE_terraform-provider-files");
-    let mut child = command_of(example, &identity, socket_directory.path())
+    let mut child = command_of(NOTES, &identity, socket_directory.path())
         .spawn()
         .unwrap();
     let handshake = Handshake::read(child.stdout.take().unwrap()).await;

@@ -2,7 +2,8 @@
 //! secrets wherever it can, so that the framework has to remove them.
 
 use tf_provider::{
-    ApplyContext, BasicResource, Diagnostic, Diagnostics, ListResource, Model, ReadContext, Value,
+    ApplyContext, Diagnostic, Diagnostics, ListResource, Model, ReadContext, ReadResult, Resource,
+    Value,
 };
 
 /// An account.
@@ -48,16 +49,19 @@ pub(crate) struct Filter {
 
 pub(crate) struct Accounts;
 
-impl BasicResource for Accounts {
+impl Resource for Accounts {
     const NAME: &'static str = "account";
     type ProviderData = ();
     type Model = Account;
+    type Private = ();
+    type PlannedPrivate = ();
 
     async fn create(
         &self,
         cx: &ApplyContext<Self>,
+        (): (),
         mut plan: Account,
-    ) -> Result<Account, Diagnostics> {
+    ) -> Result<(Account, ()), Diagnostics> {
         let devices = plan.device.known().into_iter().flatten();
         let passwords = devices
             .map(|device| &device.password)
@@ -70,45 +74,55 @@ impl BasicResource for Accounts {
         plan.code = Value::Null;
         cx.checkpoint(&plan, &());
         check(plan.name.require("name")?)?;
-        Ok(plan)
+        Ok((plan, ()))
     }
 
-    async fn read(
-        &self,
-        _: &ReadContext<()>,
-        state: Account,
-    ) -> Result<Option<Account>, Diagnostics> {
-        Ok(Some(Account {
+    async fn read(&self, _: &ReadContext<()>, _: Option<()>, state: Account) -> ReadResult<Self> {
+        let account = Account {
             password: "planted-by-the-api".into(),
             ..state
-        }))
+        };
+        Ok(Some((account, None)))
     }
 
     async fn update(
         &self,
         cx: &ApplyContext<Self>,
+        _: Option<()>,
+        (): (),
         _: Account,
         plan: Account,
-    ) -> Result<Account, Diagnostics> {
-        self.create(cx, plan).await
+    ) -> Result<(Account, ()), Diagnostics> {
+        self.create(cx, (), plan).await
     }
 
-    async fn delete(&self, _: &ApplyContext<Self>, _: Account) -> Result<(), Diagnostics> {
+    async fn delete(
+        &self,
+        _: &ApplyContext<Self>,
+        _: Option<()>,
+        (): (),
+        _: Account,
+    ) -> Result<(), Diagnostics> {
         Ok(())
     }
 
-    async fn import(&self, _: &ReadContext<()>, id: &str) -> Result<Account, Diagnostics> {
+    async fn import(
+        &self,
+        _: &ReadContext<()>,
+        id: &str,
+    ) -> Result<(Account, Option<()>), Diagnostics> {
         let (realm, name) = id
             .split_once('/')
             .ok_or_else(|| Diagnostic::error("Invalid ID"))?;
         check(name)?;
-        Ok(Account {
+        let account = Account {
             realm: realm.into(),
             name: name.into(),
             password: "planted-by-the-api".into(),
             code: "recovery-code".into(),
             ..Account::default()
-        })
+        };
+        Ok((account, None))
     }
 
     fn import_id(&self, identity: &Account) -> Result<String, Diagnostics> {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
 use tf_provider::{
-    ApplyContext, BasicResource, Diagnostics, Dynamic, Model, Number, ReadContext, Set, Value,
+    ApplyContext, Diagnostics, Dynamic, Model, Number, ReadContext, ReadResult, Resource, Set,
+    Value,
 };
 
 /// Values of many types.
@@ -119,33 +120,44 @@ fn store(mut values: Values) -> Values {
     values
 }
 
-impl BasicResource for ValuesResource {
+impl Resource for ValuesResource {
     const NAME: &'static str = "values";
     type ProviderData = ();
     type Model = Values;
+    type Private = ();
+    type PlannedPrivate = ();
 
-    async fn create(&self, _: &ApplyContext<Self>, plan: Values) -> Result<Values, Diagnostics> {
-        Ok(store(plan))
+    async fn create(
+        &self,
+        _: &ApplyContext<Self>,
+        (): (),
+        plan: Values,
+    ) -> Result<(Values, ()), Diagnostics> {
+        Ok((store(plan), ()))
     }
 
-    async fn read(
-        &self,
-        _: &ReadContext<()>,
-        state: Values,
-    ) -> Result<Option<Values>, Diagnostics> {
-        Ok(Some(store(state)))
+    async fn read(&self, _: &ReadContext<()>, _: Option<()>, state: Values) -> ReadResult<Self> {
+        Ok(Some((store(state), None)))
     }
 
     async fn update(
         &self,
         _: &ApplyContext<Self>,
+        _: Option<()>,
+        (): (),
         _: Values,
         plan: Values,
-    ) -> Result<Values, Diagnostics> {
-        Ok(store(plan))
+    ) -> Result<(Values, ()), Diagnostics> {
+        Ok((store(plan), ()))
     }
 
-    async fn delete(&self, _: &ApplyContext<Self>, _: Values) -> Result<(), Diagnostics> {
+    async fn delete(
+        &self,
+        _: &ApplyContext<Self>,
+        _: Option<()>,
+        (): (),
+        _: Values,
+    ) -> Result<(), Diagnostics> {
         Ok(())
     }
 }

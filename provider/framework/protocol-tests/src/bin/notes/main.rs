@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use tf_provider::{
     ConfigureContext, DataSource, Diagnostic, Diagnostics, ErasedDataSource,
-    ErasedEphemeralResource, ErasedResource, Provider, ReadContext, Value,
+    ErasedEphemeralResource, ErasedResource, Provider, ReadContext, Value, path,
 };
 
 use draft::DraftResource;
@@ -41,6 +41,12 @@ impl Provider for Notes {
         _cx: &ConfigureContext,
         config: Config,
     ) -> Result<Arc<Directory>, Diagnostics> {
+        if config.directory.is_unknown() {
+            return Err(Diagnostic::error("`directory` is not known until apply")
+                .detail("Apply the resources that it depends on first.")
+                .at(path!("directory"))
+                .into());
+        }
         let directory = config.directory.into_known().unwrap_or_default();
         tracing::info!(%directory, "configured");
         Ok(Arc::new(Directory(directory.into())))
