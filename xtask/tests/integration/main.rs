@@ -4,6 +4,7 @@
 mod checkout;
 mod flux;
 mod github_settings;
+mod pictures;
 mod pins;
 mod provider_address;
 mod release;
