@@ -165,3 +165,20 @@ fn quote(text: &str) -> String {
     let escaped: String = text.chars().map(escape).collect();
     format!("\"{}\"", escaped.replace("${", "$${").replace("%{", "%%{"))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn escapes_each_start_of_a_template() {
+        // `terraform console` evaluates the second text to the first.
+        for (text, quoted) in [
+            ("${ %${1+1}", r#""$${ %$${1+1}""#),
+            ("${ $${1+1}", r#""$${ $$${1+1}""#),
+            ("%{ $%{if true}", r#""%%{ $%%{if true}""#),
+        ] {
+            assert_eq!(quote(text), quoted);
+        }
+    }
+}
