@@ -3,7 +3,7 @@ name: Stand-in
 on:
   push:
     branches: [main]
-    paths: [acceptance-tests/simulators/stand-in/**, Cargo.lock] # GitHub ignores this for tags
+    paths: [acceptance-tests/simulators/stand-in/**, acceptance-tests/tools/server/**, Cargo.lock] # GitHub ignores this for tags
     tags: [v*]
   workflow_dispatch:
 permissions:

@@ -2,12 +2,14 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use std::io::{BufRead as _, BufReader, Cursor, Write as _};
+use std::io::{Cursor, Write as _};
 use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
+use test_server::Response;
 use toolbox::Toolbox;
 use xshell::{Shell, cmd};
 
@@ -76,25 +78,17 @@ widget:
 
 /// Serves `/1.2.3/NAME` and `/1.2.3/SUMS` for two requests. Returns the field `url`.
 fn publish(name: &str, content: &[u8], checksums: &str) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
     let files = [
-        (format!(" /1.2.3/{name} "), content.to_vec()),
-        (" /1.2.3/SUMS ".to_owned(), checksums.into()),
+        (format!("/1.2.3/{name}"), content.to_vec()),
+        ("/1.2.3/SUMS".to_owned(), checksums.into()),
     ];
-    std::thread::spawn(move || {
-        for mut stream in listener.incoming().flatten().take(2) {
-            let lines = BufReader::new(&stream).lines().map(Result::unwrap);
-            let head: String = lines.take_while(|line| !line.is_empty()).collect();
-            let (_, body) = files.iter().find(|(path, _)| head.contains(path)).unwrap();
-            write!(
-                stream,
-                "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n",
-                body.len()
-            )
-            .unwrap();
-            stream.write_all(body).unwrap();
+    let requests = AtomicUsize::new(0);
+    let address = test_server::serve(move |request| {
+        if requests.fetch_add(1, Ordering::SeqCst) >= 2 {
+            return Response::disconnect();
         }
+        let file = files.iter().find(|(path, _)| request.path == *path);
+        Response::new(200, file.unwrap().1.clone())
     });
     format!("url: 'http://{address}/{{version}}/{name}'")
 }

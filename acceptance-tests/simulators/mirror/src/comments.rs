@@ -2,12 +2,10 @@
 //! <https://docs.github.com/en/rest/issues/comments>, <https://docs.gitlab.com/api/notes/>
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
 
 use serde_json::{Value, json};
-
-use crate::http::{Request, serve};
+use test_server::{Request, Response};
 
 /// The only token that may write. On GitHub, it is that of a workflow.
 pub const TOKEN: &str = "job-token";
@@ -27,21 +25,16 @@ pub struct CommentServer {
 impl CommentServer {
     /// Starts the API of GitHub, or else that of GitLab.
     pub fn start(is_github: bool) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let server = CommentServer {
-            url: format!("http://{}", listener.local_addr().unwrap()),
-            comments: Arc::default(),
-        };
-        let comments = Arc::clone(&server.comments);
-        std::thread::spawn(move || {
-            for connection in listener.incoming() {
-                let _ = serve(connection.unwrap(), |request| {
-                    let (status, body) = answer(is_github, request, &mut comments.lock().unwrap());
-                    (status, String::new(), body.to_string().into_bytes())
-                });
-            }
+        let comments = Arc::new(Mutex::default());
+        let shared = Arc::clone(&comments);
+        let address = test_server::serve(move |request| {
+            let (status, body) = answer(is_github, request, &mut shared.lock().unwrap());
+            Response::json(status, &body)
         });
-        server
+        CommentServer {
+            url: format!("http://{address}"),
+            comments,
+        }
     }
 
     /// Adds a comment of a user.
@@ -63,7 +56,7 @@ fn add(comments: &mut Comments, author: u64, text: &str) {
 }
 
 fn answer(is_github: bool, request: &Request, comments: &mut Comments) -> (u16, Value) {
-    if request.header("authorization") != format!("Bearer {TOKEN}") {
+    if request.header("authorization") != Some(&format!("Bearer {TOKEN}")) {
         return (401, json!({"message": "Bad credentials"}));
     }
     let (list, item, update) = if is_github {
@@ -74,8 +67,9 @@ fn answer(is_github: bool, request: &Request, comments: &mut Comments) -> (u16, 
         (list, "projects/3/merge_requests/7/notes/", "PUT")
     };
     let (path, query) = request.path.split_once('?').unwrap_or((&request.path, ""));
-    let body: Value = serde_json::from_slice(&request.body).unwrap_or_default();
-    let is_json = request.header("content-type") == "application/json";
+    let path = path.trim_start_matches('/');
+    let body = request.json();
+    let is_json = request.header("content-type") == Some("application/json");
     let text = body["body"].as_str().filter(|_| is_json);
     let id = path.strip_prefix(item).and_then(|id| id.parse().ok());
     let id = id.filter(|id| comments.contains_key(id));

@@ -12,8 +12,6 @@
 
 mod charts;
 pub mod comments;
-mod git;
-mod http;
 mod openapi;
 mod pins;
 pub mod registry;

@@ -3,21 +3,16 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use rustls::pki_types::PrivateKeyDer;
-use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tempfile::NamedTempFile;
-
-use crate::git;
-use crate::http::{Request, Response, serve};
+use test_server::{Request, Response, TlsServer, git};
 
 const TOKEN: &str = "anonymous-token";
 
@@ -48,49 +43,32 @@ struct State {
     with_password: Vec<String>,
 }
 
-/// Serves HTTPS until the test ends.
+/// Serves HTTPS until it is dropped.
 pub struct Registry {
     /// Ends with `/`.
     pub url: String,
-    /// Self-signed, in PEM format.
+    /// Of the CA, in PEM format.
     pub certificate: NamedTempFile,
     state: Arc<Mutex<State>>,
+    _server: TlsServer,
 }
 
 impl Registry {
     /// Starts an empty server on a free port.
     pub fn start() -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-        let key = PrivateKeyDer::Pkcs8(identity.signing_key.serialize_der().into());
-        let config = Arc::new(
-            ServerConfig::builder()
-                .with_no_client_auth()
-                .with_single_cert(vec![identity.cert.der().clone()], key)
-                .unwrap(),
-        );
-        let url = format!("https://{}/", listener.local_addr().unwrap());
-        let registry = Registry {
-            url,
-            certificate: NamedTempFile::new().unwrap(),
-            state: Arc::default(),
-        };
-        std::fs::write(registry.certificate.path(), identity.cert.pem()).unwrap();
-        let state = Arc::clone(&registry.state);
-        std::thread::spawn(move || {
-            for connection in listener.incoming() {
-                let stream = StreamOwned::new(
-                    ServerConnection::new(Arc::clone(&config)).unwrap(),
-                    connection.unwrap(),
-                );
-                let state = Arc::clone(&state);
-                // A client that does not trust the certificate ends the connection.
-                std::thread::spawn(move || {
-                    serve(stream, |request| state.lock().unwrap().answer(request))
-                });
-            }
+        let state = Arc::new(Mutex::new(State::default()));
+        let shared = Arc::clone(&state);
+        let server = TlsServer::start("127.0.0.1", move |request| {
+            shared.lock().unwrap().answer(request)
         });
-        registry
+        let certificate = NamedTempFile::new().unwrap();
+        std::fs::write(certificate.path(), &server.ca_certificate).unwrap();
+        Registry {
+            url: format!("https://{}/", server.address),
+            certificate,
+            state,
+            _server: server,
+        }
     }
 
     /// Makes the plugin download everything from this server.
@@ -186,28 +164,29 @@ impl Registry {
 
 impl State {
     fn answer(&mut self, request: &Request) -> Response {
-        let path = request.path.as_str();
-        let authorization = request.header("authorization");
+        let path = request.path.trim_start_matches('/');
+        let authorization = request.header("authorization").unwrap_or_default();
+        let accept = request.header("accept").unwrap_or_default();
         self.requests.push(path.to_owned());
         if authorization.starts_with("Basic ") {
             self.with_password.push(path.to_owned());
         }
-        let content = |content| (200, String::new(), content);
-        let with_header = |status, header: String| (status, format!("{header}\r\n"), Vec::new());
         let challenge =
-            |challenge: &str| with_header(401, format!("WWW-Authenticate: {challenge}"));
+            |challenge: &str| Response::empty(401).with_header("www-authenticate", challenge);
         let mut logins = self.logins.iter();
         if logins.any(|(prefix, login)| path.starts_with(prefix) && login != authorization) {
             return challenge(r#"Basic realm="private""#);
         }
         for (url, repository) in &self.repositories {
-            if let Some(rest) = path.strip_prefix(url).filter(|rest| rest.starts_with('/')) {
-                return git::answer(repository, rest, request);
+            if let Some("/info/refs?service=git-upload-pack" | "/git-upload-pack") =
+                path.strip_prefix(url)
+            {
+                return git::answer(repository, request);
             }
         }
         match self.answers.get(path).cloned() {
             _ if path == "auth.example.com/token?service=registry&scope=repository:any:pull" => {
-                content(json!({"token": TOKEN}).to_string().into_bytes())
+                Response::json(200, &json!({"token": TOKEN}))
             }
             _ if path.contains(".io/v2/") && authorization != format!("Bearer {TOKEN}") => {
                 challenge(
@@ -215,22 +194,20 @@ impl State {
                 )
             }
             // Registries only serve a manifest of a type that the client accepts.
-            _ if path.contains("/manifests/")
-                && !request.header("accept").contains("vnd.oci.image.manifest") =>
-            {
-                (404, String::new(), Vec::new())
+            _ if path.contains("/manifests/") && !accept.contains("vnd.oci.image.manifest") => {
+                Response::empty(404)
             }
-            Some(Answer::Content(body)) => content(body),
+            Some(Answer::Content(body)) => Response::new(200, body),
             Some(Answer::Page(body, next)) => {
-                (200, format!("Link: <{next}>; rel=\"next\"\r\n"), body)
+                Response::new(200, body).with_header("link", &format!("<{next}>; rel=\"next\""))
             }
-            Some(Answer::Redirect(url)) => with_header(307, format!("Location: {url}")),
+            Some(Answer::Redirect(url)) => Response::empty(307).with_header("location", &url),
             Some(Answer::Challenge(url)) => challenge(&format!("Bearer realm=\"{url}\"")),
             Some(Answer::Unavailable(body)) => {
                 self.answers.insert(path.to_owned(), Answer::Content(body));
-                (503, String::new(), Vec::new())
+                Response::empty(503)
             }
-            None => (404, String::new(), Vec::new()),
+            None => Response::empty(404),
         }
     }
 }

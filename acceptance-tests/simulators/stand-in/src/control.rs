@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
+use test_server::{Request, Response};
 
-use crate::http::{Request, Response};
+use crate::error;
 
 /// All IDs are odd and above 2^53, so a client that rounds one finds nothing.
 const FIRST_ID: u64 = 7_412_093_846_120_398_849;
@@ -55,7 +56,7 @@ impl Control {
             ("POST", "auth/register") => self.register(request),
             ("POST", "auth/login/password") => self.log_in(request),
             ("POST", _) if !self.reserve_name(path, request) => {
-                Response::error(409, "This name already exists in this organization")
+                error(409, "This name already exists in this organization")
             }
             _ => self.answer_user(path, request),
         }
@@ -66,7 +67,7 @@ impl Control {
     fn reserve_name(&mut self, path: &str, request: &Request) -> bool {
         let is_unique = path.ends_with("/vaults") || path.ends_with("/clients");
         let user = self.user_of(request).and_then(|id| self.users.get_mut(&id));
-        match (user, request.body["name"].as_str()) {
+        match (user, request.json()["name"].as_str()) {
             (Some(user), Some(name)) if is_unique => user.names.insert(format!("{path}/{name}")),
             _ => true,
         }
@@ -84,12 +85,12 @@ impl Control {
         let id = self.next_id();
         let user_id = self.user_of(request).unwrap_or_default();
         let Some(user) = self.users.get_mut(&user_id) else {
-            return Response::error(401, "No session cookie found");
+            return error(401, "No session cookie found");
         };
         let number = |text: &str| text.parse::<u64>().unwrap_or_default();
         let rest = match (method, parts.as_slice()) {
             ("DELETE", ["users", "me"]) if user.organization.is_some() => {
-                return Response::error(
+                return error(
                     400,
                     "Cannot delete account while being the only owner of organization",
                 );
@@ -112,9 +113,9 @@ impl Control {
             {
                 rest
             }
-            _ => return Response::error(404, "Not found"),
+            _ => return error(404, "Not found"),
         };
-        let is_named = request.body["name"].is_string();
+        let is_named = request.json()["name"].is_string();
         match (method, rest) {
             ("POST", ["vaults"]) if is_named => {
                 user.vaults.insert(id, false);
@@ -144,13 +145,13 @@ impl Control {
                     .values()
                     .any(|has_certificate| *has_certificate)
                 {
-                    return Response::error(404, "No active clients found");
+                    return error(404, "No active clients found");
                 }
                 user.vaults.insert(number(vault), true);
                 let token = format!("access-token-{id}");
                 let grant = Grant {
                     vault: number(vault),
-                    can_write: request.body["requested_role"] == "write",
+                    can_write: request.json()["requested_role"] == "write",
                 };
                 self.tokens.insert(token.clone(), grant);
                 self.secrets.push(token.clone());
@@ -160,17 +161,15 @@ impl Control {
                 Response::json(200, &json!({ "id": number(vault) }))
             }
             ("DELETE", ["vaults", vault]) => match user.vaults.get(&number(vault)) {
-                None => Response::error(404, "Vault not found"),
-                Some(true) => {
-                    Response::error(400, "Cannot delete vault with 1 active refresh token.")
-                }
+                None => error(404, "Vault not found"),
+                Some(true) => error(400, "Cannot delete vault with 1 active refresh token."),
                 Some(false) => {
                     user.vaults.remove(&number(vault));
-                    Response::text(204, "")
+                    Response::empty(204)
                 }
             },
             ("DELETE", []) if !user.vaults.is_empty() => {
-                Response::error(400, "Cannot delete organization with 1 active vault.")
+                error(400, "Cannot delete organization with 1 active vault.")
             }
             ("DELETE", []) => {
                 user.organization = None;
@@ -179,24 +178,25 @@ impl Control {
                     &json!({ "message": "Organization deleted successfully" }),
                 )
             }
-            _ => Response::error(404, "Not found"),
+            _ => error(404, "Not found"),
         }
     }
 
     fn register(&mut self, request: &Request) -> Response {
+        let body = request.json();
         let [Some(_), Some(email), Some(password)] =
-            ["name", "email", "password"].map(|key| request.body[key].as_str())
+            ["name", "email", "password"].map(|key| body[key].as_str())
         else {
-            return Response::text(
+            return Response::new(
                 422,
                 "Failed to deserialize the JSON body into the target type",
             );
         };
         if !(12..=128).contains(&password.len()) || !email.contains('@') || !email.contains('.') {
-            return Response::error(400, "Invalid email or password");
+            return error(400, "Invalid email or password");
         }
         if self.users.values().any(|user| user.email == email) {
-            return Response::error(400, &format!("Email '{email}' is already in use"));
+            return error(400, &format!("Email '{email}' is already in use"));
         }
         let id = self.next_id();
         let organization = self.next_id();
@@ -215,11 +215,11 @@ impl Control {
 
     fn log_in(&mut self, request: &Request) -> Response {
         let user = self.users.iter().find(|(_, user)| {
-            request.body["email"] == user.email && request.body["password"] == user.password
+            request.json()["email"] == user.email && request.json()["password"] == user.password
         });
         match user {
             Some((&id, _)) => self.start_session(id, &json!({ "user_id": id })),
-            None => Response::error(401, "Invalid email or password"),
+            None => error(401, "Invalid email or password"),
         }
     }
 

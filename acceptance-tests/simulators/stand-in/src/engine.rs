@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
+use test_server::{Request, Response};
 
 use crate::control::Control;
+use crate::error;
 use crate::fault::Fault;
-use crate::http::{Request, Response};
 
 #[derive(Default)]
 pub(crate) struct Engine {
@@ -30,21 +31,20 @@ impl Engine {
             .and_then(|token| control.grant(token))
             .filter(|_| fault != Some(Fault::RefusesTokens))
         else {
-            return Response::text(401, "Missing or invalid token");
+            return Response::new(401, "Missing or invalid token");
         };
         if fault == Some(Fault::SlowEngine) {
             std::thread::sleep(std::time::Duration::from_millis(250));
         }
+        let body = request.json();
         match (fault, request.method.as_str(), path) {
-            (Some(Fault::WrongAudience), ..) => Response::text(503, "Unable to verify vault"),
+            (Some(Fault::WrongAudience), ..) => Response::new(503, "Unable to verify vault"),
             (Some(Fault::EchoesCredentials), ..) => {
-                Response::error(500, &format!("cannot handle `{header}`"))
+                error(500, &format!("cannot handle `{header}`"))
             }
-            (_, "POST", "relationships/write") if !grant.can_write => {
-                Response::error(403, "Missing scope")
-            }
+            (_, "POST", "relationships/write") if !grant.can_write => error(403, "Missing scope"),
             (_, "POST", "relationships/write") => {
-                let written = items(&request.body["relationships"]);
+                let written = items(&body["relationships"]);
                 for item in written.iter().filter(|_| fault != Some(Fault::LostWrites)) {
                     self.relationships.insert((
                         grant.vault,
@@ -56,10 +56,10 @@ impl Engine {
                     &json!({ "revision": "1", "relationships_written": written.len() }),
                 )
             }
-            (_, "POST", "evaluation") if self.allows(grant.vault, &request.body, fault) => {
+            (_, "POST", "evaluation") if self.allows(grant.vault, &body, fault) => {
                 Response::json(200, &json!({ "decision": true, "context": {} }))
             }
-            (_, "POST", "evaluation") => Response::error(500, "Type not found"),
+            (_, "POST", "evaluation") => error(500, "Type not found"),
             (_, "POST", "evaluations") => {
                 let decide = |check| {
                     let is_allowed = self.allows(grant.vault, check, fault);
@@ -70,14 +70,12 @@ impl Engine {
                     };
                     json!({ "decision": is_allowed, "context": context })
                 };
-                let decisions: Vec<Value> = items(&request.body["evaluations"])
-                    .iter()
-                    .map(decide)
-                    .collect();
+                let decisions: Vec<Value> =
+                    items(&body["evaluations"]).iter().map(decide).collect();
                 Response::json(200, &json!({ "evaluations": decisions }))
             }
-            (_, "POST", "watch") => Response::text(200, ""),
-            _ => Response::text(404, ""),
+            (_, "POST", "watch") => Response::empty(200),
+            _ => Response::empty(404),
         }
     }
 

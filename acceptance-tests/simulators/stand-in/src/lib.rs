@@ -15,10 +15,8 @@ mod control;
 mod engine;
 mod fault;
 mod grpc;
-mod http;
 mod kubelet;
 pub mod pod;
-mod server;
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -26,17 +24,16 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde_json::json;
+use test_server::{Request, Response, TlsServer};
 
 use control::Control;
 use engine::Engine;
 pub use fault::Fault;
-use http::{Request, Response};
 pub use kubelet::Kubelet;
-use server::Server;
 
 /// The running services. They stop when this is dropped.
 pub struct Services {
-    server: Server,
+    server: TlsServer,
     state: Arc<Mutex<State>>,
 }
 
@@ -65,14 +62,14 @@ impl Services {
         let state = Arc::new(Mutex::new(state));
         let shared = Arc::clone(&state);
         Self {
-            server: Server::start(name, move |request| shared.lock().unwrap().route(request)),
+            server: TlsServer::start(name, move |request| shared.lock().unwrap().route(request)),
             state,
         }
     }
 
     /// Returns the port of the gateway.
     pub fn port(&self) -> u16 {
-        self.server.port
+        self.server.address.port()
     }
 
     /// Returns the CA of the gateway's certificate, as PEM.
@@ -126,7 +123,7 @@ impl Services {
 impl State {
     /// Does what the gateway's routes do.
     fn route(&mut self, request: &Request) -> Response {
-        let no_pod = || Response::text(503, "no healthy upstream");
+        let no_pod = || Response::new(503, "no healthy upstream");
         if request.path == "/epoch" {
             return self
                 .epochs
@@ -146,31 +143,36 @@ impl State {
             .and_then(|host| host.split(':').next())
             != Some(&self.name)
         {
-            return Response::text(404, "");
+            return Response::empty(404);
         }
         match (
             self.fault,
             request.path.strip_prefix("/control/v1/"),
             request.path.strip_prefix("/access/v1/"),
         ) {
-            (Some(Fault::ForbiddenAddress), ..) => Response::text(403, "RBAC: access denied"),
-            (Some(Fault::GatewayAnswers(status, body)), ..) => Response::text(status, body),
+            (Some(Fault::ForbiddenAddress), ..) => Response::new(403, "RBAC: access denied"),
+            (Some(Fault::GatewayAnswers(status, body)), ..) => Response::new(status, body),
             (Some(Fault::ControlDown), Some(_), _) | (Some(Fault::EngineDown), _, Some(_)) => {
                 no_pod()
             }
             _ if request.method == "POST"
                 && request.header("content-type") != Some("application/json") =>
             {
-                Response::text(
+                Response::new(
                     415,
                     "Expected request with `Content-Type: application/json`",
                 )
             }
             (_, Some(path), _) => self.control.answer(path, request),
             (_, _, Some(path)) => self.engine.answer(path, request, &self.control, self.fault),
-            _ => Response::text(404, ""),
+            _ => Response::empty(404),
         }
     }
+}
+
+/// Returns an error in the format of engine and control.
+fn error(status: u16, message: &str) -> Response {
+    Response::json(status, &json!({ "error": message }))
 }
 
 fn forward_epoch(pod: SocketAddr, request: &Request) -> Option<Response> {
@@ -186,5 +188,5 @@ fn forward_epoch(pod: SocketAddr, request: &Request) -> Option<Response> {
     let mut answer = String::new();
     stream.read_to_string(&mut answer).ok()?;
     let (head, body) = answer.split_once("\r\n\r\n")?;
-    Some(Response::text(head.split(' ').nth(1)?.parse().ok()?, body))
+    Some(Response::new(head.split(' ').nth(1)?.parse().ok()?, body))
 }

@@ -8,10 +8,11 @@ use std::sync::Mutex;
 use std::time::Duration;
 use std::{env, fs, thread};
 
+use test_server::{Request, Response};
+
 use crate::control::Control;
 use crate::engine::Engine;
-use crate::grpc;
-use crate::http::{self, Request, Response};
+use crate::{error, grpc};
 
 const STORE: &str = "stand-in-store:8080";
 const SWITCH_FILE: &str = "/tmp/stand-in-behavior";
@@ -64,17 +65,15 @@ pub fn switch(behavior: &str) -> io::Result<()> {
 /// Runs the store.
 pub fn store() -> io::Result<()> {
     let data = Mutex::new((Control::default(), Engine::default()));
-    listen(&[TcpListener::bind("0.0.0.0:8080")?], |mut stream| {
-        http::serve(&mut stream, |request| {
-            let (control, engine) = &mut *data.lock().unwrap();
-            if let Some(path) = request.path.strip_prefix("/control/v1/") {
-                control.answer(path, request)
-            } else if let Some(path) = request.path.strip_prefix("/access/v1/") {
-                engine.answer(path, request, control, None)
-            } else {
-                Response::error(404, "Not found")
-            }
-        });
+    test_server::run(&TcpListener::bind("0.0.0.0:8080")?, |request| {
+        let (control, engine) = &mut *data.lock().unwrap();
+        if let Some(path) = request.path.strip_prefix("/control/v1/") {
+            control.answer(path, request)
+        } else if let Some(path) = request.path.strip_prefix("/access/v1/") {
+            engine.answer(path, request, control, None)
+        } else {
+            error(404, "Not found")
+        }
     });
     Ok(())
 }
@@ -98,74 +97,74 @@ pub fn service() -> io::Result<()> {
     if let Ok(address) = env::var("INFERADB__ENGINE__LISTEN__GRPC") {
         grpc::start(&address, listeners[0].local_addr()?.port())?;
     }
-    listen(&listeners, |mut stream| {
-        // The gateway reports a connection that closes without an answer.
-        let _ = answer(&mut stream, is_dashboard);
+    // The gateway reports a connection that closes without an answer.
+    let respond = |request: &Request| {
+        answer(request, is_dashboard).unwrap_or_else(|_| Response::disconnect())
+    };
+    thread::scope(|scope| {
+        for listener in &listeners {
+            scope.spawn(move || test_server::run(listener, respond));
+        }
     });
     Ok(())
 }
 
-fn listen(listeners: &[TcpListener], handle: impl Fn(TcpStream) + Sync) {
-    let handle = &handle;
-    thread::scope(|scope| {
-        for listener in listeners {
-            scope.spawn(move || {
-                for stream in listener.incoming().flatten() {
-                    scope.spawn(move || handle(stream));
-                }
-            });
-        }
-    });
-}
-
-fn answer(client: &mut TcpStream, is_dashboard: bool) -> io::Result<()> {
-    let Some((request, bytes)) = Request::read(client) else {
-        return Ok(());
-    };
+fn answer(request: &Request, is_dashboard: bool) -> io::Result<Response> {
     let behavior: Behavior = fs::read_to_string(SWITCH_FILE)?.parse()?;
     if behavior == Behavior::Unready && request.path == "/readyz" {
-        return Response::text(503, "").write(client);
+        return Ok(Response::empty(503));
     }
     let is_kubelet = request
         .header("user-agent")
         .is_some_and(|agent| agent.starts_with("kube-probe/"));
     if is_kubelet || ["/readyz", "/metrics"].contains(&request.path.as_str()) {
-        return Response::text(200, "")
-            .with_header("content-type", "text/plain")
-            .write(client);
+        return Ok(Response::empty(200).with_header("content-type", "text/plain"));
     }
     match behavior {
         Behavior::Serve => {}
         Behavior::Slow => thread::sleep(Duration::from_millis(1200)),
-        Behavior::Fail => return Response::error(500, "The stand-in fails").write(client),
-        Behavior::Refuse => return Response::text(401, "Missing or invalid token").write(client),
-        Behavior::Throttle => return Response::text(429, "Too Many Requests!").write(client),
-        Behavior::Unverified => return Response::text(503, "Unable to verify vault").write(client),
-        Behavior::Unready => return Response::error(503, "Not ready").write(client),
-        Behavior::Hang => return io::copy(client, &mut io::sink()).map(drop),
+        Behavior::Fail => return Ok(error(500, "The stand-in fails")),
+        Behavior::Refuse => return Ok(Response::new(401, "Missing or invalid token")),
+        Behavior::Throttle => return Ok(Response::new(429, "Too Many Requests!")),
+        Behavior::Unverified => return Ok(Response::new(503, "Unable to verify vault")),
+        Behavior::Unready => return Ok(error(503, "Not ready")),
+        Behavior::Hang => return Ok(Response::take_over(hang)),
     }
     if is_dashboard {
-        return Response::text(200, PAGE).write(client);
+        return Ok(Response::new(200, PAGE));
     }
-    let response = ask_store(&bytes)?;
+    let response = ask_store(request)?;
     if request.path == "/access/v1/watch" && response.starts_with(b"HTTP/1.1 200") {
-        stream_events(client)
+        Ok(Response::take_over(stream_events))
     } else {
-        client.write_all(&response)
+        Ok(Response::raw(response))
     }
 }
 
-fn ask_store(request: &[u8]) -> io::Result<Vec<u8>> {
+fn ask_store(request: &Request) -> io::Result<Vec<u8>> {
     let mut store = TcpStream::connect(STORE)?;
     store.set_read_timeout(Some(Duration::from_secs(10)))?;
-    store.write_all(request)?;
+    let mut head = Vec::new();
+    write!(head, "{} {} HTTP/1.1\r\n", request.method, request.path)?;
+    for name in ["authorization", "cookie"] {
+        if let Some(value) = request.header(name) {
+            write!(head, "{name}: {value}\r\n")?;
+        }
+    }
+    write!(head, "content-length: {}\r\n\r\n", request.body.len())?;
+    store.write_all(&[head.as_slice(), &request.body].concat())?;
     let mut response = Vec::new();
     store.read_to_end(&mut response)?;
     Ok(response)
 }
 
 /// Ends when the client has gone.
-fn stream_events(client: &mut TcpStream) -> io::Result<()> {
+fn hang(mut client: TcpStream) -> io::Result<()> {
+    io::copy(&mut client, &mut io::sink()).map(drop)
+}
+
+/// Ends when the client has gone.
+fn stream_events(mut client: TcpStream) -> io::Result<()> {
     client.write_all(
         b"HTTP/1.1 200 \r\ncontent-type: text/event-stream\r\nconnection: close\r\n\r\n",
     )?;

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Call, Matcher};
 use terraform_driver::{Kind, Workspace};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpListener;
+use test_server::Response;
+use test_support::versions::TALOS;
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::cloud::Cloud;
@@ -208,15 +208,8 @@ async fn changes_extensions_of_a_running_cluster(kind: Kind) {
 /// Unit tests cover the rule for each kind of redirect.
 #[acceptance]
 async fn refuses_an_image_factory_that_redirects_to_http(kind: Kind) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let host = listener.local_addr().unwrap();
-    let server = tokio::spawn(async move {
-        while let Ok((mut stream, _)) = listener.accept().await {
-            let _ = stream.read(&mut [0; 4096]).await;
-            let response = "HTTP/1.1 307 Temporary Redirect\r\n\
-                            Location: http://storage.invalid/x\r\nContent-Length: 0\r\n\r\n";
-            let _ = stream.write_all(response.as_bytes()).await;
-        }
+    let host = test_server::serve(|_| {
+        Response::empty(307).with_header("location", "http://storage.invalid/x")
     });
     let world = World::start().await;
     let configuration = small(&world, 0, &["siderolabs/gvisor"])
@@ -228,7 +221,6 @@ async fn refuses_an_image_factory_that_redirects_to_http(kind: Kind) {
         .unwrap()
         .fails()
         .says(&["redirects to `storage.invalid` without HTTPS"]);
-    server.abort();
 }
 
 #[acceptance(slow)]
@@ -312,7 +304,7 @@ async fn plans_refuse_invalid_extensions(kind: Kind) {
     let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tool"]));
     let unknown = workspace.plan().await.unwrap().fails();
     unknown.says(&[
-        "`siderolabs/iscsi-tool` is not available for Talos v1.14.1",
+        &format!("`siderolabs/iscsi-tool` is not available for Talos {TALOS}"),
         "siderolabs/iscsi-tools",
         "siderolabs/gvisor",
     ]);

@@ -3,12 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
 use tempfile::TempDir;
+use test_server::Response;
 use test_support::repository;
 
 use crate::tree::files;
@@ -31,23 +30,13 @@ struct Folder {
 impl Folder {
     fn new() -> Self {
         let root = TempDir::new().unwrap();
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         fs::create_dir(root.path().join("out")).unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
         let served = root.path().to_owned();
-        std::thread::spawn(move || {
-            for mut stream in listener.incoming().flatten() {
-                let head: Vec<String> = BufReader::new(&stream)
-                    .lines()
-                    .map(Result::unwrap)
-                    .take_while(|it| !it.is_empty())
-                    .collect();
-                let _ = stream.write_all(
-                    &fs::read(served.join(head[0].split([' ', '/']).nth(2).unwrap()))
-                        .unwrap_or_default(),
-                );
-            }
+        let address = test_server::serve(move |request| {
+            let name = request.path.split('/').nth(1).unwrap();
+            Response::raw(fs::read(served.join(name)).unwrap_or_default())
         });
+        let url = format!("http://{address}");
         Self { root, url }
     }
 

@@ -42,7 +42,7 @@ async fn authentication_config(issuer: &Issuer) -> Json {
         "issuer_url": issuer.url,
         "client_id": CLIENT_ID,
         "groups_claim": "https://example.com/groups",
-        "certificate_authority": issuer.certificate,
+        "certificate_authority": issuer.server.ca_certificate,
         "roles": {
             "admins": ["platform"],
             "database_admins": ["R&D \"storage\""],

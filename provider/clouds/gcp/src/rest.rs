@@ -219,32 +219,16 @@ impl Request<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::io::{BufRead as _, BufReader, Write as _};
-    use std::net::TcpListener;
 
     use google_cloud_auth::credentials::anonymous;
+    use test_server::Response;
 
     use super::*;
 
     #[tokio::test]
     async fn a_list_without_a_last_page_fails() {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}/v1/", listener.local_addr().unwrap());
-        std::thread::spawn(move || {
-            let body = r#"{"nextPageToken": "again"}"#;
-            let response = format!(
-                "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}",
-                body.len()
-            );
-            for stream in listener.incoming().flatten() {
-                let lines = BufReader::new(&stream)
-                    .lines()
-                    .map_while(std::io::Result::ok);
-                for _ in lines.filter(String::is_empty) {
-                    (&stream).write_all(response.as_bytes()).unwrap();
-                }
-            }
-        });
+        let address = test_server::serve(|_| Response::new(200, r#"{"nextPageToken": "again"}"#));
+        let url = format!("http://{address}/v1/");
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let http = reqwest::Client::builder().no_proxy().build().unwrap();
         let rest = Rest::new(

@@ -235,41 +235,39 @@ fn client(has_tls: bool) -> Result<Client, Cause> {
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use std::sync::Mutex;
+
+    use test_server::Response;
 
     use super::*;
 
-    /// Answers one request with each status, and then refuses connections. Returns the host.
-    async fn serve(statuses: &'static [u16]) -> String {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let host = listener.local_addr().unwrap().to_string();
-        tokio::spawn(async move {
-            for status in statuses {
-                let (mut stream, _) = listener.accept().await.unwrap();
-                assert!(stream.read(&mut [0; 1024]).await.unwrap() > 0);
-                let headers = "location: http://127.0.0.1:1/?secret\r\ncontent-length: 2";
-                let response = format!("HTTP/1.1 {status} X\r\n{headers}\r\n\r\nok");
-                stream.write_all(response.as_bytes()).await.unwrap();
+    /// Answers one request with each status, and then closes connections. Returns the host.
+    fn serve(statuses: &'static [u16]) -> String {
+        let statuses = Mutex::new(statuses.iter());
+        let address = test_server::serve(move |_| match statuses.lock().unwrap().next() {
+            Some(status) => {
+                Response::new(*status, "ok").with_header("location", "http://127.0.0.1:1/?secret")
             }
+            None => Response::disconnect(),
         });
-        host
+        address.to_string()
     }
 
     #[tokio::test]
     async fn repeats_only_temporary_failures_and_only_twice() {
-        let parts = download(&serve(&[503, 429, 200]).await, "/", PART_TIMEOUT)
+        let parts = download(&serve(&[503, 429, 200]), "/", PART_TIMEOUT)
             .await
             .unwrap();
         assert_eq!(parts.try_collect::<Vec<_>>().await.unwrap().concat(), b"ok");
-        let result = get(&serve(&[500, 502, 503, 200]).await, "/", PART_TIMEOUT).await;
+        let result = get(&serve(&[500, 502, 503, 200]), "/", PART_TIMEOUT).await;
         assert!(matches!(result, Err(Error::Refused { status: 503, .. })));
-        let result = get(&serve(&[404, 200]).await, "/", PART_TIMEOUT).await;
+        let result = get(&serve(&[404, 200]), "/", PART_TIMEOUT).await;
         assert!(matches!(result, Err(Error::Refused { status: 404, .. })));
     }
 
     #[tokio::test]
     async fn errors_leave_out_the_url_of_a_redirect() {
-        let result = get(&serve(&[302; 3]).await, "/", PART_TIMEOUT).await;
+        let result = get(&serve(&[302; 3]), "/", PART_TIMEOUT).await;
         let message = result.unwrap_err().to_string();
         assert!(
             message.contains("refused") && !message.contains("secret"),

@@ -1,10 +1,9 @@
 //! The versions of objects in Cloud Storage, in the form of its XML API reference ("List objects").
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
+use std::fs;
 use std::process::Command;
-use std::{fs, thread};
 
+use test_server::{Request, Response};
 use test_support::repository;
 
 /// Key, generation, ETag, and the seconds at which it was written and deleted. The oldest
@@ -59,28 +58,19 @@ fn list(target: &str) -> String {
 }
 
 /// The content of an object is its generation.
-fn serve(listener: &TcpListener) {
-    for stream in listener.incoming() {
-        let mut stream = stream.unwrap();
-        let lines = BufReader::new(&stream).lines().map(Result::unwrap);
-        let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-        let target = head[0].split(' ').nth(1).unwrap();
-        let body = match parameter(target, "versions") {
-            Some(_) => list(target),
-            None => parameter(target, "generation").unwrap_or("").to_owned(),
-        };
-        let length = body.len();
-        let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\nconnection: close");
-        write!(stream, "{head}\r\n\r\n{body}").unwrap();
-    }
+fn answer(request: &Request) -> Response {
+    let target = &request.path;
+    let body = match parameter(target, "versions") {
+        Some(_) => list(target),
+        None => parameter(target, "generation").unwrap_or("").to_owned(),
+    };
+    Response::new(200, body)
 }
 
 #[test]
 #[ignore = "needs versitygw"]
 fn finds_the_first_generation_of_each_object() {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let host = listener.local_addr().unwrap();
-    thread::spawn(move || serve(&listener));
+    let host = test_server::serve(answer);
     let credentials = tempfile::NamedTempFile::new().unwrap();
     let accounts = r#"{"accounts": {"@127.0.0.1": {"api_key": "key", "secret": "secret"}}}"#;
     fs::write(&credentials, accounts).unwrap();

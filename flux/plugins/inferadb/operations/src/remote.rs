@@ -208,39 +208,21 @@ pub(crate) fn public_address() -> Option<std::net::Ipv4Addr> {
 
 #[cfg(test)]
 mod tests {
-    use std::io::{BufRead as _, BufReader, Write as _};
-    use std::net::TcpListener;
 
     use serde_json::json;
+    use test_server::Response;
 
     use super::*;
 
-    /// Answers each of these paths with its status line, headers and body, and returns the address.
+    /// Answers each of these paths with its body, and returns the address.
     fn serve(answers: Vec<(&'static str, String)>) -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = listener.local_addr().unwrap().to_string();
-        std::thread::spawn(move || {
-            for mut stream in listener.incoming().flatten() {
-                let head: Vec<String> = BufReader::new(&stream)
-                    .lines()
-                    .map_while(std::io::Result::ok)
-                    .take_while(|it| !it.is_empty())
-                    .collect();
-                let answer = answers
-                    .iter()
-                    .find(|(path, _)| head[0].split(' ').nth(1) == Some(path));
-                let _ = write!(
-                    stream,
-                    "HTTP/1.0 {}",
-                    answer.map_or("404 Not Found\r\n\r\n", |(_, answer)| answer)
-                );
+        let address = test_server::serve(move |request| {
+            match answers.iter().find(|(path, _)| request.path == *path) {
+                Some((_, body)) => Response::new(200, body.as_str()),
+                None => Response::empty(404),
             }
         });
-        address
-    }
-
-    fn ok(body: &str) -> String {
-        format!("200 OK\r\n\r\n{body}")
+        address.to_string()
     }
 
     #[test]
@@ -255,9 +237,9 @@ mod tests {
         let index = json!({"schemaVersion": 2, "manifests": images});
         let single = json!({"schemaVersion": 2, "config": blob, "layers": []});
         let registry = serve(vec![
-            ("/v2/a/manifests/index", ok(&index.to_string())),
-            ("/v2/a/manifests/single", ok(&single.to_string())),
-            ("/v2/a/blobs/sha256:1", ok(&platform("arm64").to_string())),
+            ("/v2/a/manifests/index", index.to_string()),
+            ("/v2/a/manifests/single", single.to_string()),
+            ("/v2/a/blobs/sha256:1", platform("arm64").to_string()),
         ]);
         let repository = ImageRepository::new(&format!("{registry}/a"), None).unwrap();
         let read = |tag| {
@@ -279,9 +261,7 @@ mod tests {
         let path = "/a.git/info/refs?service=git-upload-pack";
         let server = serve(vec![(
             path,
-            ok(&format!(
-                "001e# service=git-upload-pack\n0000003d{commit} refs/heads/main\n"
-            )),
+            format!("001e# service=git-upload-pack\n0000003d{commit} refs/heads/main\n"),
         )]);
         let access = |server: &str| {
             git_access(
@@ -292,12 +272,11 @@ mod tests {
             )
         };
         assert_eq!(access(&server).unwrap().unwrap().commit, Some(commit));
-        let redirects = serve(vec![(
-            path,
-            format!("302 Found\r\nlocation: http://{server}{path}\r\n\r\n"),
-        )]);
+        let redirects = test_server::serve(move |_| {
+            Response::empty(302).with_header("location", &format!("http://{server}{path}"))
+        });
         assert!(
-            access(&redirects)
+            access(&redirects.to_string())
                 .unwrap_err()
                 .to_string()
                 .contains("is a local address")

@@ -1,14 +1,12 @@
 //! How commands reach a cluster: `--kubeconfig`, expiring credentials, and silent programs.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use tungstenite::handshake::derive_accept_key;
-use tungstenite::protocol::{Message, Role, WebSocket};
 
+use crate::fake_api::{self, FakeApi, Refusal};
 use crate::workspace::{ADMIN_TOKEN, Workspace};
 
 /// Any command that runs a program in a pod.
@@ -29,91 +27,61 @@ enum Behavior {
 struct Api {
     name: &'static str,
     behavior: Behavior,
-    token: String,
+    token: Mutex<String>,
     /// What the provider issues.
     kubeconfig: PathBuf,
 }
 
 /// Adds a cluster, and returns its kubeconfig.
 fn serve(workspace: &Workspace, name: &'static str, behavior: Behavior) -> Value {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
     let backups = "blobstore://@s3.us-east-1.amazonaws.com/prod-nyc1?bucket=a&region=us-east-1";
     workspace.add_cluster(
         name,
         &[("FDB_BACKUP_BUCKET", "a"), ("FDB_BACKUP_URL", backups)],
     );
-    let kubeconfig = workspace.add_credentials(name, &url, "");
-    let mut api = Api {
+    let api = Api {
         name,
         behavior,
-        token: ADMIN_TOKEN.to_owned(),
+        token: Mutex::new(ADMIN_TOKEN.to_owned()),
         kubeconfig: workspace.path(&format!("provider/{name}.kubeconfig")),
     };
-    std::thread::spawn(move || {
-        for stream in listener.incoming().flatten() {
-            api.answer(&stream);
-        }
-    });
+    let url = fake_api::serve(Arc::new(api));
+    let kubeconfig = workspace.add_credentials(name, &url, "");
     serde_json::from_str(&kubeconfig).unwrap()
 }
 
-impl Api {
-    fn answer(&mut self, mut stream: &TcpStream) -> Option<()> {
-        let lines = BufReader::new(stream).lines().map_while(Result::ok);
-        let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-        let header = |start: &str| head.iter().find_map(|line| line.strip_prefix(start));
-        if self.behavior == Behavior::RefusesTokens
-            || header("authorization: Bearer ")? != self.token
-        {
-            let status = json!({ "status": "Failure", "message": "Unauthorized", "code": 401 });
-            return write!(stream, "HTTP/1.0 401 \r\n\r\n{status}").ok();
+impl FakeApi for Api {
+    fn admit(&self, token: &str) -> Result<(), Refusal> {
+        let mut valid = self.token.lock().unwrap();
+        if self.behavior == Behavior::RefusesTokens || token != *valid {
+            return Err(Refusal::Status(401, "Unauthorized"));
         }
         if self.behavior == Behavior::ExpiresTokens {
-            let next = format!("{}x", self.token);
-            let kubeconfig = std::fs::read_to_string(&self.kubeconfig).ok()?;
-            std::fs::write(&self.kubeconfig, kubeconfig.replace(&self.token, &next)).ok()?;
-            self.token = next;
+            valid.push('x');
+            let kubeconfig = std::fs::read_to_string(&self.kubeconfig).unwrap();
+            std::fs::write(&self.kubeconfig, kubeconfig.replace(token, &valid)).unwrap();
         }
-        if let Some(key) = header("sec-websocket-key: ") {
-            return self.run_program(stream, key);
-        }
-        let body = if head[0].contains("/pods?") {
-            let container = json!({ "name": "foundationdb", "state": { "running": {} } });
-            let pod = json!({ "metadata": { "name": "a" }, "status": { "containerStatuses": [container] } });
-            json!({ "metadata": {}, "items": [pod] })
-        } else {
-            json!({ "data": { "CLUSTER_NAME": self.name, "DATABASE_ROLE": "active" } })
-        };
-        write!(stream, "HTTP/1.0 200 \r\n\r\n{body}").ok()
+        Ok(())
     }
 
-    fn run_program(&self, mut stream: &TcpStream, key: &str) -> Option<()> {
-        write!(
-            stream,
-            "HTTP/1.1 101 \r\nconnection: Upgrade\r\nupgrade: websocket\r\n\
-             sec-websocket-protocol: v5.channel.k8s.io\r\nsec-websocket-accept: {}\r\n\r\n",
-            derive_accept_key(key.as_bytes())
-        )
-        .ok()?;
-        let mut socket = WebSocket::from_raw_socket(stream, Role::Server, None);
-        if self.behavior == Behavior::ClosesIdleConnections {
-            // DigitalOcean's load balancers allow 60 seconds.
-            stream
-                .set_read_timeout(Some(Duration::from_secs(50)))
-                .ok()?;
-            socket.read().ok()?;
-        }
-        let cause = json!({ "reason": "ExitCode", "message": "1" });
-        let status = json!({ "status": "Failure", "details": { "causes": [cause] } });
-        for message in [
-            format!("\x02{REACHED} in {}", self.name),
-            format!("\x03{status}"),
-        ] {
-            socket.send(Message::binary(message)).ok()?;
-        }
-        while socket.read().is_ok() {}
-        Some(())
+    fn request(&self, _method: &str, _path: &str, _body: &Value) -> Option<Value> {
+        Some(json!({ "data": { "CLUSTER_NAME": self.name, "DATABASE_ROLE": "active" } }))
+    }
+
+    fn items(&self, path: &str, _selector: Option<&str>) -> Option<Vec<Value>> {
+        let container = json!({ "name": "foundationdb", "state": { "running": {} } });
+        let pod =
+            json!({ "metadata": { "name": "a" }, "status": { "containerStatuses": [container] } });
+        path.ends_with("/pods").then(|| vec![pod])
+    }
+
+    fn exec(&self, _pod: &str, _container: &str, _command: &[String]) -> Value {
+        json!({ "code": 1, "stdout": "", "stderr": format!("{REACHED} in {}", self.name) })
+    }
+
+    fn idle_timeout(&self) -> Option<Duration> {
+        // DigitalOcean's load balancers allow 60 seconds.
+        (self.behavior == Behavior::ClosesIdleConnections).then_some(Duration::from_secs(50))
     }
 }
 

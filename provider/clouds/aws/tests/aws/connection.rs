@@ -1,35 +1,27 @@
 //! Connecting to AWS: proxies, profiles, credentials and interrupted downloads. Tests that depend
 //! on the environment run in a process of their own.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::Command;
-use std::thread::JoinHandle;
+use std::sync::Mutex;
+use std::sync::mpsc::{self, Receiver};
 
 use clouds::Error;
 use clouds::aws::AwsSettings;
+use test_server::{Request, Response};
 
 const STS: &str = "https://sts.us-east-1.amazonaws.com";
 
-/// Starts a proxy that rejects all requests. Returns its URL and the first request line.
-fn proxy() -> (String, JoinHandle<String>) {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    let request = std::thread::spawn(move || {
-        let (mut stream, _) = listener.accept().unwrap();
-        let mut head = [0; 1024];
-        let read = stream.read(&mut head).unwrap();
-        stream
-            .write_all(b"HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n")
+/// Starts a proxy that rejects all requests. Returns its URL and the methods and targets.
+fn proxy() -> (String, Receiver<String>) {
+    let (sender, requests) = mpsc::channel();
+    let address = test_server::serve(move |request| {
+        sender
+            .send(format!("{} {}", request.method, request.path))
             .unwrap();
-        String::from_utf8_lossy(&head[..read])
-            .lines()
-            .next()
-            .unwrap_or_default()
-            .to_owned()
+        Response::empty(403)
     });
-    (url, request)
+    (format!("http://{address}"), requests)
 }
 
 fn settings() -> AwsSettings {
@@ -88,7 +80,7 @@ fn read_account(test: &str, environment: &[(&str, &str)]) -> String {
 
 #[test]
 fn uses_the_proxy_of_the_environment() {
-    let (url, request) = proxy();
+    let (url, requests) = proxy();
     read_account(
         "uses_the_proxy_of_the_environment",
         &[
@@ -98,14 +90,14 @@ fn uses_the_proxy_of_the_environment() {
         ],
     );
     assert_eq!(
-        request.join().unwrap(),
-        "CONNECT sts.us-east-1.amazonaws.com:443 HTTP/1.1"
+        requests.try_recv().unwrap(),
+        "CONNECT sts.us-east-1.amazonaws.com:443"
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn uses_the_proxy_of_the_settings() {
-    let (url, request) = proxy();
+    let (url, requests) = proxy();
     let folder = tempfile::tempdir().unwrap();
     let keys = folder.path().join("credentials");
     std::fs::write(
@@ -123,8 +115,8 @@ async fn uses_the_proxy_of_the_settings() {
     let cloud = clouds_aws::connect("us-east-1", settings).await.unwrap();
     cloud.account().await.unwrap_err();
     assert_eq!(
-        request.join().unwrap(),
-        "CONNECT sts.us-east-1.amazonaws.com:443 HTTP/1.1"
+        requests.try_recv().unwrap(),
+        "CONNECT sts.us-east-1.amazonaws.com:443"
     );
 }
 
@@ -199,24 +191,15 @@ async fn invalid_settings_are_named() {
 }
 
 /// Starts a server that closes the connection after each of its responses. Returns its URL and the
-/// requests in lower case.
-fn server(responses: [&'static str; 3]) -> (String, JoinHandle<Vec<String>>) {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    let requests = std::thread::spawn(move || {
-        let mut requests = Vec::new();
-        for response in responses {
-            let (mut stream, _) = listener.accept().unwrap();
-            let lines = BufReader::new(stream.try_clone().unwrap())
-                .lines()
-                .map(Result::unwrap);
-            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-            requests.push(head.join("\n").to_lowercase());
-            stream.write_all(response.as_bytes()).unwrap();
-        }
-        requests
+/// requests.
+fn server(responses: [&'static str; 3]) -> (String, Receiver<Request>) {
+    let (sender, requests) = mpsc::channel();
+    let responses = Mutex::new(responses.into_iter());
+    let address = test_server::serve(move |request| {
+        sender.send(request.clone()).unwrap();
+        Response::raw(responses.lock().unwrap().next().unwrap())
     });
-    (url, requests)
+    (format!("http://{address}"), requests)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -254,12 +237,9 @@ async fn continues_an_interrupted_download() {
         content.extend_from_slice(&part);
     }
     assert_eq!(content, b"0123456789");
-    let requests = requests.join().unwrap();
-    assert!(
-        requests[2].contains("range: bytes=4-") && requests[2].contains("if-match: \"a\""),
-        "{}",
-        requests[2]
-    );
+    let resumed = requests.try_iter().nth(2).unwrap();
+    assert_eq!(resumed.header("range"), Some("bytes=4-"));
+    assert_eq!(resumed.header("if-match"), Some("\"a\""));
 }
 
 #[tokio::test]

@@ -105,8 +105,9 @@ pub(crate) async fn remove(docker: &Docker, id: &str) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::io::{BufRead as _, BufReader, Write as _};
-    use std::net::TcpListener;
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use test_server::Response;
 
     use super::*;
     use clouds::docker::DockerSettings;
@@ -114,40 +115,23 @@ mod tests {
     /// Starts an engine that renames container `a` to `b`, but closes the connection instead of
     /// responding. Returns its address.
     fn engine() -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = format!("tcp://{}", listener.local_addr().unwrap());
-        std::thread::spawn(move || {
-            let mut is_renamed = false;
-            for stream in listener.incoming() {
-                let mut stream = stream.unwrap();
-                let head: Vec<String> = BufReader::new(&stream)
-                    .lines()
-                    .map(std::result::Result::unwrap)
-                    .take_while(|line| !line.is_empty())
-                    .collect();
-                let (status, body) = if head[0].contains("/rename?") {
-                    if !std::mem::replace(&mut is_renamed, true) {
-                        continue;
-                    }
-                    (
-                        400,
-                        r#"{"message":"Renaming a container with the same name as its current name"}"#,
-                    )
-                } else if head[0].contains("/containers/json") {
-                    (200, r#"[{"Id":"a","Names":["/b"],"State":"running"}]"#)
-                } else {
-                    (200, r#"{"ApiVersion":"1.47"}"#)
-                };
-                let length = body.len();
-                write!(
-                    stream,
-                    "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n\
-                     {body}"
+        let is_renamed = AtomicBool::new(false);
+        let address = test_server::serve(move |request| {
+            if request.path.contains("/rename?") {
+                if !is_renamed.swap(true, Ordering::SeqCst) {
+                    return Response::disconnect();
+                }
+                Response::new(
+                    400,
+                    r#"{"message":"Renaming a container with the same name as its current name"}"#,
                 )
-                .unwrap();
+            } else if request.path.contains("/containers/json") {
+                Response::new(200, r#"[{"Id":"a","Names":["/b"],"State":"running"}]"#)
+            } else {
+                Response::new(200, r#"{"ApiVersion":"1.47"}"#)
             }
         });
-        address
+        format!("tcp://{address}")
     }
 
     #[tokio::test]

@@ -3,13 +3,12 @@
 
 mod builds;
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
-use std::{env, fs, thread};
+use std::{env, fs};
 
 use serde_json::Value as Json;
+use test_server::Response;
 use test_support::folders::names;
 use test_support::repository;
 
@@ -23,8 +22,14 @@ const EARLIER_CLOUDS: &str = "home/.local/share/inferadb/clouds";
 /// Records its arguments, and writes the programs of a build.
 const CARGO: &str = r#"#!/bin/sh
 echo "$*" >>"$CARGO_TARGET_DIR.log"
-mkdir -p "$CARGO_TARGET_DIR/laptop"
-for program in flux-inferadb terraform-provider-inferadb; do echo built >"$CARGO_TARGET_DIR/laptop/$program"; done
+case "$*" in *--release*) profile=release ;; *) profile=debug ;; esac
+mkdir -p "$CARGO_TARGET_DIR/$profile"
+for program in flux-inferadb terraform-provider-inferadb; do echo "$profile with symbols" >"$CARGO_TARGET_DIR/$profile/$program"; done
+"#;
+
+/// Takes `-o OUTPUT PROGRAM`.
+const STRIP: &str = r#"#!/bin/sh
+sed 's/ with symbols//' "$3" >"$2"
 "#;
 
 /// A release for `linux_amd64` and `darwin_arm64`, and a server with GitHub's paths.
@@ -40,36 +45,21 @@ impl Release {
         let key = SigningKey::generate("rsa2048");
         succeeds(fixture.package().arg("--public-key").arg(key.public()));
         succeeds(&mut key.sign(&fixture));
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
         let root = fixture.path("release");
-        thread::spawn(move || {
-            for mut stream in listener.incoming().flatten() {
-                let head: Vec<_> = BufReader::new(&stream)
-                    .lines()
-                    .map_while(Result::ok)
-                    .take_while(|line| !line.is_empty())
-                    .collect();
-                let path = head[0].split(' ').nth(1).unwrap();
-                let file = ["plugin", "provider"].into_iter().find_map(|folder| {
-                    let name = path.strip_prefix(&format!("/v{VERSION}/"))?;
-                    fs::read(root.join(folder).join(name)).ok()
-                });
-                let status = if path.starts_with("/outage/") {
-                    503
-                } else {
-                    file.as_ref().map_or(404, |_| 200)
-                };
-                let body = file.unwrap_or_default();
-                write!(
-                    stream,
-                    "HTTP/1.1 {status} -\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
-                    body.len()
-                )
-                .unwrap();
-                stream.write_all(&body).unwrap();
-            }
+        let address = test_server::serve(move |request| {
+            let path = &request.path;
+            let file = ["plugin", "provider"].into_iter().find_map(|folder| {
+                let name = path.strip_prefix(&format!("/v{VERSION}/"))?;
+                fs::read(root.join(folder).join(name)).ok()
+            });
+            let status = if path.starts_with("/outage/") {
+                503
+            } else {
+                file.as_ref().map_or(404, |_| 200)
+            };
+            Response::new(status, file.unwrap_or_default())
         });
+        let url = format!("http://{address}");
         Self { fixture, key, url }
     }
 
@@ -80,7 +70,7 @@ impl Release {
             format!("#!/bin/sh\nif [ \"$1\" = -s ]; then echo {system}; else echo {machine}; fi\n");
         // A child process writes them: a file that this process has open for writing cannot be run
         // by another test's child.
-        for (name, text) in [("cargo", CARGO), ("uname", &uname)] {
+        for (name, text) in [("cargo", CARGO), ("strip", STRIP), ("uname", &uname)] {
             let draft = self.fixture.write("bin/draft", text);
             succeeds(
                 Command::new("install")
@@ -258,11 +248,8 @@ fn whoever_controls_the_server_cannot_install_other_programs() {
 #[ignore = "needs gpg, unzip"]
 fn builds_the_default_clouds_if_there_is_no_release() {
     let release = Release::serve();
-    let build = format!(
-        "build --locked --profile laptop --no-default-features --package {PLUGIN} --package \
-         {PROVIDER}"
-    );
-    let [aws, docker] = ["aws", "docker"].map(|cloud| format!("--features {PROVIDER}/{cloud}"));
+    let programs = format!("--bin {PLUGIN} --bin {PROVIDER} --no-default-features");
+    let clouds = format!("--features {PROVIDER}/digitalocean --features {PROVIDER}/docker");
 
     fails(
         release.command(["Linux", "aarch64"]).env("FROM", "release"),
@@ -278,19 +265,25 @@ fn builds_the_default_clouds_if_there_is_no_release() {
     succeeds(&mut release.command(["Linux", "aarch64"]));
     assert_eq!(
         release.cargo_calls(),
-        [
-            "xtask preflight laptop".to_owned(),
-            format!("{build} {aws} {docker}")
-        ]
+        [format!("build --locked --workspace {programs} {clouds}")]
     );
-    assert_eq!(release.installed(), both(b"built\n"));
+    assert_eq!(release.installed(), both(b"debug\n"));
 
     // A released plugin must not be combined with a built provider.
     fs::remove_dir_all(release.fixture.path("release/provider")).unwrap();
-    fs::remove_file(release.fixture.path(EARLIER_CLOUDS)).unwrap();
-    succeeds(release.install().env("CLOUDS", "docker"));
-    assert_eq!(release.cargo_calls()[2..], [format!("{build} {docker}")]);
-    assert_eq!(release.installed(), both(b"built\n"));
+    fails(release.install().env("OPTIMIZE", "yes"), "Use `1` or `0`");
+    succeeds(release.install().env("CLOUDS", "aws").env("OPTIMIZE", "1"));
+    assert_eq!(
+        release.cargo_calls()[1..],
+        [
+            "xtask preflight release".to_owned(),
+            format!(
+                "build --locked --release --package {PLUGIN} --package {PROVIDER} {programs} \
+                 --features {PROVIDER}/aws {clouds}"
+            )
+        ]
+    );
+    assert_eq!(release.installed(), both(b"release\n"));
 }
 
 #[test]
@@ -303,7 +296,7 @@ fn downloads_nothing_unless_it_is_told_where_releases_are() {
         .env_remove("INFERADB_RELEASES")
         .env("ALL_PROXY", "http://127.0.0.1:1");
     succeeds(&mut install);
-    assert_eq!(release.installed(), both(b"built\n"));
+    assert_eq!(release.installed(), both(b"debug\n"));
     fails(install.env("FROM", "release"), "No release is published");
 }
 

@@ -178,31 +178,31 @@ fn read(url: Url, response: reqwest::blocking::Response) -> Result<Response, Cau
 
 #[cfg(test)]
 mod tests {
-    use std::io::{BufRead as _, BufReader, Write as _};
-    use std::net::TcpListener;
+    use std::io::{self, Write as _};
+
+    use test_server::Response;
 
     use super::*;
 
     /// `/to/URL` redirects, `/loop` and `/endless` never end, and other paths echo the request.
     fn serve() -> Url {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let port = listener.local_addr().unwrap().port();
-        std::thread::spawn(move || {
-            for mut stream in listener.incoming().flatten() {
-                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-                let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-                let path = head[0].split(' ').nth(1).unwrap();
-                let answer = match path.strip_prefix("/to/") {
-                    Some(url) => format!("302 Found\r\nlocation: {url}\r\n\r\n"),
-                    None if path == "/loop" => "302 Found\r\nlocation: /loop\r\n\r\n".to_owned(),
-                    None => format!("200 OK\r\n\r\n{head:?}"),
-                };
-                let _ = write!(stream, "HTTP/1.0 {answer}");
-                if path == "/endless" {
-                    let _ = std::io::copy(&mut std::io::repeat(0), &mut stream);
-                }
+        let address = test_server::serve(|request| {
+            let path = &request.path;
+            let redirect = |url| Response::empty(302).with_header("location", url);
+            match path.strip_prefix("/to/") {
+                Some(url) => redirect(url),
+                None if path == "/loop" => redirect(path),
+                None if path == "/endless" => Response::take_over(|mut stream| {
+                    stream.write_all(b"HTTP/1.0 200 OK\r\n\r\n")?;
+                    io::copy(&mut io::repeat(0), &mut stream).map(drop)
+                }),
+                None => Response::new(
+                    200,
+                    format!("{} {path} {:?}", request.method, request.headers),
+                ),
             }
         });
+        let port = address.port();
         format!("http://localhost:{port}/").parse().unwrap()
     }
 

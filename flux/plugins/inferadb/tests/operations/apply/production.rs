@@ -1,15 +1,15 @@
 //! A user's repository with production in two regions, and two installed releases. Git is real.
 //! Terraform and the clusters follow files in `home`.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
-use std::path::Path;
+use std::fs;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use serde_json::{Value, json};
 use stand_in::{Fault, Services};
 use test_support::{program, repository};
 
+use crate::fake_api::{self, FakeApi, Refusal};
 use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 
 /// `REGION.plan` has the pending changes, and `REGION.effect` runs during their apply.
@@ -68,19 +68,11 @@ impl Production {
         let services = Arc::new(Services::start(PUBLIC_NAME, "nyc1"));
         workspace.write("home/ca.crt", services.ca_certificate());
         for region in ["nyc1", "sfo1"] {
-            let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-            let url = format!("http://{}", listener.local_addr().unwrap());
+            let url = fake_api::serve(Arc::new(Api {
+                files: workspace.path("home").join(region),
+                services: Arc::clone(&services),
+            }));
             workspace.add_credentials(&format!("prod-{region}"), &url, "");
-            let files = workspace.path("home").join(region);
-            let services = Arc::clone(&services);
-            std::thread::spawn(move || {
-                for stream in listener.incoming().flatten() {
-                    if files.with_extension("refuses-tokens").exists() {
-                        services.inject(Fault::WrongAudience);
-                    }
-                    answer(&stream, &files);
-                }
-            });
         }
         let production = Self {
             workspace,
@@ -145,56 +137,67 @@ impl Production {
     }
 }
 
-/// An API with one node, the database's log, the settings in `REGION.settings`, and a place for the baseline.
-fn answer(mut stream: &TcpStream, files: &Path) -> Option<()> {
-    let mut reader = BufReader::new(stream);
-    let lines = reader.by_ref().lines().map_while(Result::ok);
-    let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-    let length = head
-        .iter()
-        .find_map(|line| line.strip_prefix("content-length: "));
-    let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
-    reader.read_exact(&mut body).ok()?;
-    let mut words = head.first()?.split([' ', '?']);
-    let file = |name: &str| files.with_extension(name);
-    let read = |name| serde_json::from_slice::<Value>(&std::fs::read(file(name)).ok()?).ok();
-    let answer = match (words.next()?, words.next()?.rsplit('/').next()?) {
-        _ if file("down").exists() => return None,
-        ("GET", "nodes") => {
-            let status = if file("broken").exists() {
-                "False"
-            } else {
-                "True"
-            };
-            let status = json!({ "conditions": [{ "type": "Ready", "status": status }] });
-            let node = json!({ "metadata": { "name": "general-0" }, "status": status });
-            Some(json!({ "metadata": {}, "items": [node] }))
+/// An API with one node, the database's log, the settings in `REGION.settings`, and a place for the
+/// baseline.
+struct Api {
+    /// The path of the region's files, without an extension.
+    files: PathBuf,
+    services: Arc<Services>,
+}
+
+impl Api {
+    fn file(&self, extension: &str) -> PathBuf {
+        self.files.with_extension(extension)
+    }
+}
+
+impl FakeApi for Api {
+    fn admit(&self, _token: &str) -> Result<(), Refusal> {
+        if self.file("refuses-tokens").exists() {
+            self.services.inject(Fault::WrongAudience);
         }
-        ("GET", "pods") => {
-            let pod =
-                json!({ "metadata": { "name": "fdb-status" }, "status": { "phase": "Running" } });
-            Some(json!({ "metadata": {}, "items": [pod] }))
+        if self.file("down").exists() {
+            return Err(Refusal::Unreachable);
         }
-        ("GET", "log") => {
-            let copies = u8::from(!file("outdated").exists());
-            let sample = format!("fdb_status_timestamp_seconds=1 fdb_dr_complete_copy={copies}");
-            return write!(stream, "HTTP/1.0 200 -\r\n\r\n{sample}").ok();
+        Ok(())
+    }
+
+    fn request(&self, method: &str, path: &str, body: &Value) -> Option<Value> {
+        let read = |name| serde_json::from_slice(&fs::read(self.file(name)).ok()?).ok();
+        match (method, path.rsplit('/').next()?) {
+            ("GET", "cluster-settings") => read("settings"),
+            ("GET", "inferadb-apply") => read("record"),
+            ("PATCH", "inferadb-apply") => {
+                fs::write(self.file("record"), body.to_string()).unwrap();
+                read("record")
+            }
+            ("DELETE", "inferadb-apply") => {
+                fs::remove_file(self.file("record")).ok()?;
+                Some(json!({}))
+            }
+            _ => None,
         }
-        ("GET", "cluster-settings") => read("settings"),
-        ("GET", "inferadb-apply") => read("record"),
-        ("PATCH", "inferadb-apply") => std::fs::write(file("record"), body)
-            .ok()
-            .and(read("record")),
-        ("DELETE", "inferadb-apply") => std::fs::remove_file(file("record"))
-            .ok()
-            .map(|()| json!({})),
-        _ => None,
-    };
-    let status = if answer.is_some() { 200 } else { 404 };
-    write!(
-        stream,
-        "HTTP/1.0 {status} -\r\n\r\n{}",
-        answer.unwrap_or_default()
-    )
-    .ok()
+    }
+
+    fn items(&self, path: &str, _selector: Option<&str>) -> Option<Vec<Value>> {
+        let (name, status) = match path.rsplit('/').next()? {
+            "nodes" => {
+                let is_broken = self.file("broken").exists();
+                let status = if is_broken { "False" } else { "True" };
+                let condition = json!({ "type": "Ready", "status": status });
+                ("general-0", json!({ "conditions": [condition] }))
+            }
+            "pods" => ("fdb-status", json!({ "phase": "Running" })),
+            _ => return None,
+        };
+        let item = json!({ "metadata": { "name": name }, "status": status });
+        Some(vec![item])
+    }
+
+    fn log(&self) -> Option<String> {
+        let copies = u8::from(!self.file("outdated").exists());
+        Some(format!(
+            "fdb_status_timestamp_seconds=1 fdb_dr_complete_copy={copies}"
+        ))
+    }
 }

@@ -1,6 +1,8 @@
 //! Flux' credentials can read the repository, and cannot push.
 
-use super::{answer_with, run, run_with, serve, trial};
+use test_server::{Response, serve};
+
+use super::{answer_with, run, run_with, trial};
 
 const CHECK: &str = "bootstrap trial --only secrets --dry-run";
 
@@ -61,13 +63,14 @@ fn a_deploy_token_needs_its_user_name() {
     let workspace = trial();
     answer_with(&workspace, 404);
     let commit = workspace.shell("git rev-parse HEAD");
-    let server = serve(move |path, authorization| {
-        if authorization == LOGIN && path.ends_with("git-upload-pack") {
-            format!(
-                "200 OK\r\n\r\n001e# service=git-upload-pack\n0000003d{commit} refs/heads/main\n"
-            )
+    let server = serve(move |request| {
+        if request.header("authorization") == Some(LOGIN)
+            && request.path.ends_with("git-upload-pack")
+        {
+            let refs = format!("001e# service=git-upload-pack\n0000003d{commit} refs/heads/main\n");
+            Response::new(200, refs)
         } else {
-            "401 Unauthorized\r\n\r\n".to_owned()
+            Response::empty(401)
         }
     });
     run(

@@ -1,13 +1,14 @@
 //! `bootstrap` asks the registry what the clusters will ask it.
 
 use serde_json::json;
+use test_server::{Response, serve};
 
-use super::{run, serve, trial};
+use super::{run, trial};
 use crate::question::Question;
 
 const CHECK: &str = "bootstrap trial --only ready --dry-run";
-const MANIFEST: &str = "200 OK\r\n\r\n{}";
-/// Of `{}`.
+const MANIFEST: &str = "{}";
+/// Of [`MANIFEST`].
 const DIGEST: &str = "44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a";
 
 #[test]
@@ -21,12 +22,15 @@ fn reads_private_images_with_the_stored_credentials() {
             "Bearer pull",
         ),
     ] {
-        let registry = serve(move |path, authorization| match path {
-            "/token?service=a" if authorization == LOGIN => {
-                "200 OK\r\n\r\n{\"token\": \"pull\"}".to_owned()
+        let registry = serve(move |request| match request.header("authorization") {
+            Some(LOGIN) if request.path == "/token?service=a" => {
+                Response::json(200, &json!({ "token": "pull" }))
             }
-            _ if authorization == accepted => MANIFEST.to_owned(),
-            _ => format!("401 Unauthorized\r\nwww-authenticate: {challenge}\r\n\r\n"),
+            Some(authorization) if authorization == accepted => Response::new(200, MANIFEST),
+            _ => {
+                let challenge = challenge.replace("HOST", request.header("host").unwrap());
+                Response::empty(401).with_header("www-authenticate", &challenge)
+            }
         });
         for (is_private, password, code, message) in [
             (false, "planted", 2, "is not public"),
@@ -84,10 +88,10 @@ fn required_signatures_need_a_signer_and_signed_images() {
         ),
     ] {
         let index = json!({ "schemaVersion": 2, "manifests": referrers });
-        let registry = serve(move |path, _| match path.strip_suffix(DIGEST) {
-            Some(start) if start.ends_with(location) => format!("200 OK\r\n\r\n{index}"),
-            Some(_) => "404 Not Found\r\n\r\n".to_owned(),
-            None => MANIFEST.to_owned(),
+        let registry = serve(move |request| match request.path.strip_suffix(DIGEST) {
+            Some(start) if start.ends_with(location) => Response::json(200, &index),
+            Some(_) => Response::empty(404),
+            None => Response::new(200, MANIFEST),
         });
         let options =
             format!("--image-signer-issuer https://example.com --image-repository {registry}/acme");
@@ -99,11 +103,11 @@ fn required_signatures_need_a_signer_and_signed_images() {
 #[test]
 fn dev_without_images_gets_the_stand_in_only_if_the_user_agrees() {
     let workspace = trial();
-    let registry = serve(|path, _| {
-        if path.starts_with("/v2/acme/stand-in/") && path.ends_with("/main") {
-            MANIFEST.to_owned()
+    let registry = serve(|request| {
+        if request.path.starts_with("/v2/acme/stand-in/") && request.path.ends_with("/main") {
+            Response::new(200, MANIFEST)
         } else {
-            "404 Not Found\r\n\r\n".to_owned()
+            Response::empty(404)
         }
     });
     let init = format!("init dev --image-repository {registry}/acme --image-tag v1");

@@ -1,23 +1,32 @@
 //! The checks of `bootstrap` that need no Terraform. The acceptance tests run the whole command.
 
+mod adoption;
 mod first_steps;
 mod git;
 mod images;
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
+use std::sync::Arc;
 
-use serde_json::json;
+use clouds::{Need, Quota, ResourceKind};
+use provider_requests::account::Resource;
+use serde_json::{Value, json};
 
+use crate::fake_api::{self, FakeApi, Refusal};
 use crate::workspace::{Run, Workspace};
 
 /// Returns a repository with the trial, whose cluster exists.
 fn trial() -> Workspace {
     let workspace = Workspace::with_remote();
-    let cluster = json!({ "kind": "cluster", "name": "trial-nyc1", "id": "sg-1" });
-    let account =
-        json!({ "id": "111111111111", "has_bucket": true, "quotas": [], "resources": [cluster] });
-    workspace.write("provider/account", &account.to_string());
+    workspace.edit_account(|account| {
+        account.zone = None;
+        account.resources.push(Resource {
+            kind: ResourceKind::Cluster,
+            name: "trial-nyc1".to_owned(),
+            id: "sg-1".to_owned(),
+            region: "nyc1".to_owned(),
+            is_kept: false,
+        });
+    });
     workspace.add_local_release();
     workspace.shell("git remote set-url origin git@git.example:fork.git");
     // With the list as errors show it.
@@ -43,34 +52,25 @@ fn run_with(workspace: &Workspace, arguments: &str, variables: &[(&str, &str)]) 
     Run::of(workspace.command(arguments).envs(variables.iter().copied()))
 }
 
-/// Answers each request with the status line, headers and body that `answer` returns for its path
-/// and its authorization. Returns the address, which replaces `HOST` in answers.
-fn serve(answer: impl Fn(&str, &str) -> String + Send + 'static) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
-    std::thread::spawn(move || {
-        for mut stream in listener.incoming().flatten() {
-            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-            let path = head.first().and_then(|line| line.split(' ').nth(1));
-            let authorization = head
-                .iter()
-                .find_map(|line| line.strip_prefix("authorization: "));
-            let answer = answer(path.unwrap_or_default(), authorization.unwrap_or_default());
-            let _ = write!(
-                stream,
-                "HTTP/1.0 {}",
-                answer.replace("HOST", &address.to_string())
-            );
+struct FixedStatus(u16);
+
+impl FakeApi for FixedStatus {
+    fn admit(&self, _token: &str) -> Result<(), Refusal> {
+        match self.0 {
+            200 => Ok(()),
+            code => Err(Refusal::Status(code, "Refused")),
         }
-    });
-    address.to_string()
+    }
+
+    fn request(&self, _method: &str, _path: &str, _body: &Value) -> Option<Value> {
+        Some(json!({}))
+    }
 }
 
 /// Gives the cluster an API that answers every request with this status.
 fn answer_with(workspace: &Workspace, status: u16) {
-    let address = serve(move |_, _| format!("{status} Status\r\n\r\n{{}}"));
-    workspace.add_credentials("trial-nyc1", &format!("http://{address}"), "");
+    let url = fake_api::serve(Arc::new(FixedStatus(status)));
+    workspace.add_credentials("trial-nyc1", &url, "");
 }
 
 #[test]
@@ -95,9 +95,10 @@ fn generates_no_master_key_while_a_cluster_may_have_one() {
 #[test]
 fn generates_no_master_key_while_kept_backups_need_one() {
     let workspace = trial();
-    let account = workspace.read("provider/account");
-    let account = account.replace(r#""cluster""#, r#""backup", "is_kept": true"#);
-    workspace.write("provider/account", &account);
+    workspace.edit_account(|account| {
+        account.resources[0].kind = ResourceKind::Backup;
+        account.resources[0].is_kept = true;
+    });
     run(&workspace, "bootstrap trial --only secrets --yes")
         .exits(2)
         .says("need its master key");
@@ -186,15 +187,21 @@ fn deletes_no_node_without_being_told_that_it_may() {
 #[test]
 fn lists_all_limits_that_are_too_low() {
     let workspace = trial();
-    let quota = |name: &str| json!({ "name": name, "is_global": false, "limit": 8, "used": 1, "needed": 6, "spare": 2 });
-    let account = json!({
-        "id": "111111111111",
-        "has_bucket": true,
-        "quotas": [quota("CPUs"), quota("Disks")],
-        "missing_machine_types": ["t3.xlarge"],
-        "resources": [],
+    let quota = |name: &str| Quota {
+        name: name.to_owned(),
+        is_global: false,
+        limit: 8,
+        used: 1,
+        need: Need {
+            needed: 6,
+            spare: 2,
+        },
+    };
+    workspace.edit_account(|account| {
+        account.quotas = vec![quota("CPUs"), quota("Disks")];
+        account.missing_machine_types = vec!["t3.xlarge".to_owned()];
+        account.resources.clear();
     });
-    workspace.write("provider/account", &account.to_string());
     run(&workspace, "bootstrap trial --only infrastructure --yes")
         .exits(2)
         .says("\"CPUs\" is 8, but must be 9")

@@ -8,6 +8,8 @@ use std::sync::{Mutex, OnceLock};
 
 use serde_json::{Value, json};
 
+use crate::fake_api::{FakeApi, Refusal};
+
 pub(super) const SETTINGS: &str = "/api/v1/namespaces/flux-system/configmaps/cluster-settings";
 const KUSTOMIZATIONS: &str =
     "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations";
@@ -194,8 +196,20 @@ impl Cluster {
             .cloned()
             .collect()
     }
+}
 
-    pub(super) fn request(&self, method: &str, path: &str, body: &Value) -> Option<Value> {
+impl FakeApi for Cluster {
+    fn admit(&self, _token: &str) -> Result<(), Refusal> {
+        self.is_reachable()
+            .then_some(())
+            .ok_or(Refusal::Unreachable)
+    }
+
+    fn items(&self, path: &str, selector: Option<&str>) -> Option<Vec<Value>> {
+        Some(self.list(path, selector))
+    }
+
+    fn request(&self, method: &str, path: &str, body: &Value) -> Option<Value> {
         let name = body["metadata"]["name"]
             .as_str()
             .filter(|_| method == "POST");
@@ -223,7 +237,7 @@ impl Cluster {
         Some(answer)
     }
 
-    pub(super) fn exec(&self, pod: &str, container: &str, command: &[String]) -> Value {
+    fn exec(&self, pod: &str, container: &str, command: &[String]) -> Value {
         assert_eq!(
             command[0], "timeout",
             "a program must end even if the plugin is killed"

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use stand_in::Services;
 use test_support::repository;
 
-use super::api;
 use super::cluster::Cluster;
+use crate::fake_api;
 use crate::question::Question;
 use crate::workspace::{PUBLIC_NAME, Workspace};
 
@@ -99,7 +99,7 @@ impl Fork {
         });
         let clusters: Vec<_> = clusters.collect();
         for cluster in &clusters {
-            workspace.add_credentials(&cluster.name, &api::serve(Arc::clone(cluster)), "");
+            workspace.add_credentials(&cluster.name, &fake_api::serve(cluster.clone()), "");
         }
         Self {
             workspace,

@@ -4,7 +4,6 @@
 //! `recordings`. `simulated` runs in `make test`. Both play Kubernetes and Flux (`cluster`), for a
 //! copy of this repository (`fork`).
 
-mod api;
 mod cluster;
 mod fork;
 mod simulated;

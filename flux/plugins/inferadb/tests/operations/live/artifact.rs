@@ -1,15 +1,14 @@
 //! The real source-controller keeps its artifact when it gets a new pod while the Git host is down.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::net::TcpListener;
+use std::process::{Child, Command};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use inferadb_operations::kubernetes::{Kind, Object, kinds};
 use serde_json::{Value, json};
+use test_server::{Response, git};
 use test_support::api_server::wait_until;
 use test_support::{program, repository};
 
@@ -26,36 +25,6 @@ const RBAC: &str = "rbac.authorization.k8s.io/v1";
 
 fn read(path: &str) -> String {
     fs::read_to_string(repository().join(path)).unwrap()
-}
-
-/// Answers in Git's smart protocol, unless the repository has a file named `down`.
-fn answer_git(folder: &Path, mut stream: &TcpStream) -> Option<()> {
-    let mut reader = BufReader::new(stream);
-    let lines = reader.by_ref().lines().map_while(Result::ok);
-    let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-    if folder.join("down").exists() {
-        return write!(stream, "HTTP/1.0 503 Down\r\n\r\n").ok();
-    }
-    let length = head
-        .iter()
-        .find_map(|line| line.strip_prefix("Content-Length: "));
-    let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
-    reader.read_exact(&mut body).ok()?;
-    let mut git = Command::new("git");
-    git.args(["upload-pack", "--stateless-rpc"]);
-    write!(stream, "HTTP/1.0 200 OK\r\n\r\n").ok()?;
-    if body.is_empty() {
-        git.arg("--advertise-refs");
-        write!(stream, "001e# service=git-upload-pack\n0000").ok()?;
-    }
-    let mut git = git
-        .arg(folder)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .ok()?;
-    git.stdin.take()?.write_all(&body).ok()?;
-    stream.write_all(&git.wait_with_output().ok()?.stdout).ok()
 }
 
 /// A pod of source-controller, with new volumes.
@@ -179,14 +148,15 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
                 .current_dir(workspace.path("")),
         )
     };
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}/deploy", listener.local_addr().unwrap());
     let folder = workspace.path("");
-    std::thread::spawn(move || {
-        for stream in listener.incoming().flatten() {
-            answer_git(&folder, &stream);
+    let address = test_server::serve(move |request| {
+        if folder.join("down").exists() {
+            Response::empty(503)
+        } else {
+            git::answer(&folder, request)
         }
     });
+    let url = format!("http://{address}/deploy");
 
     let pod = Pod::start(&cluster);
     workspace.shell("git add flux");

@@ -2,14 +2,13 @@
 //! finds no deadlock. They share an API server, each with its own namespaces and API group.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
 use std::process::Command;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use mirror::registry::sha256;
 use serde_json::{Value, json};
+use test_server::Response;
 use test_support::api_server::wait_until;
 use test_support::{program, schemas};
 
@@ -175,17 +174,8 @@ fn bootstrap(api: &Api, index: usize, fleet: &Fleet) {
 
 /// Answers each request with the content until the test ends, and returns the URL.
 fn serve(content: Vec<u8>) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}/artifact.tar.gz", listener.local_addr().unwrap());
-    std::thread::spawn(move || {
-        for mut stream in listener.incoming().flatten() {
-            let mut head = BufReader::new(&stream).lines().map_while(Result::ok);
-            if head.any(|line| line.is_empty()) {
-                let _ = stream.write_all(&[b"HTTP/1.0 200 OK\r\n\r\n", &content[..]].concat());
-            }
-        }
-    });
-    url
+    let address = test_server::serve(move |_| Response::new(200, content.clone()));
+    format!("http://{address}/artifact.tar.gz")
 }
 
 /// Makes each Kustomization that is not ready try once more. One that is ready would not be so

@@ -1,66 +1,62 @@
 //! An HTTPS server on 127.0.0.1.
 
-use std::net::{TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use rustls::ServerConfig;
 use rustls::pki_types::PrivatePkcs8KeyDer;
-use rustls::{ServerConfig, ServerConnection, StreamOwned};
+use tokio_rustls::TlsAcceptor;
 
-use crate::http::{self, Request, Response};
+use crate::{Request, Response, connection, listen};
 
 /// A running server. It stops when this is dropped.
-pub(crate) struct Server {
-    pub(crate) port: u16,
-    pub(crate) ca_certificate: String,
+pub struct TlsServer {
+    /// Where it listens.
+    pub address: SocketAddr,
+    /// The CA of its certificate, as PEM.
+    pub ca_certificate: String,
     is_stopped: Arc<AtomicBool>,
 }
 
-impl Server {
+impl TlsServer {
     /// Starts a server on a free port, with a certificate for `name` from a new CA.
-    pub(crate) fn start(
+    pub fn start(
         name: &str,
         answer: impl Fn(&Request) -> Response + Send + Sync + 'static,
     ) -> Self {
         let (tls, ca_certificate) = tls(name);
-        let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
+        let (listener, address) = listen();
         let server = Self {
-            port: listener.local_addr().unwrap().port(),
+            address,
             ca_certificate,
             is_stopped: Arc::default(),
         };
-        let answer = Arc::new(answer);
         let is_stopped = Arc::clone(&server.is_stopped);
         std::thread::spawn(move || {
-            for stream in listener
+            let mut streams = listener
                 .incoming()
                 .flatten()
-                .take_while(|_| !is_stopped.load(Ordering::SeqCst))
-            {
-                let mut stream =
-                    StreamOwned::new(ServerConnection::new(Arc::clone(&tls)).unwrap(), stream);
-                let answer = Arc::clone(&answer);
-                std::thread::spawn(move || http::serve(&mut stream, &*answer));
-            }
+                .take_while(|_| !is_stopped.load(Ordering::SeqCst));
+            connection::serve_each(&mut streams, Some(&tls), &answer);
         });
         server
     }
 }
 
-impl Drop for Server {
+impl Drop for TlsServer {
     fn drop(&mut self) {
         self.is_stopped.store(true, Ordering::SeqCst);
-        let _ = TcpStream::connect(("127.0.0.1", self.port));
+        let _ = TcpStream::connect(self.address);
     }
 }
 
-fn tls(name: &str) -> (Arc<ServerConfig>, String) {
+fn tls(name: &str) -> (TlsAcceptor, String) {
     let mut ca = CertificateParams::default();
     ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    ca.distinguished_name
-        .push(DnType::CommonName, "stand-in CA");
+    ca.distinguished_name.push(DnType::CommonName, "test CA");
     let ca = CertifiedIssuer::self_signed(ca, KeyPair::generate().unwrap()).unwrap();
     let key = KeyPair::generate().unwrap();
     let mut certificate = CertificateParams::new([name.to_owned()]).unwrap();
@@ -77,5 +73,5 @@ fn tls(name: &str) -> (Arc<ServerConfig>, String) {
                 PrivatePkcs8KeyDer::from(key.serialize_der()).into(),
             )
             .unwrap();
-    (Arc::new(config), ca.pem())
+    (Arc::new(config).into(), ca.pem())
 }
