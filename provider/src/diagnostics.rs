@@ -4,6 +4,7 @@
 //! create region `nyc1` ``.
 
 use clouds::Error;
+use provider_requests::ProblemKind;
 use tf_provider::Diagnostic;
 
 /// Added to errors of creates and updates.
@@ -41,13 +42,15 @@ fn diagnostic(summary: &str, error: &Error, next_run: &str) -> Diagnostic {
     // operations.
     let diagnostic = match error {
         Error::MissingCredentials { cloud, .. } => {
-            Diagnostic::error(format!("No credentials for {cloud}")).code("unauthorized")
+            Diagnostic::error(format!("No credentials for {cloud}"))
+                .code(ProblemKind::Unauthorized.code())
         }
         Error::Unreachable { endpoint, .. } => {
-            Diagnostic::error(format!("Cannot reach {endpoint}")).code("unreachable")
+            Diagnostic::error(format!("Cannot reach {endpoint}"))
+                .code(ProblemKind::Unreachable.code())
         }
         Error::Denied { .. } | Error::Credentials { .. } => {
-            Diagnostic::error(summary).code("unauthorized")
+            Diagnostic::error(summary).code(ProblemKind::Unauthorized.code())
         }
         _ => Diagnostic::error(summary),
     };

@@ -6,6 +6,7 @@
 //! | `region`, `cluster`, `backup` | the resources, each with its schema in `model` |
 //! | `lists`, `functions` | what `terraform query` finds, and the provider's functions |
 //! | `credentials`, `cli` | short-lived credentials for clusters, as ephemeral resources and as commands for people |
+//! | `cli::requests` | the answers to the Flux plugin |
 //! | `provider_data`, `planned_resources` | what the resources share during a run: settings, connections and plans |
 //! | `cloud_settings`, `capabilities` | settings for each cloud, and features that a cloud does not support |
 //! | `ownership` | how a resource finds its cloud resources, adopts them, and leaves those of others alone |

@@ -1,11 +1,11 @@
 //! What keeps backups from being lost: locks, a replica in another account, and `keep_backups`.
 
-use std::process::Output;
-
 use acceptance_macros::acceptance;
-use terraform_driver::Kind;
+use provider_requests::account::DeleteKeptBackups;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
+use crate::harness::requests::{ask, location};
 use crate::harness::world::World;
 
 const ADDRESS: &str = "inferadb_fdb_backup.demo";
@@ -52,13 +52,11 @@ async fn run_in(world: &World, account: usize, script: &str) -> String {
         .await
 }
 
-async fn delete_kept(world: &World) -> Output {
-    tokio::process::Command::new(test_support::built("terraform-provider-inferadb"))
-        .args(["delete-kept-backups", "aws/us-east-1", BUCKET])
-        .envs(world.env())
-        .output()
-        .await
-        .unwrap()
+async fn delete_kept(workspace: &Workspace) -> Result<(), String> {
+    let request = DeleteKeptBackups {
+        bucket: BUCKET.to_owned(),
+    };
+    ask(workspace, location("aws/us-east-1"), request).await
 }
 
 #[acceptance(aws)]
@@ -103,11 +101,10 @@ async fn backups_survive_an_attack_and_a_destroy(kind: Kind) {
     let count = "print(len(east.list_object_versions(Bucket=bucket)['Versions']))";
     assert_eq!(run_in(&world, 0, count).await, "2");
 
-    let refusal = delete_kept(&world).await.stderr;
-    assert!(String::from_utf8_lossy(&refusal).contains("A state may manage it"));
+    let refusal = delete_kept(&workspace).await.unwrap_err();
+    assert!(refusal.contains("A state may manage it"));
     workspace.destroy().await.unwrap().succeeds();
-    let deletion = delete_kept(&world).await;
-    assert!(deletion.status.success(), "{deletion:?}");
+    delete_kept(&workspace).await.unwrap();
     world.assert_empty().await;
 }
 

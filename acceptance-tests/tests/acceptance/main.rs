@@ -30,6 +30,8 @@ mod interruptions;
 mod new_accounts;
 mod nodes;
 mod ownership;
+mod plugin_requests;
+mod quickstart;
 mod region;
 mod security;
 mod test_cloud;

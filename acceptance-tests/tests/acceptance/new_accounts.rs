@@ -3,27 +3,29 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
+use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes};
 use sandbox::SandboxConfig;
-use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
+use crate::harness::requests::{ask, location};
 use crate::harness::world::World;
 
 /// Returns what the provider tells `bootstrap`.
-async fn account(workspace: &Workspace, options: &str) -> Json {
-    let arguments: Vec<&str> = ["account"].into_iter().chain(options.split(' ')).collect();
-    let run = workspace
-        .start_program(&sandbox::cli_config::provider().unwrap(), &arguments)
-        .unwrap();
-    serde_json::from_str(
-        &run.finish(workspace.limit())
-            .await
-            .unwrap()
-            .succeeds()
-            .stdout,
-    )
-    .unwrap()
+async fn account(workspace: &Workspace, target: &str, footprint: Footprint) -> Account {
+    let request = DescribeAccount {
+        footprint,
+        ..DescribeAccount::default()
+    };
+    ask(workspace, location(target), request).await.unwrap()
+}
+
+fn nodes(machine_type: &str, count: u32, disk_gib: u32) -> Nodes {
+    Nodes {
+        machine_type: machine_type.to_owned(),
+        count,
+        disk_gib,
+    }
 }
 
 fn private_with_public_endpoint(world: &World) -> Configuration {
@@ -49,13 +51,13 @@ async fn a_plan_names_the_limits_of_a_new_team(kind: Kind) {
         .fails()
         .says(&["`large` does not exist", "(s-4vcpu-8gb) or another", "tier"])
         .warns(&["\"Droplet limit\" is 3, but must be 6: 0 in use, 5 new, 1 for a spare node"]);
-    let report = account(
-        &workspace,
-        "digitalocean/nyc1 --nodes=small=3 --nodes=large=7",
-    )
-    .await;
-    assert_eq!(report["quotas"][0]["needed"], 10);
-    assert_eq!(report["missing_machine_types"], json!(["s-8vcpu-16gb"]));
+    let footprint = Footprint {
+        nodes: vec![nodes("small", 3, 50), nodes("large", 7, 50)],
+        ..Footprint::default()
+    };
+    let report = account(&workspace, "digitalocean/nyc1", footprint).await;
+    assert_eq!(report.quotas[0].need.needed, 10);
+    assert_eq!(report.missing_machine_types, ["s-8vcpu-16gb"]);
 
     // Each of the two clusters would fit alone.
     let one = world.two_nodes("").hcl().replace("large", "small");
@@ -106,7 +108,7 @@ async fn the_ingress_has_a_size_and_an_idle_timeout(kind: Kind) {
         workspace.apply().await.unwrap().succeeds();
         let list = world
             .digitalocean()
-            .call("GET", "/v2/load_balancers", &Json::Null)
+            .call("GET", "/v2/load_balancers", &serde_json::Value::Null)
             .unwrap();
         assert_eq!(list["load_balancers"][0]["size_unit"], size);
         assert_eq!(
@@ -148,12 +150,16 @@ async fn an_apply_waits_for_a_late_load_balancer_and_uses_the_predicted_quota(ki
     let workspace = world.workspace(kind, &private_with_public_endpoint(&world));
     workspace.apply().await.unwrap().succeeds();
 
-    let options = "gcp/us-east4 --nodes=medium=1 --nodes=large=1 --nat-zones=3 --api=restricted";
-    let report = account(&workspace, options).await;
-    let quotas = report["quotas"].as_array().unwrap();
+    let footprint = Footprint {
+        nodes: vec![nodes("medium", 1, 50), nodes("large", 1, 50)],
+        nat_zones: 3,
+        ..Footprint::default()
+    };
+    let report = account(&workspace, "gcp/us-east4", footprint).await;
+    let quotas = report.quotas;
     assert_eq!(quotas.len(), 15);
     for quota in quotas {
-        assert_eq!(quota["needed"], quota["used"], "{quota}");
+        assert_eq!(quota.need.needed, quota.used, "{quota}");
     }
 
     let before = world.ledger().newest();
@@ -170,10 +176,14 @@ async fn an_apply_waits_for_a_late_load_balancer_and_uses_the_predicted_quota(ki
 async fn gpus_storage_and_load_balancers_have_quotas(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
-    let options = "aws/us-east-1 --nodes=g4dn.xlarge=2:100 --spot-nodes=g4dn.xlarge=1:50 \
-                   --volume-gib=30";
-    let report = account(&workspace, options).await;
-    let quotas = report["quotas"].as_array().unwrap();
+    let footprint = Footprint {
+        nodes: vec![nodes("g4dn.xlarge", 2, 100)],
+        spot_nodes: vec![nodes("g4dn.xlarge", 1, 50)],
+        volume_gib: 30,
+        ..Footprint::default()
+    };
+    let report = account(&workspace, "aws/us-east-1", footprint).await;
+    let quotas = report.quotas;
     for (name, limit, needed) in [
         ("On-Demand G and VT", 0, 8),
         ("G and VT Spot", 0, 4),
@@ -182,10 +192,10 @@ async fn gpus_storage_and_load_balancers_have_quotas(kind: Kind) {
     ] {
         let quota = quotas
             .iter()
-            .find(|quota| quota["name"].as_str().unwrap().contains(name))
+            .find(|quota| quota.name.contains(name))
             .expect(name);
-        assert_eq!(quota["limit"], limit, "{name}");
-        assert_eq!(quota["needed"], needed, "{name}");
+        assert_eq!(quota.limit, limit, "{name}");
+        assert_eq!(quota.need.needed, needed, "{name}");
     }
 }
 

@@ -1,37 +1,28 @@
-//! Commands for people. Without arguments, the program is a Terraform provider.
+//! Commands for people, and one for the `requests` of the Flux plugin. Without arguments, the
+//! program is a Terraform provider.
 
-mod account;
 mod credentials;
-mod health;
-mod home;
-mod kept_backups;
-mod project;
-mod secrets;
+mod requests;
 
 use std::io::{self, Write};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Parser, Subcommand};
-use clouds::CloudRegion;
+use provider_requests::{COMMAND, MISMATCH_EXIT_CODE, ProblemKind, VERSION};
 use tf_provider::{Diagnostic, Diagnostics, Value};
+use zeroize::Zeroizing;
 
 use crate::cloud_settings::{CloudSettings, Connectors};
-use crate::diagnostics::read_error;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 
 /// Timeout of a command.
 const TIMEOUT: Duration = Duration::from_mins(2);
-/// A month of backups has over 100,000 objects.
-const DELETE_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// The Terraform provider `inferadb`, and commands that give you access to its clusters.
 ///
 /// Terraform starts the program without arguments.
-///
-/// With `INFERADB_ERROR_FORMAT=json`, each error is a line of JSON with `kind`, `summary` and
-/// `detail`.
 ///
 /// Exit codes: 0 for success, 1 if the command fails, 2 if its arguments are invalid.
 #[derive(Debug, Parser)]
@@ -43,28 +34,23 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    #[command(flatten)]
+    Credentials(CredentialsCommand),
+    #[command(name = COMMAND, hide = true)]
+    Request { plugin_version: String },
+}
+
+#[derive(Debug, Subcommand)]
+enum CredentialsCommand {
     Kubeconfig(credentials::KubeconfigArgs),
     Talosconfig(credentials::TalosconfigArgs),
     Credential(credentials::CredentialArgs),
-    Health(health::HealthArgs),
-    Account(account::AccountArgs),
-    Home(home::HomeArgs),
-    Project(project::ProjectArgs),
-    Secrets(secrets::SecretsArgs),
-    DeleteKeptBackups(kept_backups::DeleteArgs),
 }
 
 fn cluster_id(text: &str) -> Result<String, String> {
     MemberId::parse(text)
         .map(|id| id.to_string())
         .map_err(|error| error.to_string())
-}
-
-fn cloud_region(text: &str) -> Result<CloudRegion, String> {
-    let (cloud, region) = text
-        .split_once('/')
-        .ok_or("expected a cloud and a region, such as `aws/us-east-1`")?;
-    CloudRegion::named(cloud.parse()?, region)
 }
 
 /// Returns whether the program was started with a command. Terraform uses no arguments, and
@@ -92,32 +78,54 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
             };
         }
     };
-    let limit = match &cli.command {
-        Command::DeleteKeptBackups(_) => DELETE_TIMEOUT,
-        Command::Home(args) if args.deletes_bucket() => DELETE_TIMEOUT,
-        _ => TIMEOUT,
+    let output = match &cli.command {
+        Command::Credentials(command) => {
+            tokio::time::timeout(TIMEOUT, Box::pin(execute(connectors, command)))
+                .await
+                .unwrap_or_else(|_| Err(timeout(TIMEOUT)))
+        }
+        Command::Request { plugin_version } => {
+            let Some(message) = requests::read(plugin_version).await else {
+                print(&format!(
+                    "error: expected a request of flux-inferadb {VERSION}"
+                ));
+                return MISMATCH_EXIT_CODE.into();
+            };
+            requests::run(connectors, &message).await
+        }
     };
-    match tokio::time::timeout(limit, Box::pin(execute(connectors, &cli.command)))
-        .await
-        .unwrap_or_else(|_| Err(timeout(limit)))
-    {
+    match output.and_then(|text| write_output(&text)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(errors) => {
-            let is_json =
-                std::env::var_os("INFERADB_ERROR_FORMAT").is_some_and(|format| format == "json");
             for error in errors {
-                print(&if is_json {
-                    as_json(&error)
-                } else {
-                    as_text(&error)
-                });
+                print(&as_text(&error));
             }
             ExitCode::FAILURE
         }
     }
 }
 
-async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagnostics> {
+/// Returns what to print.
+async fn execute(
+    connectors: Connectors,
+    command: &CredentialsCommand,
+) -> Result<Zeroizing<String>, Diagnostics> {
+    let provider = &provider_data(connectors)?;
+    match command {
+        CredentialsCommand::Kubeconfig(args) => {
+            Box::pin(credentials::kubeconfig(provider, args)).await
+        }
+        CredentialsCommand::Talosconfig(args) => {
+            Box::pin(credentials::talosconfig(provider, args)).await
+        }
+        CredentialsCommand::Credential(args) => {
+            Box::pin(credentials::credential(provider, args)).await
+        }
+    }
+}
+
+/// Without a provider block, all settings come from the environment.
+fn provider_data(connectors: Connectors) -> Result<ProviderData, Diagnostics> {
     let clouds = CloudSettings::new(
         connectors,
         &Value::Null,
@@ -125,42 +133,16 @@ async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagno
         &Value::Null,
         &Value::Null,
     )?;
-    let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
-    let text = match command {
-        Command::Kubeconfig(args) => Box::pin(credentials::kubeconfig(&provider, args)).await?,
-        Command::Talosconfig(args) => Box::pin(credentials::talosconfig(&provider, args)).await?,
-        Command::Credential(args) => Box::pin(credentials::credential(&provider, args)).await?,
-        Command::Health(args) => Box::pin(health::run(&provider, args)).await?.into(),
-        Command::Account(args) => {
-            let cloud = provider.connection(&args.cloud_region).await?.cloud;
-            let account = account::describe(&*cloud, args)
-                .await
-                .map_err(|error| read_error("Cannot read the account", &error))?;
-            format!("{account:#}\n").into()
-        }
-        Command::DeleteKeptBackups(args) => {
-            let cloud = provider.connection(&args.cloud_region).await?.cloud;
-            kept_backups::delete(&*cloud, args).await?;
-            String::new().into()
-        }
-        Command::Home(args) => {
-            let cloud = provider.connection(&args.cloud_region).await?.cloud;
-            let answer = home::run(&*cloud, args)
-                .await
-                .map_err(|error| read_error("Cannot manage the environment's home", &error))?;
-            format!("{answer}\n").into()
-        }
-        Command::Project(args) => {
-            let cloud = provider.connection(&args.cloud_region).await?.cloud;
-            let answer = project::run(&*cloud, args)
-                .await
-                .map_err(|error| read_error("Cannot use the project", &error))?;
-            format!("{answer}\n").into()
-        }
-        Command::Secrets(args) => {
-            secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?
-        }
-    };
+    Ok(ProviderData::new(
+        Value::Null,
+        Value::Null,
+        Value::Null,
+        Value::Null,
+        clouds,
+    ))
+}
+
+fn write_output(text: &str) -> Result<(), Diagnostics> {
     let mut stdout = io::stdout().lock();
     let written = stdout
         .write_all(text.as_bytes())
@@ -178,22 +160,13 @@ fn timeout(limit: Duration) -> Diagnostics {
         limit.as_secs() / 60
     );
     Diagnostic::error("Timeout")
-        .code("unreachable")
+        .code(ProblemKind::Unreachable.code())
         .detail(detail)
         .into()
 }
 
 fn as_text(error: &Diagnostic) -> String {
     format!("error: {}\n\n{}", error.summary(), error.detail_text())
-}
-
-fn as_json(error: &Diagnostic) -> String {
-    serde_json::json!({
-        "kind": error.code_text().unwrap_or("other"),
-        "summary": error.summary(),
-        "detail": error.detail_text(),
-    })
-    .to_string()
 }
 
 fn print(message: &str) {
@@ -203,28 +176,6 @@ fn print(message: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn errors_have_the_kinds_that_the_plugin_reads() {
-        let kind = |errors: Diagnostics| {
-            let line = as_json(errors.iter().next().unwrap());
-            serde_json::from_str::<serde_json::Value>(&line).unwrap()["kind"].take()
-        };
-        assert_eq!(kind(timeout(Duration::ZERO)), "unreachable");
-        assert_eq!(
-            kind(Diagnostic::error("Cluster `a` does not exist").into()),
-            "other"
-        );
-    }
-
-    #[test]
-    fn commands_take_the_same_regions_as_a_configuration() {
-        for name in ["aws/us-east-1", "aws/nyc1"] {
-            assert_eq!(cloud_region(name).unwrap().to_string(), "aws/us-east-1");
-        }
-        let error = cloud_region("aws/us-east1").unwrap_err();
-        assert!(error.contains("not a known region of `aws`"), "{error}");
-    }
 
     #[test]
     fn arguments_are_valid() {

@@ -26,7 +26,7 @@ mod state;
 pub(crate) use access::existing::ExistingCluster;
 pub(crate) use access::machines::talos_addresses;
 pub(crate) use resource::ClusterResource;
-pub(crate) use resource::conditions::conditions_as_json;
+pub(crate) use resource::conditions::check_health;
 pub(crate) use resource::data_source::ClusterDataSource;
 pub(crate) use spec::admins::ADMIN_GROUP;
 pub(crate) use spec::endpoints::{endpoint, host};

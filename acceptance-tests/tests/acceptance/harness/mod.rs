@@ -12,6 +12,7 @@ pub(crate) mod kubernetes;
 pub(crate) mod leaks;
 mod out_of_band;
 pub(crate) mod policies;
+pub(crate) mod requests;
 pub(crate) mod running;
 pub(crate) mod signals;
 pub(crate) mod world;

@@ -1,4 +1,4 @@
-//! The provider's commands as `flux inferadb` uses them, with real kubectl.
+//! The provider's commands for credentials, with real kubectl.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -7,12 +7,14 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use acceptance_macros::acceptance;
+use provider_requests::cluster::CheckHealth;
 use sandbox::cli_config;
 use serde_json::{Value as Json, json};
 use talos::credentials::talosconfig_nodes;
 use terraform_driver::Kind;
 use test_support::folders::entries;
 
+use crate::harness::requests::ask;
 use crate::harness::world::World;
 
 const OTHER_CLUSTER: &str = "
@@ -124,15 +126,17 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
             .unwrap()]
     );
     // `flux inferadb status` reads these fields.
-    let health: Json = serde_json::from_str(&provider(format!("health {id}")).await).unwrap();
-    assert_eq!(
-        health["EtcdHealthy"],
-        json!({
-            "status": "True", "message": "3 of 3 members are healthy.",
-            "members": { "healthy": 3, "expected": 3 },
-        })
-    );
-    assert_eq!(health["NodesReady"]["has_missing_nodes"], false);
+    let health = ask(&workspace, id.clone(), CheckHealth {}).await.unwrap();
+    assert_eq!(health.etcd_healthy.message, "3 of 3 members are healthy.");
+    assert_eq!(health.etcd_members, Some((3, 3)));
+    assert!(!health.has_missing_nodes);
+    for condition in [
+        health.etcd_healthy,
+        health.nodes_ready,
+        health.certificates_valid,
+    ] {
+        assert_eq!(condition.problem(), None);
+    }
 
     let deadline = Instant::now() + Duration::from_mins(3);
     while kubectl(&format!("--kubeconfig static {nodes}"), &[])

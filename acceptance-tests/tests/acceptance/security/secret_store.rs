@@ -3,11 +3,13 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
+use provider_requests::account::DescribeAccount;
 use sandbox::cli_config;
 use sandbox::gcp::PROJECT;
 use sandbox::ledger::{Fault, Injection, InjectionId, Matcher, Plane};
 use serde_json::json;
 use terraform_driver::{Kind, Outcome, Workspace};
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 use super::short_lived_credentials::CONSUMER;
 use super::write_only::secrets_file;
@@ -17,6 +19,7 @@ use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
 use crate::harness::leaks::{self, PRIVATE_KEY};
 use crate::harness::policies::{self, INTEGRATION, NETWORKS, POOLS, SECRETS};
+use crate::harness::requests::{ask, location};
 use crate::harness::world::World;
 
 const STORE: &str = "secrets_in_state = false";
@@ -85,7 +88,7 @@ async fn the_plan_role_can_plan_but_gets_no_credentials(kind: Kind) {
     };
     let before = world
         .two_nodes(&format!("{STORE}\n{pool}"))
-        .with_cluster(|it| "v1.13.9".clone_into(&mut it.talos_version));
+        .with_cluster(|it| PREVIOUS_TALOS.clone_into(&mut it.talos_version));
     let mut workspace = world.workspace(kind, &before);
     Planner(None).end(&world, &mut workspace);
     workspace.apply().await.unwrap().succeeds();
@@ -115,7 +118,7 @@ async fn the_plan_role_can_plan_but_gets_no_credentials(kind: Kind) {
     workspace.plan().await.unwrap().fails().says(&["denied"]);
     fs::remove_file(workspace.path().join("consumer.tf")).unwrap();
 
-    let after = before.with_cluster(|it| "v1.14.1".clone_into(&mut it.talos_version));
+    let after = before.with_cluster(|it| TALOS.clone_into(&mut it.talos_version));
     write(&workspace, &after);
     workspace.plan().await.unwrap().has_changes();
     let planned = workspace.show_plan().await.unwrap();
@@ -358,13 +361,14 @@ async fn viewers_of_the_project_are_named_and_cannot_read_the_buckets(kind: Kind
         snapshots.clone_into(&mut it.extra);
     });
     let mut workspace = world.workspace(kind, &configuration);
-    let account = command(&workspace, &["account", "gcp/us-east4", "--viewers"]).await;
-    assert!(
-        account.stdout.contains("user:guest@example.com"),
-        "{}",
-        account.stderr
-    );
-    assert!(!account.stdout.contains("user:owner@example.com"));
+    let request = DescribeAccount {
+        viewers: true,
+        ..DescribeAccount::default()
+    };
+    let account = ask(&workspace, location("gcp/us-east4"), request).await;
+    let viewers = account.unwrap().viewers.unwrap().join(" ");
+    assert!(viewers.contains("user:guest@example.com"), "{viewers}");
+    assert!(!viewers.contains("user:owner@example.com"));
 
     workspace.unset(KEY);
     workspace

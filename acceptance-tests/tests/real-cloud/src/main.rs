@@ -14,9 +14,12 @@ use std::path::PathBuf;
 use std::process::{ExitCode, Stdio};
 
 use clap::Parser;
-use sandbox::cli_config;
+use clouds::CloudRegion;
+use provider_requests::account::{Account, DescribeAccount};
+use sandbox_core::cli_config;
 use serde_json::{Value as Json, json};
-use terraform_driver::Tool;
+use terraform_driver::{Tool, ask_provider};
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinHandle;
@@ -30,8 +33,8 @@ const VARIABLES: &str = "terraform.tfvars.json";
 const CHANGES: [(&str, &str, &str); 5] = [
     ("Add a worker", "workers", "2"),
     ("Remove a worker", "workers", "1"),
-    ("Upgrade Talos", "talos", "v1.14.1"),
-    ("Upgrade Kubernetes", "kubernetes", "1.36.8"),
+    ("Upgrade Talos", "talos", TALOS),
+    ("Upgrade Kubernetes", "kubernetes", KUBERNETES),
     ("Replace the worker", "worker_type", "medium"),
 ];
 
@@ -71,11 +74,8 @@ async fn run(
         folder,
     }: Options,
 ) -> Result {
-    let region = format!("{cloud}/nyc1");
-    let current: Json = serde_json::from_slice(&provider(&["account", &region]).await?)?;
-    let id = current["id"]
-        .as_str()
-        .ok_or("the provider printed no account")?;
+    let region = CloudRegion::named(cloud.parse()?, "nyc1")?;
+    let id = describe_account(&region, None).await?.id;
     println!(
         "This test costs money. It runs up to 5 instances and 2 load balancers in `{id}` on \
          {cloud}, possibly for hours."
@@ -115,19 +115,20 @@ async fn run(
     let variables = json!({
         "environment": format!("test-{:06x}", RandomState::new().hash_one(0) >> 40),
         "cloud": cloud, "account": account, "cidr_block": cidr_block,
-        "talos": "v1.13.9", "kubernetes": "1.35.4", "workers": "1", "worker_type": "small",
+        "talos": PREVIOUS_TALOS, "kubernetes": PREVIOUS_KUBERNETES, "workers": "1", "worker_type": "small",
     });
     let result = test.steps(variables).await;
     test.clean_up().await?;
     result.inspect(|()| println!("All steps passed."))
 }
 
-async fn provider(arguments: &[&str]) -> Result<Vec<u8>> {
-    execute(
-        Command::new(cli_config::provider()?).stdout(Stdio::piped()),
-        arguments,
-    )
-    .await
+async fn describe_account(region: &CloudRegion, environment: Option<&str>) -> Result<Account> {
+    let request = DescribeAccount {
+        environment: environment.map(str::to_owned),
+        ..DescribeAccount::default()
+    };
+    let provider = Command::new(cli_config::provider()?);
+    Ok(ask_provider(provider, region.clone(), request).await?)
 }
 
 /// The provider's timeouts limit the time. Killing Terraform would lose what it has created.
@@ -153,8 +154,7 @@ struct Test {
     tool: Tool,
     cli_config: PathBuf,
     folder: PathBuf,
-    /// `CLOUD/REGION`.
-    region: String,
+    region: CloudRegion,
     interrupt: JoinHandle<Option<()>>,
 }
 
@@ -245,13 +245,11 @@ impl Test {
 
     async fn destroy(&self, environment: &str) -> Result {
         execute(&mut self.command(), &["destroy", "-auto-approve"]).await?;
-        let account: Json = serde_json::from_slice(
-            &provider(&["account", &self.region, "--environment", environment]).await?,
-        )?;
-        if account["resources"] == json!([]) {
+        let account = describe_account(&self.region, Some(environment)).await?;
+        if account.resources.is_empty() {
             Ok(())
         } else {
-            Err(format!("the cloud still has {}.", account["resources"]).into())
+            Err(format!("the cloud still has {}.", json!(account.resources)).into())
         }
     }
 }

@@ -1,6 +1,9 @@
 //! Each failed check says the next step, and nothing was created.
 
+use clouds::{CloudRegion, ProviderType};
 use insta::assert_snapshot;
+use provider_requests::secrets::CreateSecret;
+use terraform_driver::ask_provider;
 
 use super::domain::Resolver;
 use super::hosting::WRITE_TOKEN;
@@ -58,7 +61,7 @@ async fn files_and_tools() {
 async fn credentials_account_and_quota() {
     let laptop = with_trial().await;
     assert_snapshot!(refusal(&laptop, &format!("unset AWS_ACCESS_KEY_ID; {TRIAL}")).await, @r"
-    `terraform-provider-inferadb account` failed: No credentials for AWS
+    the provider failed: No credentials for AWS
     The provider found no credentials in:
     - the environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY): environment variable not set
     - the profile that AWS_PROFILE selects, or the default profile, in ~/.aws/config and ~/.aws/credentials: no credentials found
@@ -68,13 +71,13 @@ async fn credentials_account_and_quota() {
     Add credentials to one of these places, or check the cloud's block in the provider configuration. [2]
     ");
     assert_snapshot!(refusal(&laptop, &format!("AWS_ACCESS_KEY_ID=AKIAUNKNOWN {TRIAL}")).await, @r"
-    `terraform-provider-inferadb account` failed: Cannot connect to `aws/us-east-1`
+    the provider failed: Cannot connect to `aws/us-east-1`
     `sts:GetCallerIdentity` for the credentials was denied: InvalidClientTokenId: The security token included in the request is invalid.
     AWS does not recognize these credentials: they were deleted or deactivated, belong to another partition, or the account has not enabled this region. Use other credentials, or enable the region. [2]
     ");
     let denial = laptop.sandbox.deny("ec2", "DescribeVpcs");
     assert_snapshot!(refusal(&laptop, TRIAL).await, @r"
-    `terraform-provider-inferadb account` failed: Cannot read the account
+    the provider failed: Cannot read the account
     `ec2:DescribeVpcs` for the networks was denied: UnauthorizedOperation: You are not authorized to perform this operation. User: arn:aws:iam::123456789012:user/sandbox is not authorized to perform: ec2:DescribeVpcs because no identity-based policy allows the ec2:DescribeVpcs action
     Allow the denied action for these credentials, or use other credentials. [2]
     ");
@@ -142,9 +145,16 @@ async fn delegation_and_secrets() {
     );
     assert_snapshot!(refusal(&laptop, &staging).await, @"the new secret `inferadb/staging/control` needs `smtp_host`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`. [2]");
     assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap staging sfo1").await, @"sfo1 only exists during a drill. Run `flux inferadb drill staging`. [2]");
-    let store = "echo '{\"private_key\": \"planted\"}' | provider secrets \
-                 aws/us-east-1 create inferadb/staging/control";
-    laptop.run(store).await.succeeds();
+    let location = CloudRegion::named(ProviderType::Aws, "us-east-1").unwrap();
+    let request = CreateSecret {
+        name: "inferadb/staging/control".to_owned(),
+        value: r#"{"private_key": "planted"}"#.to_owned().into(),
+    };
+    assert!(
+        ask_provider(laptop.provider(), location, request)
+            .await
+            .unwrap()
+    );
     assert_snapshot!(refusal(&laptop, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add it to the store. This command never changes an existing secret. [2]");
 
     let python = sandbox::python::interpreter().await.unwrap();

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
 use std::time::Duration;
 
+use clouds::{CloudRegion, ProviderType};
+use provider_requests::home::{GetIngress, SetRecord};
 use sandbox::digitalocean::Contract;
 use sandbox::ledger::{Matcher, Plane};
 use serde_json::{Value as Json, json};
-use terraform_driver::Kind;
+use terraform_driver::{Kind, ask_provider};
 use test_support::program;
 
 use super::domain::Resolver;
@@ -369,21 +371,33 @@ async fn the_record_of_staging_follows_its_region() {
     laptop.run(plan).await.succeeds();
 
     // Nothing listens on this port, as in an outage of the region.
-    let without_spaces = "export SPACES_ENDPOINT_URL=http://127.0.0.1:1; \
-                          provider home digitalocean/nyc1 ingress staging nyc1";
-    let output = laptop.run(without_spaces).await.succeeds();
-    assert!(output.contains(&address), "{output}");
+    let mut without_spaces = laptop.provider();
+    without_spaces.env("SPACES_ENDPOINT_URL", "http://127.0.0.1:1");
+    let location = |name| CloudRegion::named(ProviderType::DigitalOcean, name).unwrap();
+    let request = GetIngress {
+        environment: "staging".to_owned(),
+        region: "nyc1".to_owned(),
+    };
+    let ingress = ask_provider(without_spaces, location("nyc1"), request).await;
+    assert_eq!(ingress.unwrap().unwrap().to_string(), address);
 
     // What `failover` runs. A checkout that is older than it must not undo that.
-    let set = "provider home digitalocean/sfo3 set-record staging.example.com api";
-    laptop.run(&format!("{set} 203.0.113.7")).await.succeeds();
+    let set = |address: &str| {
+        let request = SetRecord {
+            zone: "staging.example.com".to_owned(),
+            name: "api".to_owned(),
+            address: Some(address.parse().unwrap()),
+        };
+        ask_provider(laptop.provider(), location("sfo3"), request)
+    };
+    set("203.0.113.7").await.unwrap();
     let output = laptop.run(&bootstrap).await.succeeds();
     assert!(
         output.contains("points to 203.0.113.7, which is not"),
         "{output}"
     );
     assert_eq!(records()[0]["data"], "203.0.113.7");
-    laptop.run(&format!("{set} {address}")).await.succeeds();
+    set(&address).await.unwrap();
 
     let destroy = "flux inferadb destroy staging --confirm staging";
     laptop.run(destroy).await.succeeds();

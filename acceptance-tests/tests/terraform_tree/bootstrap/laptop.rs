@@ -7,10 +7,12 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use clouds::{CloudRegion, ProviderType};
+use provider_requests::secrets::GetSecret;
 use sandbox::ledger::Plane;
 use sandbox::{Sandbox, SandboxConfig};
 use tempfile::TempDir;
-use terraform_driver::{Kind, Tool};
+use terraform_driver::{Kind, Tool, ask_provider};
 use test_support::{built, program};
 use tokio::process::Command;
 
@@ -267,19 +269,18 @@ impl Laptop {
 
     /// Returns the value of a key in the secret store.
     pub(super) async fn secret(&self, region: &str, name: &str) -> String {
-        let script = format!(
-            "{} secrets aws/{region} get inferadb/{name}",
-            built("terraform-provider-inferadb").display()
-        );
-        String::from_utf8(
-            self.command("sh")
-                .args(["-c", &script])
-                .output()
-                .await
-                .unwrap()
-                .stdout,
-        )
-        .unwrap()
+        let location = CloudRegion::named(ProviderType::Aws, region).unwrap();
+        let name = format!("inferadb/{name}");
+        let value = ask_provider(self.provider(), location, GetSecret { name }).await;
+        value
+            .unwrap()
+            .map(|it| it.expose().to_owned())
+            .unwrap_or_default()
+    }
+
+    /// Prepares the provider for a request.
+    pub(super) fn provider(&self) -> Command {
+        self.command(built("terraform-provider-inferadb"))
     }
 }
 

@@ -5,6 +5,8 @@ use std::fs;
 use std::process::Stdio;
 use std::time::Duration;
 
+use provider_requests::cluster::IssueKubeconfig;
+use provider_requests::{COMMAND, Request as _};
 use test_support::{program, repository, schemas};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
@@ -30,6 +32,29 @@ spec:
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           resources: {{ toJson .Values.resources }}
 ";
+
+/// Makes the plugin get this file whenever the real provider issues it a kubeconfig.
+fn replace_kubeconfigs(laptop: &Laptop, kubeconfig: &str) {
+    let request = IssueKubeconfig {
+        ttl: Duration::ZERO,
+    };
+    let reply = request.reply(fs::read_to_string(kubeconfig).unwrap().into());
+    let file = laptop.home().join("kubeconfig-reply");
+    fs::write(&file, reply.into_output().unwrap()).unwrap();
+    laptop.install_provider(&format!(
+        r#"if [ "$1" = {COMMAND} ]; then
+             request=$(cat)
+             reply=$(printf %s "$request" | {} "$@") || exit
+             case $reply$request in
+               '{{"Ok"'*'"IssueKubeconfig"'*) cat {} ;;
+               *) printf %s "$reply" ;;
+             esac
+             exit
+           fi"#,
+        test_support::built("terraform-provider-inferadb").display(),
+        file.display()
+    ));
+}
 
 /// The cluster stops when this is dropped, because its standard input closes.
 pub(super) struct LiveCluster {
@@ -85,16 +110,7 @@ impl LiveCluster {
             }
         });
 
-        // Only for a cluster for which the real provider issues one. With `--json`, it writes the
-        // user's file instead of printing a kubeconfig.
-        let real = test_support::built("terraform-provider-inferadb");
-        laptop.install_provider(&format!(
-            "case $* in
-               *--json*) ;;
-               kubeconfig*) {} \"$@\" > /dev/null && exec cat {kubeconfig}; exit 1 ;;
-             esac",
-            real.display()
-        ));
+        replace_kubeconfigs(laptop, &kubeconfig);
         let chart = laptop.home().join("chart");
         fs::create_dir_all(chart.join("templates")).unwrap();
         fs::write(

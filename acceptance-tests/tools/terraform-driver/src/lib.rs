@@ -3,11 +3,13 @@
 
 pub mod outcome;
 pub mod process;
+pub mod requests;
 pub mod run;
 pub mod tool;
 pub mod workspace;
 
 pub use outcome::{Diagnostic, Outcome};
+pub use requests::ask_provider;
 pub use run::Run;
 pub use tool::{Kind, Tool};
 pub use workspace::Workspace;
@@ -23,7 +25,7 @@ pub enum Error {
     Toolbox(String),
     /// The provider is not built, or its installation cannot be written.
     #[error(transparent)]
-    CliConfig(#[from] sandbox::cli_config::Error),
+    CliConfig(#[from] sandbox_core::cli_config::Error),
     /// A file or process operation failed.
     #[error("{action}: {source}")]
     Io {

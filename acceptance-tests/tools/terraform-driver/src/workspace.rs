@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use sandbox::cli_config;
+use sandbox_core::cli_config;
 use serde_json::Value as Json;
 use tempfile::TempDir;
 use tokio::process::Command;
@@ -145,9 +145,16 @@ impl Workspace {
 
     /// Starts another program in the directory, with the same environment variables.
     pub fn start_program(&self, program: &Path, arguments: &[&str]) -> Result<Run> {
+        let mut command = self.command(program);
+        command.args(arguments);
+        let name = program.file_name().unwrap_or_default().to_string_lossy();
+        Run::start(command, format!("{name} {}", arguments.join(" ")))
+    }
+
+    /// Prepares a program with the folder and the environment of this workspace.
+    pub fn command(&self, program: &Path) -> Command {
         let mut command = Command::new(program);
         command
-            .args(arguments)
             .current_dir(self.path())
             .env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap_or_default())
@@ -163,8 +170,7 @@ impl Workspace {
             .env("GOMEMLIMIT", "512MiB")
             .env("AWS_EC2_METADATA_DISABLED", "true")
             .envs(self.environment.iter().map(|(name, value)| (name, value)));
-        let name = program.file_name().unwrap_or_default().to_string_lossy();
-        Run::start(command, format!("{name} {}", arguments.join(" ")))
+        command
     }
 
     /// Runs a command.

@@ -1,22 +1,23 @@
 //! `kubeconfig` and `talosconfig`, and `credential`, with which kubectl renews its certificate.
 
 mod config_file;
+mod context;
 mod renewal;
 
 use std::path::PathBuf;
 
 use clap::Args;
-use serde_json::{Value as Json, json};
-use talos::credentials::{ADMIN_ROLE, PROVIDER_USER, expiry};
+use provider_requests::cluster::Login;
+use serde_json::json;
+use talos::credentials::{ADMIN_ROLE, PROVIDER_USER};
 use tf_provider::{Diagnostic, Diagnostics};
-use time::format_description::well_known::Rfc3339;
 use zeroize::Zeroizing;
 
 use super::{cluster_id, print};
 use crate::cluster::ADMIN_GROUP;
-use crate::credentials::{Issuer, check_role, parse_ttl};
+use crate::credentials::{check_role, parse_ttl};
 use crate::provider_data::ProviderData;
-use config_file::Format;
+pub(super) use context::Context;
 pub(super) use renewal::{CredentialArgs, credential};
 
 /// Print a short-lived kubeconfig for a cluster, or merge it into a file.
@@ -88,25 +89,7 @@ struct CommonArgs {
     json: bool,
 }
 
-/// How long a context works.
-enum Lifetime {
-    /// Until this time, in RFC 3339.
-    Until(String),
-    /// kubectl gets new certificates from this program.
-    Renewed,
-    /// kubectl logs in at the identity provider.
-    Oidc,
-}
-
-impl Lifetime {
-    /// Reads the end of the certificate in a kubeconfig or talosconfig.
-    fn of(config: &str) -> Result<Self, Diagnostic> {
-        let end = expiry(config).and_then(|end| end.format(&Rfc3339).ok());
-        end.map(Self::Until).ok_or_else(unreadable)
-    }
-}
-
-fn user(text: &str) -> Result<String, &'static str> {
+pub(super) fn user(text: &str) -> Result<String, &'static str> {
     let is_reserved =
         text == PROVIDER_USER || text.starts_with("system:") || text.starts_with("talos:");
     if text.is_empty() || is_reserved {
@@ -124,72 +107,24 @@ pub(super) async fn kubeconfig(
     provider: &ProviderData,
     args: &KubeconfigArgs,
 ) -> Result<Zeroizing<String>, Diagnostics> {
-    let KubeconfigArgs {
-        common,
-        groups,
-        user,
-        renew,
-        oidc_issuer_url,
-        oidc_client_id,
-    } = args;
-    let oidc = oidc_issuer_url.as_ref().zip(oidc_client_id.as_ref());
-    let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
-    let (mut config, lifetime) = if let Some((issuer_url, client_id)) = oidc {
-        let mut config = parse_issued(&issuer.kubeconfig_without_credentials()?)?;
-        set(
-            &mut config,
-            "/users/0/user",
-            oidc_login(issuer_url, client_id),
-        );
-        (config, Lifetime::Oidc)
-    } else {
-        let credentials = issuer
-            .kubernetes(user.as_deref(), groups, common.ttl)
-            .await?;
-        let mut config = parse_issued(&credentials.kubeconfig)?;
-        if *renew {
-            let renewal = renewal::start(&common.cluster_id, common.ttl, &credentials).await?;
-            set(&mut config, "/users/0/user", renewal);
-            (config, Lifetime::Renewed)
-        } else {
-            (config, Lifetime::of(&credentials.kubeconfig)?)
-        }
+    let oidc = args
+        .oidc_issuer_url
+        .clone()
+        .zip(args.oidc_client_id.clone());
+    let login = match oidc {
+        Some((issuer_url, client_id)) => Login::Oidc {
+            issuer_url,
+            client_id,
+        },
+        None if args.renew => Login::Renewed,
+        None => Login::Certificate {
+            user: args.user.clone(),
+            groups: args.groups.clone(),
+        },
     };
-    // Each set of groups has its own context, so that a viewer's certificate does not replace an
-    // admin's.
-    let role = if oidc.is_some() {
-        "oidc".to_owned()
-    } else if groups == &[ADMIN_GROUP] {
-        "admin".to_owned()
-    } else {
-        groups.join("+")
-    };
-    let context = format!("{role}@{}", issuer.cluster_name());
-    for pointer in [
-        "/users/0/name",
-        "/contexts/0/name",
-        "/contexts/0/context/user",
-        "/current-context",
-    ] {
-        set(&mut config, pointer, json!(context));
-    }
-    deliver(common, Format::Kubeconfig, config, &context, lifetime).await
-}
-
-/// Returns the user of a kubeconfig who logs in with int128/kubelogin.
-fn oidc_login(issuer_url: &str, client_id: &str) -> Json {
-    json!({ "exec": {
-        "apiVersion": renewal::API_VERSION,
-        "command": "kubectl",
-        "args": [
-            "oidc-login",
-            "get-token",
-            format!("--oidc-issuer-url={issuer_url}"),
-            format!("--oidc-client-id={client_id}"),
-            "--oidc-extra-scope=email",
-        ],
-        "interactiveMode": "IfAvailable",
-    } })
+    let common = &args.common;
+    let context = Context::kubernetes(provider, &common.cluster_id, common.ttl, &login).await?;
+    deliver(common, context).await
 }
 
 /// Returns what to print.
@@ -198,76 +133,31 @@ pub(super) async fn talosconfig(
     args: &TalosconfigArgs,
 ) -> Result<Zeroizing<String>, Diagnostics> {
     let TalosconfigArgs { common, roles } = args;
-    let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
-    let text = issuer.talosconfig(roles, common.ttl)?;
-    let name = issuer.cluster_name();
-    let context = if roles == &[ADMIN_ROLE] {
-        name.to_owned()
-    } else {
-        format!("{}@{name}", roles.join("+"))
-    };
-    let config = json!({ "context": context, "contexts": { &context: parse_issued(&text)?["contexts"][name] } });
-    deliver(
-        common,
-        Format::Talosconfig,
-        config,
-        &context,
-        Lifetime::of(&text)?,
-    )
-    .await
+    let context = Context::talos(provider, &common.cluster_id, common.ttl, roles).await?;
+    deliver(common, context).await
 }
 
-fn parse_issued(text: &str) -> Result<Json, Diagnostic> {
-    serde_saphyr::from_str(text).map_err(|_| unreadable())
-}
-
-fn unreadable() -> Diagnostic {
-    Diagnostic::error("Cannot read the new credentials")
-        .detail("This is a bug in the provider. Please report it.")
-}
-
-fn set(config: &mut Json, pointer: &str, value: Json) {
-    if let Some(field) = config.pointer_mut(pointer) {
-        *field = value;
-    }
-}
-
-/// Merges the config into the file, if there is one.
-async fn deliver(
-    args: &CommonArgs,
-    format: Format,
-    config: Json,
-    context: &str,
-    lifetime: Lifetime,
-) -> Result<Zeroizing<String>, Diagnostics> {
+/// Merges the context into the file, if there is one.
+async fn deliver(args: &CommonArgs, context: Context) -> Result<Zeroizing<String>, Diagnostics> {
     let Some(path) = &args.output else {
-        return Ok(config_file::to_yaml(&config)?);
+        return Ok(context.to_yaml()?);
     };
-    let file = path.clone();
-    let others = off_runtime(move || config_file::merge(&file, format, &config)).await?;
+    let merged = context.merge_into(path).await?;
     if args.json {
-        let expires = match &lifetime {
-            Lifetime::Until(end) => Some(end),
-            Lifetime::Renewed | Lifetime::Oidc => None,
-        };
-        let summary = json!({
-            "file": path.to_string_lossy(),
-            "context": context,
-            "otherContexts": others,
-            "expires": expires,
-            "oidc": matches!(lifetime, Lifetime::Oidc),
-        });
-        return Ok(Zeroizing::new(format!("{summary}\n")));
+        return Ok(Zeroizing::new(format!("{}\n", json!(merged))));
     }
-    let lifetime = match lifetime {
-        Lifetime::Until(end) => format!("The credentials expire at {end}"),
-        Lifetime::Renewed => "kubectl renews the credentials".to_owned(),
-        Lifetime::Oidc => "kubectl logs you in with its plugin `oidc-login`".to_owned(),
+    let lifetime = match merged.expires {
+        Some(end) => format!("The credentials expire at {end}"),
+        None if merged.oidc => "kubectl logs you in with its plugin `oidc-login`".to_owned(),
+        None => "kubectl renews the credentials".to_owned(),
     };
-    let kept = if others == 0 {
+    let kept = if merged.other_contexts == 0 {
         String::new()
     } else {
-        format!(" The current context is now `{context}`. The others were kept.")
+        format!(
+            " The current context is now `{}`. The others were kept.",
+            merged.context
+        )
     };
     print(&format!("Wrote `{}`. {lifetime}.{kept}", path.display()));
     Ok(Zeroizing::default())

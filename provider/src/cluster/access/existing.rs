@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use clouds::{AnchorResource, Cloud, ClusterState, Machine, MachineRole, ResourceKind};
+use provider_requests::ProblemKind;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics};
 
@@ -127,7 +128,7 @@ pub(crate) async fn read_secrets(
 
 pub(crate) fn missing_cluster(id: &MemberId, account: &str) -> Diagnostics {
     Diagnostic::error(format!("Cluster `{id}` does not exist"))
-        .code("missing-cluster")
+        .code(ProblemKind::MissingCluster.code())
         .detail(format!(
             "Account `{account}` has no resource in `{}` with the tags of cluster `{}` in region \
              `{}`, environment `{}`.",

@@ -70,7 +70,7 @@ impl Position<'_> {
     /// Logs `Activity` or `Activity: status`. `make quickstart` and the Flux plugin find these
     /// lines by their target.
     pub(crate) fn report(self, subject: &str, line: &str) {
-        tracing::info!(target: "terraform_provider_inferadb::progress", "{}", self.format(subject, line));
+        tracing::info!(target: provider_requests::PROGRESS_TARGET, "{}", self.format(subject, line));
     }
 
     fn format(self, subject: &str, line: &str) -> String {

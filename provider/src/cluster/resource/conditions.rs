@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clouds::{Group, GroupMachine, Machine, MachineRole, MachineStatus};
+use provider_requests::cluster as answer;
 use talos::client::{Clients, Identity};
 use talos::kubernetes::{KubernetesClient, Node};
 use talos::lifecycle::{EtcdHealth, Operation};
@@ -211,25 +212,24 @@ impl Health {
     }
 }
 
-/// Checks a cluster, for the command `health`.
-pub(crate) async fn conditions_as_json(
-    cluster: &ExistingCluster,
-) -> Result<serde_json::Value, Diagnostics> {
+/// Checks a cluster for the Flux plugin.
+pub(crate) async fn check_health(cluster: &ExistingCluster) -> Result<answer::Health, Diagnostics> {
     let health = Box::pin(Health::check(cluster, &Box::pin(cluster.secrets()).await?)).await?;
-    let conditions = health.conditions.iter().filter_map(|(name, condition)| {
-        let Condition { status, message } = condition.known()?;
-        Some((
-            name,
-            serde_json::json!({ "status": status.as_str(), "message": message.as_str() }),
-        ))
-    });
-    let mut json: serde_json::Value = conditions.collect();
-    if let Some((healthy, expected)) = health.etcd_members {
-        json["EtcdHealthy"]["members"] =
-            serde_json::json!({ "healthy": healthy, "expected": expected });
-    }
-    json["NodesReady"]["has_missing_nodes"] = health.has_missing_nodes.into();
-    Ok(json)
+    let condition = |name: &str| {
+        let condition = health.conditions.get(name).and_then(Value::known);
+        let message = condition.and_then(|it| it.message.as_str());
+        answer::Condition {
+            is_true: condition.is_some_and(|it| it.status.as_str() == Some("True")),
+            message: message.unwrap_or("It was not checked.").to_owned(),
+        }
+    };
+    Ok(answer::Health {
+        nodes_ready: condition("NodesReady"),
+        etcd_healthy: condition("EtcdHealthy"),
+        certificates_valid: condition("CertificatesValid"),
+        etcd_members: health.etcd_members,
+        has_missing_nodes: health.has_missing_nodes,
+    })
 }
 
 fn has_missing_nodes(

@@ -28,11 +28,7 @@ pub struct Program {
     is_found: bool,
     input: Option<Secret>,
     timeout: Duration,
-    parse_error: ErrorParser,
 }
-
-/// Returns the error that a program describes on standard error, if it does so in a known format.
-pub type ErrorParser = fn(&str) -> Option<Error>;
 
 /// A line that a program has printed.
 pub enum Line<'a> {
@@ -57,7 +53,6 @@ impl Program {
             is_found: path.is_some(),
             input: None,
             timeout: DEFAULT_TIMEOUT,
-            parse_error: |_| None,
         }
     }
 
@@ -95,8 +90,14 @@ impl Program {
 
     /// Sets the standard input. Defaults to none.
     pub fn input(self, input: Secret) -> Self {
+        self.unconcealed_input(input.conceal())
+    }
+
+    /// Sets a standard input with names that the log must still show. The caller conceals the
+    /// secrets in it.
+    pub(crate) fn unconcealed_input(self, input: Secret) -> Self {
         Self {
-            input: Some(input.conceal()),
+            input: Some(input),
             ..self
         }
     }
@@ -104,14 +105,6 @@ impl Program {
     /// Sets the timeout. Defaults to 3 minutes.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
-    }
-
-    /// Sets how its errors are read. Defaults to quoting the last lines.
-    pub fn errors(self, parse_error: ErrorParser) -> Self {
-        Self {
-            parse_error,
-            ..self
-        }
     }
 
     /// Runs the program, and returns its standard output. An error never includes that.
@@ -197,9 +190,6 @@ impl Program {
         );
         if status.success() {
             return Ok(());
-        }
-        if let Some(error) = (self.parse_error)(messages) {
-            return Err(error.context(format!("`{}` failed", self.name())));
         }
         let lines: Vec<&str> = messages
             .lines()

@@ -1,47 +1,72 @@
 //! `kubeconfig` and `talosconfig`: which cluster, file and kind of credentials they ask the
 //! provider for.
 
+use std::time::Duration;
+
+use provider_requests::Request as _;
+use provider_requests::cluster::{Login, MergeKubeconfig, MergeTalosconfig, Merged};
+use serde_json::json;
+
 use crate::workspace::{Run, Workspace};
+
+fn set_answer(workspace: &Workspace, context: &str, oidc: bool) {
+    let merged = Merged {
+        file: "/config".to_owned(),
+        context: context.to_owned(),
+        other_contexts: 2,
+        expires: None,
+        oidc,
+    };
+    workspace.write("provider/prod-nyc1.merged", &json!(merged).to_string());
+}
 
 #[test]
 fn chooses_the_file_and_renews_only_for_admins() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);
-    for command in ["kubeconfig", "talosconfig"] {
-        let summary = r#"{"file": "/config", "context": "admin@prod-nyc1", "otherContexts": 2, "expires": null, "oidc": false}"#;
-        workspace.write(&format!("provider/prod-nyc1.{command}"), summary);
-    }
-    let [home, here] = ["home/", ""].map(|folder| workspace.path(folder).display().to_string());
-    for (arguments, variable, options, file) in [
+    set_answer(&workspace, "admin@prod-nyc1", false);
+    let id = "prod/aws/us-east-1/nyc1/prod-nyc1";
+    let kubeconfig = |login, hours, file| {
+        let ttl = Duration::from_hours(hours);
+        MergeKubeconfig { file, ttl, login }.to(id.to_owned())
+    };
+    let talosconfig = |roles, file| {
+        let ttl = Duration::from_hours(1);
+        MergeTalosconfig { file, ttl, roles }.to(id.to_owned())
+    };
+    let admin = Login::Certificate {
+        user: None,
+        groups: Vec::new(),
+    };
+    let ada = Login::Certificate {
+        user: Some("ada".to_owned()),
+        groups: vec!["a".to_owned(), "b".to_owned()],
+    };
+    for (arguments, variable, expected) in [
         (
             "kubeconfig",
             "NONE",
-            "--renew --ttl=3600s",
-            format!("{home}.kube/config"),
+            kubeconfig(Login::Renewed, 1, workspace.path("home/.kube/config")),
         ),
         (
             "kubeconfig --static --ttl 8h",
             "KUBECONFIG",
-            "--ttl=28800s",
-            "/first".to_owned(),
+            kubeconfig(admin, 8, "/first".into()),
         ),
         (
             "kubeconfig --group a --group b --user ada --file mine",
             "KUBECONFIG",
-            "--group=a --group=b --user=ada --ttl=3600s",
-            format!("{here}mine"),
+            kubeconfig(ada, 1, workspace.path("mine")),
         ),
         (
             "talosconfig",
             "KUBECONFIG",
-            "--ttl=3600s",
-            format!("{home}.talos/config"),
+            talosconfig(Vec::new(), workspace.path("home/.talos/config")),
         ),
         (
             "talosconfig --role os:reader",
             "TALOSCONFIG",
-            "--role=os:reader --ttl=3600s",
-            "/first".to_owned(),
+            talosconfig(vec!["os:reader".to_owned()], "/first".into()),
         ),
     ] {
         let files = if variable == "KUBECONFIG" {
@@ -59,13 +84,7 @@ fn chooses_the_file_and_renews_only_for_admins() {
             "`admin@prod-nyc1` is the current context of /config, beside 2 others.\nkubectl \
              renews it",
         );
-        let command = arguments.split(' ').next().unwrap();
-        let expected =
-            format!("{command} {options} prod/aws/us-east-1/nyc1/prod-nyc1 --json --output {file}");
-        assert_eq!(
-            workspace.read("provider/calls").lines().last(),
-            Some(expected.as_str())
-        );
+        workspace.assert_last_request(&expected);
     }
     assert_eq!(
         workspace.run("kubeconfig prod-nyc1 -o json").json()["context"],
@@ -81,10 +100,7 @@ fn only_the_provider_says_that_a_context_uses_oidc() {
         ("team", true, "its plugin `oidc-login`"),
         ("oidc@prod-nyc1", false, "kubectl renews it"),
     ] {
-        let summary = serde_json::json!({
-            "file": "/config", "context": context, "otherContexts": 0, "expires": null, "oidc": oidc,
-        });
-        workspace.write("provider/prod-nyc1.kubeconfig", &summary.to_string());
+        set_answer(&workspace, context, oidc);
         workspace
             .run("kubeconfig prod-nyc1")
             .exits(0)
@@ -108,4 +124,24 @@ fn passes_on_why_the_provider_fails() {
         .run("kubeconfig dev-local")
         .exits(2)
         .says("has no valid `ENVIRONMENT`");
+}
+
+#[test]
+fn names_a_provider_of_another_version() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
+    workspace.write("provider/version", "0.0.1");
+    workspace.install("other-answer", "#!/bin/sh\necho '{\"Ok\": \"planted\"}'");
+    for provider in ["provider/run", "home/bin/other-answer"] {
+        let mut command = workspace.command("kubeconfig prod-nyc1");
+        Run::of(command.env("INFERADB_PROVIDER", provider))
+            .exits(2)
+            .says(&format!("{provider}` has another version than this plugin"))
+            .hides(&["planted"]);
+    }
+    assert!(
+        workspace
+            .transcripts()
+            .contains("prod/aws/us-east-1/nyc1/prod-nyc1")
+    );
 }

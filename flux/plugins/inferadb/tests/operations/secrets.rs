@@ -1,5 +1,9 @@
 //! What `secrets rotate` refuses before it reads anything. `live` has the rotations.
 
+use clouds::{CloudRegion, ProviderType};
+use provider_requests::Request as _;
+use provider_requests::account::DescribeAccount;
+
 use crate::workspace::Workspace;
 
 #[test]
@@ -72,13 +76,12 @@ fn refuses_the_master_key_and_values_that_do_not_fit() {
 fn refuses_credentials_of_another_account() {
     let workspace = Workspace::new();
     workspace.add_cluster("trial-nyc1", &[("ACCOUNT_ID", "111111111111")]);
-    workspace.write(
-        "provider/account",
-        r#"{"id": "222222222222", "has_bucket": false, "quotas": [], "resources": []}"#,
-    );
+    workspace.edit_account(|account| account.id = "222222222222".to_owned());
     workspace
         .run("secrets rotate engine --env trial --yes")
         .exits(2)
         .says("account 222222222222, but trial is in 111111111111");
-    assert_eq!(workspace.read("provider/calls"), "account aws/us-east-1\n");
+    assert_eq!(workspace.read("provider/calls").lines().count(), 1);
+    let location = CloudRegion::named(ProviderType::Aws, "us-east-1").unwrap();
+    workspace.assert_last_request(&DescribeAccount::default().to(location));
 }

@@ -5,7 +5,8 @@ use std::net::TcpListener;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use provider_requests::{Problem, ProblemKind};
+use serde_json::{Value, json};
 use stand_in::Services;
 
 use crate::workspace::Workspace;
@@ -52,7 +53,7 @@ fn a_cluster_that_does_not_answer_is_a_row() {
             "prod-frozen\n  ✗ Kubernetes API: no answer before the timeout. Check that this machine is in the cluster's tailnet",
         )
         .says("prod-slowcloud\n  ✗ Credentials: no answer before the timeout")
-        .says("✗ Credentials: `run kubeconfig` failed: No credentials Log in.")
+        .says("✗ Credentials: `run plugin-request` failed: No credentials Log in.")
         .says("cannot reach https://127.0.0.1:1: Connection refused")
         .says("✗ etcd: 1 of 3 members are healthy.");
     assert_eq!(run.stderr, "► Checking 5 clusters\n");
@@ -100,15 +101,24 @@ fn a_watch_follows_changes_until_nobody_reads_it() {
 fn only_the_kind_of_an_error_says_that_a_cluster_is_missing() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);
-    let missing = r#"{"kind": "missing-cluster", "summary": "Other words", "detail": ""}"#;
-    let other = r#"{"kind": "new", "summary": "Cluster `a` does not exist", "detail": ""}"#;
-    for (messages, state) in [
-        (missing, "not-found"),
-        (other, "unreachable"),
-        (&format!("{missing}\n{other}"), "unreachable"),
-        ("error: Cluster `a` does not exist", "unreachable"),
+    let problem = |kind, summary: &str| Problem {
+        kind,
+        summary: summary.to_owned(),
+        detail: String::new(),
+    };
+    let missing = problem(ProblemKind::MissingCluster, "Other words");
+    let other = problem(ProblemKind::Other, "Cluster `a` does not exist");
+    for (file, messages, state) in [
+        ("problems", json!([missing]).to_string(), "not-found"),
+        ("problems", json!([other]).to_string(), "unreachable"),
+        (
+            "problems",
+            json!([missing, other]).to_string(),
+            "unreachable",
+        ),
+        ("error", format!("error: {}", other.summary), "unreachable"),
     ] {
-        workspace.write("provider/prod-nyc1.error", messages);
+        workspace.write(&format!("provider/prod-nyc1.{file}"), &messages);
         let json = workspace.run("status -o json").json();
         assert_eq!(json["clusters"][0]["state"], state, "{messages}");
     }

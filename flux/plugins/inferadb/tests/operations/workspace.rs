@@ -6,6 +6,9 @@ use std::process::{Command, Stdio};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use provider_requests::account::{Account, Zone};
+use provider_requests::cluster::{Condition, Health};
+use provider_requests::{ARGUMENTS, Message};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -30,10 +33,9 @@ impl Workspace {
         let workspace = Self {
             folder: tempfile::tempdir().unwrap(),
         };
-        // A shell writes it: a script that this process has open for writing could not be run by
-        // its other threads.
-        workspace.write("provider/script", include_str!("provider.sh"));
-        workspace.shell("install -m 700 provider/script provider/run && mkdir provider/store");
+        fs::create_dir_all(workspace.path("provider/store")).unwrap();
+        let provider = test_support::built("fake-provider");
+        std::os::unix::fs::symlink(provider, workspace.path("provider/run")).unwrap();
         workspace
     }
 
@@ -41,10 +43,14 @@ impl Workspace {
     /// folder `home/NAME`. Its Terraform does nothing.
     pub(crate) fn with_remote() -> Self {
         let workspace = Self::new();
-        let zone = json!({ "id": "Z1", "name_servers": [] });
-        let account = json!({ "id": "111111111111", "has_bucket": true, "zone": zone, "quotas": [], "resources": [] });
-        workspace.write("provider/account", &account.to_string());
-        workspace.write("provider/version", env!("CARGO_PKG_VERSION"));
+        workspace.edit_account(|account| {
+            "111111111111".clone_into(&mut account.id);
+            account.has_bucket = true;
+            account.zone = Some(Zone {
+                id: "Z1".to_owned(),
+                name_servers: Vec::new(),
+            });
+        });
         let home = workspace.path("home").display().to_string();
         workspace.write(
             "home/.gitconfig",
@@ -70,6 +76,8 @@ impl Workspace {
 
     /// Puts a script on the plugin's `PATH`.
     pub(crate) fn install(&self, name: &str, script: &str) {
+        // A shell writes it: a script that this process has open for writing could not be run by
+        // its other threads.
         self.write("home/bin/draft", script);
         self.shell(&format!("install home/bin/draft home/bin/{name}"));
     }
@@ -123,12 +131,38 @@ impl Workspace {
 
     /// Sets how many of etcd's three members are healthy.
     pub(crate) fn set_healthy_members(&self, cluster: &str, healthy: usize) {
-        let health = json!({ "EtcdHealthy": {
-            "status": if healthy == 3 { "True" } else { "False" },
-            "message": format!("{healthy} of 3 members are healthy."),
-            "members": { "healthy": healthy, "expected": 3 },
-        } });
-        self.write(&format!("provider/{cluster}.health"), &health.to_string());
+        let fine = || Condition {
+            is_true: true,
+            message: String::new(),
+        };
+        let health = Health {
+            nodes_ready: fine(),
+            etcd_healthy: Condition {
+                is_true: healthy == 3,
+                message: format!("{healthy} of 3 members are healthy."),
+            },
+            certificates_valid: fine(),
+            etcd_members: Some((healthy, 3)),
+            has_missing_nodes: false,
+        };
+        self.write(
+            &format!("provider/{cluster}.health"),
+            &json!(health).to_string(),
+        );
+    }
+
+    /// Changes what the provider says about the account.
+    pub(crate) fn edit_account(&self, edit: impl FnOnce(&mut Account)) {
+        let mut account = serde_json::from_str(&self.read("provider/account")).unwrap_or_default();
+        edit(&mut account);
+        self.write("provider/account", &json!(account).to_string());
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_last_request(&self, expected: &Message) {
+        let calls = self.read("provider/calls");
+        let expected = format!("{ARGUMENTS:?} {expected:?}");
+        assert_eq!(calls.lines().last(), Some(expected.as_str()));
     }
 
     /// Returns the transcripts of all commands so far.

@@ -8,12 +8,12 @@ use clap::Args;
 use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use serde::{Deserialize, Serialize};
+use provider_requests::Request;
+use provider_requests::cluster::{Login, MergeKubeconfig, MergeTalosconfig, Merged};
 
 use crate::duration;
 use crate::inventory::{Cluster, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, count};
-use crate::process::Program;
 use crate::progress::Step;
 use crate::provider::Provider;
 
@@ -93,19 +93,6 @@ struct CommonArgs {
     repository: RepositoryArgs,
 }
 
-/// What the provider has written.
-#[derive(Deserialize, Serialize)]
-#[serde(rename_all = "camelCase")]
-struct Merged {
-    file: String,
-    context: String,
-    other_contexts: usize,
-    /// `None` if kubectl renews the certificate, or needs none.
-    expires: Option<String>,
-    /// Whether kubectl logs in at the identity provider.
-    oidc: bool,
-}
-
 impl Report for Merged {
     fn text(&self) -> String {
         let kept = if self.other_contexts == 0 {
@@ -128,28 +115,25 @@ impl Report for Merged {
 pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?;
     let cluster = fleet.cluster(&args.common.cluster)?;
-    let mut options: Vec<String> = args
-        .groups
-        .iter()
-        .map(|group| format!("--group={group}"))
-        .chain(args.user.iter().map(|user| format!("--user={user}")))
-        .collect();
-    if args.oidc {
-        options.extend(oidc_options(&fleet.root, &cluster.environment)?);
-    } else if options.is_empty() && !args.is_static {
-        options.push("--renew".to_owned());
-    }
-    run(
-        &args.common,
-        cluster,
-        "kubeconfig",
-        &options,
-        &kubeconfig_file(args.file.as_deref())?,
-    )
-    .await
+    let login = if args.oidc {
+        oidc_login(&fleet.root, &cluster.environment)?
+    } else if args.groups.is_empty() && args.user.is_none() && !args.is_static {
+        Login::Renewed
+    } else {
+        Login::Certificate {
+            user: args.user.clone(),
+            groups: args.groups.clone(),
+        }
+    };
+    let request = MergeKubeconfig {
+        file: kubeconfig_file(args.file.as_deref())?,
+        ttl: args.common.ttl,
+        login,
+    };
+    run(&args.common, cluster, "kubeconfig", request).await
 }
 
-fn oidc_options(root: &Path, name: &str) -> Result<[String; 2]> {
+fn oidc_login(root: &Path, name: &str) -> Result<Login> {
     let environment = Environment::open(root, name)?;
     let oidc = environment.settings().oidc.as_ref().ok_or_else(|| {
         Error::new(format!("the environment `{name}` has no identity provider")).next(format!(
@@ -157,61 +141,36 @@ fn oidc_options(root: &Path, name: &str) -> Result<[String; 2]> {
             environment.file()
         ))
     })?;
-    Ok([
-        format!("--oidc-issuer-url={}", oidc.issuer_url),
-        format!("--oidc-client-id={}", oidc.client_id),
-    ])
+    Ok(Login::Oidc {
+        issuer_url: oidc.issuer_url.clone(),
+        client_id: oidc.client_id.clone(),
+    })
 }
 
 pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?;
     let cluster = fleet.cluster(&args.common.cluster)?;
-    let options: Vec<String> = args
-        .roles
-        .iter()
-        .map(|role| format!("--role={role}"))
-        .collect();
     let chosen = inferadb_terminal::process::path_from_env("TALOSCONFIG");
-    run(
-        &args.common,
-        cluster,
-        "talosconfig",
-        &options,
-        &or_in_home(args.file.clone().or(chosen), ".talos/config")?,
-    )
-    .await
+    let request = MergeTalosconfig {
+        file: or_in_home(args.file.clone().or(chosen), ".talos/config")?,
+        ttl: args.common.ttl,
+        roles: args.roles.clone(),
+    };
+    run(&args.common, cluster, "talosconfig", request).await
 }
 
 async fn run(
     args: &CommonArgs,
     cluster: &Cluster,
-    command: &str,
-    options: &[String],
-    file: &Path,
+    noun: &str,
+    request: impl Request<Target = String, Answer = Merged>,
 ) -> Result<Status> {
-    let program = Provider::locate()?
-        .command_for(cluster, command)
-        .args(options)
-        .arg(format!("--ttl={}s", args.ttl.as_secs()));
-    let step = Step::start(format!("Getting a {command} for {}", cluster.name));
-    let merged = write(program, cluster, file).await?;
+    let provider = Provider::locate()?.for_cluster(cluster);
+    let step = Step::start(format!("Getting a {noun} for {}", cluster.name));
+    let merged = provider.ask(cluster.id(), request).await?;
     drop(step);
     args.output.print(&merged)?;
     Ok(Status::Success)
-}
-
-async fn write(program: Program, cluster: &Cluster, file: &Path) -> Result<Merged> {
-    let file = std::path::absolute(file).map_err(|error| Error::file("write", file, error))?;
-    let summary = program
-        .arg(cluster.id())
-        .args(["--json", "--output"])
-        .arg(file)
-        .output()
-        .await?;
-    serde_json::from_str(summary.expose()).map_err(|_| {
-        Error::new("the provider did not say what it wrote")
-            .next("Check that it has the plugin's version.")
-    })
 }
 
 /// kubectl reads all files in `KUBECONFIG`, and the first one wins.
@@ -222,6 +181,8 @@ fn kubeconfig_file(chosen: Option<&Path>) -> Result<PathBuf> {
 }
 
 fn or_in_home(chosen: Option<PathBuf>, default: &str) -> Result<PathBuf> {
-    let file = chosen.or_else(|| Some(std::env::home_dir()?.join(default)));
-    file.ok_or_else(|| Error::new("cannot find your home folder").next("Pass `--file`."))
+    let file = chosen
+        .or_else(|| Some(std::env::home_dir()?.join(default)))
+        .ok_or_else(|| Error::new("cannot find your home folder").next("Pass `--file`."))?;
+    std::path::absolute(&file).map_err(|error| Error::file("write", &file, error))
 }

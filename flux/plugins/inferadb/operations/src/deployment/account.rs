@@ -1,127 +1,53 @@
-//! What the cloud account of an environment contains, as the provider's command `account` reports
-//! it.
+//! What the cloud account of an environment contains, as the provider reports it.
 
-use clouds::{ProviderType, Quota};
+use clouds::{CloudRegion, ProviderType};
 use inferadb_environment::Home;
 use inferadb_environment::terraform::{Backend, account_backend, region_backend};
 use inferadb_terminal::error::{Error, Result};
-use serde::Deserialize;
+use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes, Zone};
 
 use super::Deployment;
 use crate::inventory::Cluster;
-use crate::process::Program;
-use crate::provider::Provider;
-use crate::terraform::Adoption;
+use crate::provider::{Provider, location};
 
-/// An account, seen from one cloud region.
-#[derive(Deserialize)]
-pub(crate) struct Account {
-    pub(crate) id: String,
-    /// Whether the state bucket exists.
-    pub(crate) has_bucket: bool,
-    pub(crate) zone: Option<Zone>,
-    /// The quotas that one cluster and its region consume.
-    pub(crate) quotas: Vec<Quota>,
-    #[serde(default)]
-    pub(crate) missing_machine_types: Vec<String>,
-    /// Who can see the user data of nodes. Only with `--viewers`.
-    viewers: Option<Vec<String>>,
-    /// The environment's regions, clusters and backup stores.
-    pub(crate) resources: Vec<Resource>,
+/// Returns the ID of the account that the user's credentials belong to.
+pub(crate) async fn id_in(aws_region: &str) -> Result<String> {
+    let target = location(ProviderType::Aws, aws_region);
+    id(&Provider::locate()?, target).await
 }
 
-#[derive(Deserialize)]
-pub(crate) struct Zone {
-    pub(crate) id: String,
-    pub(crate) name_servers: Vec<String>,
+/// Returns the DigitalOcean team that the user's token belongs to. It is the same in all regions.
+pub(crate) async fn team_of_token() -> Result<String> {
+    let target = location(ProviderType::DigitalOcean, "nyc1");
+    id(&Provider::locate()?, target).await
 }
 
-#[derive(Deserialize)]
-pub(crate) struct Resource {
-    pub(crate) kind: String,
-    pub(crate) name: String,
-    pub(crate) id: String,
-    /// Whether it is a backup store that `destroy` has kept.
-    #[serde(default)]
-    pub(crate) is_kept: bool,
-    /// The InferaDB region. Several can share a cloud region.
-    region: Option<String>,
+async fn id(provider: &Provider, target: CloudRegion) -> Result<String> {
+    Ok(provider.ask(target, DescribeAccount::default()).await?.id)
 }
 
-impl Resource {
-    pub(crate) fn belongs_to(&self, cluster: &Cluster) -> bool {
-        self.region.as_ref() == Some(&cluster.region)
+/// Fails unless the credentials work and belong to the `expected` account. Clusters and secrets
+/// have the same names in every account, so a command would not notice the wrong one.
+async fn check_credentials(
+    provider: &Provider,
+    cluster: &Cluster,
+    expected: Option<&str>,
+) -> Result<()> {
+    let actual = id(&provider.for_cluster(cluster), at_home(cluster)).await?;
+    match cluster.home.zip(expected) {
+        Some((home, expected)) => check_id(home, &actual, expected, &cluster.environment),
+        None => Ok(()),
     }
 }
 
-impl Account {
-    /// Returns the ID of the account that the user's credentials belong to.
-    pub(crate) async fn id_in(aws_region: &str) -> Result<String> {
-        let command = Provider::locate()?.command("account");
-        Ok(Self::read(command.arg(format!("aws/{aws_region}")))
-            .await?
-            .id)
-    }
-
-    /// Returns the DigitalOcean team that the user's token belongs to. It is the same in all
-    /// regions.
-    pub(crate) async fn team_of_token() -> Result<String> {
-        Ok(Self::read(
-            Provider::locate()?
-                .command("account")
-                .arg("digitalocean/nyc1"),
-        )
-        .await?
-        .id)
-    }
-
-    /// Fails unless the credentials work and belong to the `expected` account. Clusters and secrets
-    /// have the same names in every account, so a command would not notice the wrong one.
-    pub(crate) async fn check_credentials(
-        provider: &Provider,
-        cluster: &Cluster,
-        expected: Option<&str>,
-    ) -> Result<()> {
-        let actual = Self::read(at_home(provider, cluster)).await?.id;
-        match cluster.home.zip(expected) {
-            Some((home, expected)) => check_id(home, &actual, expected, &cluster.environment),
-            None => Ok(()),
+/// Fails unless the credentials belong to the account in the settings of these clusters.
+pub(crate) async fn check_environment(provider: &Provider, clusters: &[&Cluster]) -> Result<()> {
+    for cluster in clusters {
+        if let Some(account) = cluster.setting("ACCOUNT_ID") {
+            return check_credentials(provider, cluster, Some(account)).await;
         }
     }
-
-    /// Fails unless the credentials belong to the account in the settings of these clusters.
-    pub(crate) async fn check_environment(
-        provider: &Provider,
-        clusters: &[&Cluster],
-    ) -> Result<()> {
-        for cluster in clusters {
-            if let Some(account) = cluster.setting("ACCOUNT_ID") {
-                return Self::check_credentials(provider, cluster, Some(account)).await;
-            }
-        }
-        Ok(())
-    }
-
-    async fn read(command: Program) -> Result<Self> {
-        serde_json::from_str(command.output().await?.expose()).map_err(|error| {
-            Error::new(format!(
-                "the provider printed an invalid description of the account: {error}"
-            ))
-        })
-    }
-
-    pub(crate) fn has_cluster(&self, cluster: &Cluster) -> bool {
-        self.resources
-            .iter()
-            .any(|resource| resource.kind == "cluster" && resource.name == cluster.name)
-    }
-
-    pub(crate) fn adoption(&self) -> Adoption<'_> {
-        Adoption {
-            account: &self.id,
-            zone: self.zone.as_ref().map(|zone| zone.id.as_str()),
-        }
-    }
+    Ok(())
 }
 
 fn check_id(cloud: Home, actual: &str, expected: &str, name: &str) -> Result<()> {
@@ -150,20 +76,21 @@ fn check_id(cloud: Home, actual: &str, expected: &str, name: &str) -> Result<()>
     )))
 }
 
-/// Asks the cloud of a cluster's nodes.
-fn in_cloud(provider: &Provider, cluster: &Cluster) -> Program {
-    provider.command_for(cluster, "account").arg(format!(
-        "{}/{}",
-        cluster.provider_type, cluster.provider_region
-    ))
+/// Returns where the environment's state, DNS zone and buckets are.
+fn at_home(cluster: &Cluster) -> CloudRegion {
+    cluster
+        .home_location()
+        .unwrap_or_else(|| cluster.location())
 }
 
-/// Asks the account with the environment's state, DNS zone and buckets.
-fn at_home(provider: &Provider, cluster: &Cluster) -> Program {
-    match cluster.home_location() {
-        Some(location) => provider.command_for(cluster, "account").arg(location),
-        None => in_cloud(provider, cluster),
-    }
+/// The estimate of costs counts in floats.
+#[allow(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "counts and sizes are small and not negative"
+)]
+fn round_up(amount: f64) -> u32 {
+    amount.ceil() as u32
 }
 
 /// Whether a cluster's nodes are on the cloud of its home, or it has none.
@@ -177,7 +104,7 @@ impl Deployment {
     /// Fails unless the credentials work and belong to the accounts of these clusters.
     pub(crate) async fn check_credentials(&self, clusters: &[&Cluster]) -> Result<()> {
         if let Some(cluster) = clusters.first() {
-            Account::check_credentials(&self.provider, cluster, self.account_id()).await?;
+            check_credentials(&self.provider, cluster, self.account_id()).await?;
         }
         // Google Cloud needs no check, because the plugin selects the project itself.
         let on_digitalocean = clusters
@@ -188,13 +115,18 @@ impl Deployment {
         else {
             return Ok(());
         };
-        let actual = Account::read(in_cloud(&self.provider, cluster)).await?.id;
+        let actual = id(&self.provider, cluster.location()).await?;
         check_id(Home::DigitalOcean, &actual, expected, self.name())
     }
 
     /// Returns who can see the user data of a cluster's nodes with a role for viewing.
     pub(crate) async fn viewers(&self, cluster: &Cluster) -> Result<Vec<String>> {
-        let account = Account::read(in_cloud(&self.provider, cluster).arg("--viewers")).await?;
+        let request = DescribeAccount {
+            viewers: true,
+            ..DescribeAccount::default()
+        };
+        let provider = self.provider.for_cluster(cluster);
+        let account = provider.ask(cluster.location(), request).await?;
         Ok(account.viewers.unwrap_or_default())
     }
 
@@ -226,8 +158,8 @@ impl Deployment {
         accounts.join(" and ")
     }
 
-    /// Returns the options that describe what a cluster and its region consume.
-    async fn demand(&self, cluster: &Cluster) -> Result<Vec<String>> {
+    /// Returns what a cluster and its region consume.
+    async fn footprint(&self, cluster: &Cluster) -> Result<Footprint> {
         let environment = &self.environment;
         let region = self.region(cluster)?;
         let owned = region.clone();
@@ -237,40 +169,35 @@ impl Deployment {
         // One Cloud NAT serves all zones.
         let has_cloud_nat = region.cloud == ProviderType::Gcp && environment.profile().is_full();
         let nat_zones = environment.nat_gateways(region) + f64::from(u8::from(has_cloud_nat));
-        let is_internal = nat_zones > 0.0 && !self.settings().has_public_endpoint();
-        let mut options = vec![
-            format!("--region={}", cluster.region),
-            format!("--nat-zones={nat_zones}"),
-            format!(
-                "--api={}",
-                if is_internal {
-                    "internal"
-                } else {
-                    "restricted"
-                }
-            ),
-            format!("--volumes={}", volumes.count),
-            format!("--volume-gib={}", volumes.gib.ceil()),
-        ];
+        let mut footprint = Footprint {
+            region: Some(cluster.region.clone()),
+            nodes: Vec::new(),
+            spot_nodes: Vec::new(),
+            nat_zones: round_up(nat_zones),
+            has_internal_api: nat_zones > 0.0 && !self.settings().has_public_endpoint(),
+            volumes: round_up(volumes.count),
+            volume_gib: round_up(volumes.gib),
+        };
         for pool in environment.pools(region) {
-            for (option, [count, _]) in [("--nodes", pool.on_demand), ("--spot-nodes", pool.spot)] {
-                if count > 0.0 {
-                    options.push(format!(
-                        "{option}={}={count}:{}",
-                        pool.machine_type, pool.disk_size
-                    ));
-                }
-            }
+            let nodes = |[count, _]: [f64; 2]| {
+                (count > 0.0).then(|| Nodes {
+                    machine_type: pool.machine_type.clone(),
+                    count: round_up(count),
+                    disk_gib: round_up(pool.disk_size),
+                })
+            };
+            footprint.nodes.extend(nodes(pool.on_demand));
+            footprint.spot_nodes.extend(nodes(pool.spot));
         }
-        Ok(options)
+        Ok(footprint)
     }
 
     /// Reads the DNS zone, and whether the bucket of the account's own state exists.
     pub(crate) async fn shared_account(&self) -> Result<Account> {
         let backend = account_backend(&self.environment)
             .ok_or_else(|| Error::new(format!("{} has no account", self.name())))?;
-        let zone = self.domain().map(|domain| format!("--zone={domain}"));
-        Account::read(self.with_bucket(&backend).args(zone)).await
+        self.with_bucket(backend, self.domain().map(str::to_owned))
+            .await
     }
 
     /// Returns the environment's DNS zone, if it exists.
@@ -278,41 +205,51 @@ impl Deployment {
         let Some(domain) = self.domain() else {
             return Ok(None);
         };
-        let command = at_home(&self.provider, self.fleet.active(self.name())?);
-        Ok(Account::read(command.arg(format!("--zone={domain}")))
-            .await?
-            .zone)
+        let cluster = self.fleet.active(self.name())?;
+        let request = DescribeAccount {
+            zone: Some(domain.to_owned()),
+            ..DescribeAccount::default()
+        };
+        let provider = self.provider.for_cluster(cluster);
+        Ok(provider.ask(at_home(cluster), request).await?.zone)
     }
 
     /// Whether the bucket for a region's state exists. This calls no other region and no global
     /// service.
     pub(crate) async fn has_backend(&self, cluster: &Cluster) -> Result<bool> {
         match region_backend(&self.environment, self.region(cluster)?) {
-            Some(backend) => Ok(Account::read(self.with_bucket(&backend)).await?.has_bucket),
+            Some(backend) => Ok(self.with_bucket(backend, None).await?.has_bucket),
             None => Ok(true),
         }
     }
 
-    fn with_bucket(&self, backend: &Backend) -> Program {
-        self.provider.command("account").args([
-            &format!("{}/{}", backend.home, backend.region),
-            "--bucket",
-            &backend.bucket,
-        ])
+    async fn with_bucket(&self, backend: Backend, zone: Option<String>) -> Result<Account> {
+        let target = location(backend.home.cloud(), &backend.region);
+        let request = DescribeAccount {
+            bucket: Some(backend.bucket),
+            zone,
+            ..DescribeAccount::default()
+        };
+        self.provider.ask(target, request).await
     }
 
     /// Reads the account in the home of a cluster, with the quotas and the resources of the
     /// cluster's own cloud.
     pub(crate) async fn account(&self, cluster: &Cluster) -> Result<Account> {
-        let environment = ["--environment", self.name()];
-        let own = in_cloud(&self.provider, cluster)
-            .args(environment)
-            .args(self.demand(cluster).await?);
+        let provider = self.provider.for_cluster(cluster);
+        let request = |footprint| DescribeAccount {
+            environment: Some(self.name().to_owned()),
+            footprint,
+            ..DescribeAccount::default()
+        };
+        let own = request(self.footprint(cluster).await?);
         if is_at_home(cluster) {
-            return Account::read(own).await;
+            return provider.ask(cluster.location(), own).await;
         }
-        let mut account = Account::read(at_home(&self.provider, cluster).args(environment)).await?;
-        let own = Account::read(own).await?;
+        let mut account = provider
+            .ask(at_home(cluster), request(Footprint::default()))
+            .await?;
+        let own = provider.ask(cluster.location(), own).await?;
         account.resources.extend(own.resources);
         Ok(Account {
             quotas: own.quotas,

@@ -1,17 +1,15 @@
 //! Backup stores that outlive their environment. The next `bootstrap` adopts them.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
+use clouds::CloudRegion;
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::account::DeleteKeptBackups;
 
 use super::{Deployment, Leftovers};
 use crate::inventory::Cluster;
 use crate::progress::Step;
 use crate::terraform::{Change, Plan};
-
-/// Longer than the provider's own timeout.
-const DELETE_TIMEOUT: Duration = Duration::from_mins(65);
 
 /// Fails if a plan to destroy would delete backups. That happens if `keep_backups` has not reached
 /// the state.
@@ -36,7 +34,10 @@ pub(crate) fn check_plan(plan: &Plan, environment: &str) -> Result<()> {
 }
 
 /// Returns the cloud and the region of each bucket by its name.
-async fn list(deployment: &Deployment, clusters: &[&Cluster]) -> Result<BTreeMap<String, String>> {
+async fn list(
+    deployment: &Deployment,
+    clusters: &[&Cluster],
+) -> Result<BTreeMap<String, CloudRegion>> {
     let is_everything = clusters.len() == deployment.fleet.environment(deployment.name())?.len();
     let mut buckets = BTreeMap::new();
     if !deployment.environment.has_backups() {
@@ -46,7 +47,7 @@ async fn list(deployment: &Deployment, clusters: &[&Cluster]) -> Result<BTreeMap
         let resources = deployment.account(cluster).await?.resources;
         let kept = resources
             .into_iter()
-            .filter(|resource| resource.is_kept && (is_everything || resource.belongs_to(cluster)));
+            .filter(|it| it.is_kept && (is_everything || it.region == cluster.region));
         buckets.extend(kept.filter_map(|kept| Some((kept.name, cluster.home_location()?))));
     }
     Ok(buckets)
@@ -81,13 +82,10 @@ pub(crate) async fn delete(deployment: &Deployment, clusters: &[&Cluster]) -> Re
     at_home.delete_backups(deployment).await?;
     for (bucket, location) in list(deployment, clusters).await? {
         let step = Step::start(format!("Deleting the backups in {bucket}"));
-        deployment
-            .provider
-            .command("delete-kept-backups")
-            .args([&location, &bucket])
-            .timeout(DELETE_TIMEOUT)
-            .output()
-            .await?;
+        let request = DeleteKeptBackups {
+            bucket: bucket.clone(),
+        };
+        deployment.provider.ask(location, request).await?;
         step.finish(format!("Deleted the backups in {bucket}"));
     }
     Ok(())

@@ -1,6 +1,6 @@
 //! An environment with everything that the commands which run Terraform need to work on it.
 
-mod account;
+pub(crate) mod account;
 mod backup_keys;
 pub(crate) mod dev_registry;
 mod files;
@@ -22,7 +22,6 @@ use crate::inventory::{Cluster, Fleet};
 use crate::process::blocking;
 use crate::provider::Provider;
 use crate::terraform::Tool;
-pub(crate) use account::{Account, Zone};
 pub(crate) use files::{advance_release, write_changed};
 pub(crate) use home::{HomePlan, Leftovers};
 pub(crate) use plans::{AccountPlan, Planned, Plans, Purpose, RegionPlan};

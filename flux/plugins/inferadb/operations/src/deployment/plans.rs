@@ -127,8 +127,13 @@ impl<'a> Plans<'a> {
             if is_new {
                 terraform = without_backend(deployment, terraform).await?;
             }
+            let adoption = Adoption {
+                provider: &deployment.provider,
+                account: &account.id,
+                zone: account.zone.as_ref().map(|zone| zone.id.as_str()),
+            };
             plans.account = Some(AccountPlan {
-                planned: Planned::new(terraform, purpose, account.adoption(), &step).await?,
+                planned: Planned::new(terraform, purpose, adoption, &step).await?,
                 local_state: is_new.then_some(state),
             });
         } else if includes_account {

@@ -44,6 +44,7 @@ impl Deployment {
     /// Returns what the root module of a region needs to import resources.
     pub(crate) fn adoption(&self) -> Adoption<'_> {
         Adoption {
+            provider: &self.provider,
             account: self.account_id().unwrap_or_default(),
             zone: None,
         }

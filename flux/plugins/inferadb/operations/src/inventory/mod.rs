@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum as _};
-use clouds::ProviderType;
+use clouds::{CloudRegion, ProviderType};
 use inferadb_environment::{Environment, Home, Profile};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
@@ -284,10 +284,20 @@ impl Cluster {
         )
     }
 
-    /// Returns the home's cloud and region as the provider's commands take them, such as
-    /// `aws/us-east-1`.
-    pub fn home_location(&self) -> Option<String> {
-        Some(format!("{}/{}", self.home?, self.home_region.as_ref()?))
+    /// Returns the cloud region of its nodes.
+    pub fn location(&self) -> CloudRegion {
+        CloudRegion {
+            provider_type: self.provider_type,
+            provider_region: self.provider_region.clone(),
+        }
+    }
+
+    /// Returns the home's cloud and region.
+    pub fn home_location(&self) -> Option<CloudRegion> {
+        Some(CloudRegion {
+            provider_type: self.home?.cloud(),
+            provider_region: self.home_region.clone()?,
+        })
     }
 
     /// Whether the nodes are containers.

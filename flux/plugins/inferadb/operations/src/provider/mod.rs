@@ -1,22 +1,28 @@
-//! The provider's binary. It has the clouds' SDKs, so everything that needs a cloud's API is one of
-//! its commands.
+//! The provider's binary. It has the clouds' SDKs, so everything that needs a cloud's API is a
+//! request to it. The crate `provider-requests` has them all.
 
 mod error;
-mod health;
 mod home;
 mod locate;
 mod project;
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use inferadb_terminal::error::{Error, Result};
+use clouds::{CloudRegion, ProviderType};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use provider_requests::cluster::{CheckHealth, Health, IssueKubeconfig};
+use provider_requests::general::CheckVersion;
+use provider_requests::{ARGUMENTS, MISMATCH_EXIT_CODE, Message, Request};
 
 use crate::inventory::Cluster;
 use crate::process::Program;
 use crate::secret::Secret;
-pub use health::Health;
-pub(crate) use home::{HomeRegion, NewKey};
+pub(crate) use home::HomeRegion;
 pub(crate) use project::Project;
+
+/// Lets the provider report its own timeout.
+const GRACE_PERIOD: Duration = Duration::from_mins(1);
 
 /// The program `terraform-provider-inferadb`.
 #[derive(Clone, Debug)]
@@ -25,26 +31,40 @@ pub struct Provider {
     gcp_project: Option<String>,
 }
 
+/// A key for buckets, whose secret stays out of the log.
+pub(crate) struct NewKey {
+    pub(crate) id: String,
+    pub(crate) secret: Secret,
+}
+
+impl From<provider_requests::NewKey> for NewKey {
+    fn from(key: provider_requests::NewKey) -> Self {
+        Self {
+            id: key.id,
+            secret: Secret::from(key.secret.expose().to_owned()).conceal(),
+        }
+    }
+}
+
+/// Returns the target of a request. The provider checks the name.
+pub(crate) fn location(cloud: ProviderType, region: &str) -> CloudRegion {
+    CloudRegion {
+        provider_type: cloud,
+        provider_region: region.to_owned(),
+    }
+}
+
 impl Provider {
     /// Finds the binary.
     pub fn locate() -> Result<Self> {
-        locate::locate().map(|path| Self {
-            path,
-            gcp_project: None,
-        })
+        locate::locate().map(Self::at)
     }
 
-    /// Fails unless it has the version of this plugin.
-    pub(crate) async fn check_version(&self) -> Result<()> {
-        let version = self.command("--version").output().await?;
-        if version.expose().split_whitespace().last() == Some(env!("CARGO_PKG_VERSION")) {
-            return Ok(());
+    pub(crate) fn at(path: PathBuf) -> Self {
+        Self {
+            path,
+            gcp_project: None,
         }
-        Err(Error::new(format!(
-            "`{}` has another version than this plugin",
-            self.path.display()
-        ))
-        .next("Install both as docs/deploy/install.md describes."))
     }
 
     /// Returns the path of the binary.
@@ -52,19 +72,7 @@ impl Provider {
         &self.path
     }
 
-    /// Prepares a command, such as `kubeconfig`.
-    pub fn command(&self, name: &str) -> Program {
-        let command = Program::new(&self.path)
-            .arg(name)
-            .env("INFERADB_ERROR_FORMAT", "json")
-            .errors(error::parse);
-        match &self.gcp_project {
-            Some(project) => command.env("GOOGLE_PROJECT", project),
-            None => command,
-        }
-    }
-
-    /// Selects a project on Google Cloud for all commands. Google's credentials do not.
+    /// Selects a project on Google Cloud for all requests. Google's credentials do not.
     #[must_use]
     pub(crate) fn in_project(&self, project: Option<&str>) -> Self {
         Self {
@@ -73,28 +81,68 @@ impl Provider {
         }
     }
 
-    /// Prepares a command that calls the cloud of a cluster.
-    pub fn command_for(&self, cluster: &Cluster, name: &str) -> Program {
+    /// Selects the project of a cluster.
+    #[must_use]
+    pub(crate) fn for_cluster(&self, cluster: &Cluster) -> Self {
         self.in_project(cluster.gcp_project.as_deref())
-            .command(name)
+    }
+
+    /// Runs the provider, and returns its answer.
+    pub(crate) async fn ask<R: Request>(&self, target: R::Target, request: R) -> Result<R::Answer> {
+        let output = Box::pin(self.send(request.to(target))).await?;
+        match R::read_reply(output.expose()) {
+            Some(Ok(answer)) => Ok(answer),
+            Some(Err(problems)) => Err(error::from_problems(&problems)),
+            None => Err(self.mismatch()),
+        }
+    }
+
+    async fn send(&self, message: Message) -> Result<Secret> {
+        tracing::debug!("ask the provider: {message:?}");
+        let input = message
+            .encode()
+            .map_err(|error| Error::new(format!("cannot ask the provider: {error}")))?;
+        let mut program = Program::new(&self.path)
+            .args(ARGUMENTS)
+            .unconcealed_input(input.as_str().to_owned().into())
+            .timeout(message.timeout() + GRACE_PERIOD);
+        if let Some(project) = &self.gcp_project {
+            program = program.env("GOOGLE_PROJECT", project);
+        }
+        match program.output().await {
+            Err(error) if error.kind() == ErrorKind::Exit(MISMATCH_EXIT_CODE.into()) => {
+                Err(self.mismatch())
+            }
+            result => result,
+        }
+    }
+
+    fn mismatch(&self) -> Error {
+        Error::new(format!(
+            "`{}` has another version than this plugin",
+            self.path.display()
+        ))
+        .next("Install both as docs/deploy/install.md describes.")
+    }
+
+    /// Fails unless it has the version of this plugin.
+    pub(crate) async fn check_version(&self) -> Result<()> {
+        self.ask((), CheckVersion {}).await
     }
 
     /// Returns an admin's kubeconfig. It is not stored.
     pub async fn kubeconfig(&self, cluster: &Cluster) -> Result<Secret> {
-        self.command_for(cluster, "kubeconfig")
-            .args([&cluster.id(), "--ttl", "3h"])
-            .output()
-            .await
+        let request = IssueKubeconfig {
+            ttl: Duration::from_hours(3),
+        };
+        let text = self.for_cluster(cluster).ask(cluster.id(), request).await?;
+        Ok(text.expose().to_owned().into())
     }
 
     /// Asks the cloud and Talos about a cluster.
     pub async fn health(&self, cluster: &Cluster) -> Result<Health> {
-        let conditions = self
-            .command_for(cluster, "health")
-            .arg(cluster.id())
-            .output()
-            .await?;
-        serde_json::from_str(conditions.expose())
-            .map_err(|error| Error::new(format!("the provider printed invalid JSON: {error}")))
+        self.for_cluster(cluster)
+            .ask(cluster.id(), CheckHealth {})
+            .await
     }
 }

@@ -1,15 +1,16 @@
-//! The provider's command `project`, for the home Google Cloud.
+//! The requests about a project, for the home Google Cloud.
 
+use clouds::{CloudRegion, ProviderType};
 use inferadb_terminal::error::Result;
-use serde::de::DeserializeOwned;
+use provider_requests::Request;
+use provider_requests::project::{CreateHmacKey, DeleteHmacKey, GetNumber, ListHmacKeys};
 
-use super::Provider;
-use super::home::{NewKey, read};
+use super::{NewKey, Provider, location};
 
 /// A project on Google Cloud.
 pub(crate) struct Project {
     provider: Provider,
-    location: String,
+    location: CloudRegion,
 }
 
 impl Project {
@@ -17,29 +18,31 @@ impl Project {
     pub(crate) fn new(provider: &Provider, id: &str, region: &str) -> Self {
         Self {
             provider: provider.in_project(Some(id)),
-            location: format!("gcp/{region}"),
+            location: location(ProviderType::Gcp, region),
         }
     }
 
     pub(crate) async fn number(&self) -> Result<String> {
-        self.call(&["number"]).await
+        self.ask(GetNumber {}).await
     }
 
     /// Returns the IDs of the active HMAC keys of a service account.
     pub(crate) async fn keys(&self, account: &str) -> Result<Vec<String>> {
-        self.call(&["keys", account]).await
+        let account = account.to_owned();
+        self.ask(ListHmacKeys { account }).await
     }
 
     pub(crate) async fn create_key(&self, account: &str) -> Result<NewKey> {
-        self.call(&["create-key", account]).await
+        let account = account.to_owned();
+        self.ask(CreateHmacKey { account }).await.map(NewKey::from)
     }
 
     pub(crate) async fn delete_key(&self, id: &str) -> Result<()> {
-        self.call(&["delete-key", id]).await
+        let id = id.to_owned();
+        self.ask(DeleteHmacKey { id }).await
     }
 
-    async fn call<T: DeserializeOwned>(&self, arguments: &[&str]) -> Result<T> {
-        let command = self.provider.command("project").arg(&self.location);
-        read(command.args(arguments)).await
+    async fn ask<R: Request<Target = CloudRegion>>(&self, request: R) -> Result<R::Answer> {
+        self.provider.ask(self.location.clone(), request).await
     }
 }

@@ -1,29 +1,25 @@
-//! The secret store of the home's cloud, through the provider's command `secrets`.
+//! The secret store of the home's cloud, through the provider's binary.
 
 use std::time::Duration;
 
+use clouds::CloudRegion;
 use inferadb_environment::Home;
 use inferadb_terminal::error::{Error, Result};
-use serde::Deserialize;
+use provider_requests::secrets::{
+    CreateSecret, GetSecret, GetVersion, ListSecrets, PutSecret, ReplicateSecret,
+};
+use provider_requests::{Request, SecretText};
 use time::OffsetDateTime;
 use tokio::time::Instant;
 
 use super::values::{Properties, StoredKey, VersionId, changed_meanwhile, expose};
 use crate::duration::before;
 use crate::inventory::{Cluster, Fleet};
-use crate::process::Program;
-use crate::provider::Provider;
+use crate::provider::{Provider, location};
 use crate::secret::Secret;
 
 /// The provider would keep trying a region that is down for minutes.
 const REGION_TIMEOUT: Duration = Duration::from_secs(30);
-
-impl VersionId {
-    fn parse(output: &Secret) -> Option<Self> {
-        let id = output.expose().trim();
-        (!id.is_empty()).then(|| Self(id.to_owned()))
-    }
-}
 
 /// The store of an environment. It is written in the home's region of its first cluster, and the
 /// cloud copies it to the others.
@@ -89,16 +85,9 @@ impl CloudStore {
         format!("{}{key}", self.prefix)
     }
 
-    fn command(&self, action: &str, key: &str) -> Program {
-        self.command_in(&self.region, action, key)
-    }
-
-    fn command_in(&self, region: &str, action: &str, key: &str) -> Program {
-        self.provider.command("secrets").args([
-            &format!("{}/{region}", self.home),
-            action,
-            &self.name(key),
-        ])
+    async fn ask<R: Request<Target = CloudRegion>>(&self, request: R) -> Result<R::Answer> {
+        let target = location(self.home.cloud(), &self.region);
+        self.provider.ask(target, request).await
     }
 
     /// Returns all keys, sorted. A key that is only minutes old can be missing.
@@ -127,24 +116,15 @@ impl CloudStore {
     }
 
     async fn list_in(&self, region: &str) -> Result<Vec<StoredKey>> {
-        #[derive(Deserialize)]
-        struct Entry {
-            name: String,
-            changed: Option<i64>,
-        }
-        let entries: Vec<Entry> =
-            serde_json::from_str(self.command_in(region, "list", "").output().await?.expose())
-                .map_err(|error| {
-                    Error::new(format!(
-                        "the provider printed an invalid list of secrets: {error}"
-                    ))
-                })?;
-        let keys = entries.into_iter().filter_map(|Entry { name, changed }| {
-            let changed =
-                changed.and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok());
+        let target = location(self.home.cloud(), region);
+        let prefix = self.prefix.clone();
+        let secrets = self.provider.ask(target, ListSecrets { prefix }).await?;
+        let keys = secrets.into_iter().filter_map(|secret| {
             Some(StoredKey {
-                key: name.strip_prefix(&self.prefix)?.to_owned(),
-                changed,
+                key: secret.name.strip_prefix(&self.prefix)?.to_owned(),
+                changed: secret
+                    .changed
+                    .map(|time| OffsetDateTime::from(time).truncate_to_second()),
             })
         });
         Ok(keys.collect())
@@ -152,10 +132,10 @@ impl CloudStore {
 
     /// Returns the value of a key, or `None` if it does not exist.
     pub async fn get(&self, key: &str) -> Result<Option<Properties>> {
-        let value = self.command("get", key).output().await?;
-        if value.expose().is_empty() {
+        let name = self.name(key);
+        let Some(value) = self.ask(GetSecret { name }).await? else {
             return Ok(None);
-        }
+        };
         // The parser's message would quote the value.
         serde_json::from_str(value.expose()).map(Some).map_err(|_| {
             Error::new(format!(
@@ -168,25 +148,19 @@ impl CloudStore {
 
     /// Creates a key. Returns `false`, and changes nothing, if it exists.
     pub async fn create(&self, key: &str, properties: &Properties) -> Result<bool> {
-        let answer = self
-            .command("create", key)
-            .input(encode(properties)?)
-            .output()
-            .await?;
-        answer.expose().trim().parse().map_err(|_| {
-            Error::new(format!(
-                "the provider did not say whether it created `{}`",
-                self.name(key)
-            ))
-            .next("Check that it has the plugin's version.")
-        })
+        let request = CreateSecret {
+            name: self.name(key),
+            value: encode(properties)?,
+        };
+        self.ask(request).await
     }
 
     /// Returns the value of a key, and the version that [`CloudStore::put`] replaces.
     pub async fn get_for_update(&self, key: &str) -> Result<Option<(Properties, VersionId)>> {
         // The version is read first, so that a change between the two reads makes `put` fail.
-        let id = self.command("version", key).output().await?;
-        Ok(self.get(key).await?.zip(VersionId::parse(&id)))
+        let name = self.name(key);
+        let id = self.ask(GetVersion { name }).await?;
+        Ok(self.get(key).await?.zip(id.map(VersionId)))
     }
 
     /// Replaces a version of a key. Fails if that is no longer the current one: `properties` could
@@ -197,9 +171,13 @@ impl CloudStore {
         properties: &Properties,
         replaces: &VersionId,
     ) -> Result<VersionId> {
-        let command = self.command("put", key).arg(&replaces.0);
-        let id = command.input(encode(properties)?).output().await?;
-        VersionId::parse(&id).ok_or_else(|| changed_meanwhile(&self.name(key)))
+        let request = PutSecret {
+            name: self.name(key),
+            value: encode(properties)?,
+            replaces: replaces.0.clone(),
+        };
+        let id = self.ask(request).await?.map(VersionId);
+        id.ok_or_else(|| changed_meanwhile(&self.name(key)))
     }
 
     /// Makes sure that every region of the environment has a copy of a key.
@@ -207,16 +185,17 @@ impl CloudStore {
         if self.replica_regions.is_empty() {
             return Ok(());
         }
-        self.command("replicate", key)
-            .args(&self.replica_regions)
-            .output()
-            .await
-            .map(drop)
+        let request = ReplicateSecret {
+            name: self.name(key),
+            regions: self.replica_regions.clone(),
+        };
+        self.ask(request).await
     }
 }
 
-fn encode(properties: &Properties) -> Result<Secret> {
+/// Also keeps the value out of the log, in case the cloud quotes it.
+fn encode(properties: &Properties) -> Result<SecretText> {
     serde_json::to_string(&expose(properties))
-        .map(Secret::from)
+        .map(|text| Secret::from(text).conceal().expose().to_owned().into())
         .map_err(|error| Error::new(format!("cannot write JSON: {error}")))
 }

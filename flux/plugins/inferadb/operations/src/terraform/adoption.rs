@@ -10,6 +10,7 @@ use serde_json::json;
 use super::events::Event;
 use super::{Change, Plan, Terraform};
 use crate::progress::Step;
+use crate::provider::Provider;
 
 /// The error of an import if the resource does not exist. The apply then creates it.
 const DOES_NOT_EXIST: &str = "Cannot import non-existent remote object";
@@ -47,6 +48,7 @@ const PROTECTED: [&str; 4] = [
 /// What the caller knows about the cloud.
 #[derive(Clone, Copy)]
 pub(crate) struct Adoption<'a> {
+    pub(crate) provider: &'a Provider,
     pub(crate) account: &'a str,
     /// The ID of the existing DNS zone that this root module manages.
     pub(crate) zone: Option<&'a str>,
@@ -69,6 +71,7 @@ impl Terraform {
         // An import can reveal the ID of a resource that depends on it: region, cluster, roles.
         loop {
             let plan = self.plan(&[]).await?;
+            let conflicts = self.conflicts(&plan, adoption.provider).await?;
             let imported_before = imported.len();
             let mut failures = Vec::new();
             for change in plan
@@ -80,7 +83,9 @@ impl Terraform {
                 let id = match started.get(address) {
                     _ if imported.contains(address) => None,
                     _ if is_zone(change) => adoption.zone.map(str::to_owned),
-                    Some(logged) => import_id(change, logged.as_deref(), &plan, adoption),
+                    // The provider resumes an unfinished resource itself.
+                    Some(_) if change.is_of_our_provider() => conflicts.get(address).cloned(),
+                    Some(logged) => import_id(change, logged.as_deref(), adoption),
                     None => None,
                 };
                 let Some(id) = id else { continue };
@@ -99,7 +104,11 @@ impl Terraform {
                 for (change, output) in failures {
                     self.report_failed_import(change, &output, step).await?;
                 }
-                return check_leftovers(plan, &started);
+                // Another state may manage it. The provider's warning says what to do.
+                if let Some(address) = conflicts.keys().next() {
+                    return Err(Error::new(plan.warnings_about(address).join("\n\n")));
+                }
+                return Ok(warn_of_leftovers(plan, &started));
             }
         }
     }
@@ -182,25 +191,11 @@ fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
     started
 }
 
-fn import_id(
-    change: &Change,
-    logged: Option<&str>,
-    plan: &Plan,
-    adoption: Adoption<'_>,
-) -> Option<String> {
+fn import_id(change: &Change, logged: Option<&str>, adoption: Adoption<'_>) -> Option<String> {
     let account = adoption.account;
     let name = change.planned("name");
     let id = match change.kind.as_str() {
         kind if REPEATABLE.iter().any(|prefix| kind.starts_with(prefix)) => return None,
-        // The provider resumes an unfinished resource itself. For a finished one, it warns and
-        // names the import.
-        _ if change.is_of_our_provider() => {
-            let mut warnings = plan
-                .warnings
-                .iter()
-                .filter(|(address, _)| address.as_ref() == Some(&change.address));
-            return warnings.find_map(|(_, text)| import_in(text));
-        }
         _ if logged.is_some() => logged?.to_owned(),
         "aws_iam_role" | "aws_iam_instance_profile" | "aws_kms_alias" | "google_storage_bucket" => {
             name?.to_owned()
@@ -246,32 +241,8 @@ fn import_id(
     )
 }
 
-/// Returns the ID in `terraform import ADDRESS ID`.
-fn import_in(warning: &str) -> Option<String> {
-    let id = warning
-        .split_once("terraform import ")?
-        .1
-        .split_whitespace()
-        .nth(1)?;
-    Some(
-        id.trim_matches(|c: char| !c.is_ascii_alphanumeric())
-            .to_owned(),
-    )
-}
-
-/// Refuses to create what another state may manage, and warns about resources whose IDs only the
-/// killed process knew.
-fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -> Result<Plan> {
-    let is_created = |address: &String| {
-        plan.changes
-            .iter()
-            .any(|change| change.address == *address && change.action() == "create")
-    };
-    if let Some((_, text)) = plan.warnings.iter().find(|(address, text)| {
-        address.as_ref().is_some_and(is_created) && import_in(text).is_some()
-    }) {
-        return Err(Error::new(text.clone()));
-    }
+/// Warns about resources whose IDs only the killed process knew.
+fn warn_of_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -> Plan {
     let is_anonymous = |change: &&Change| {
         UNNAMED.contains(&change.kind.as_str()) || change.planned("name_prefix").is_some()
     };
@@ -290,7 +261,7 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
             plan.warnings.push((Some(change.address.clone()), text));
         }
     }
-    Ok(plan)
+    plan
 }
 
 #[cfg(test)]
@@ -390,6 +361,7 @@ mod tests {
         drop(plan);
 
         let adoption = Adoption {
+            provider: &Provider::at("unused".into()),
             account: "123456789012",
             zone: None,
         };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use provider_requests::PROGRESS_TARGET;
 use serde_json::Value as Json;
 
 /// A line of `-json` output. Other lines have no fields.
@@ -123,10 +124,8 @@ fn resource_type(address: &str) -> &str {
 /// Returns the message of a line that the provider logs as progress.
 fn provider_message(line: &str) -> Option<&str> {
     let entry = line.split_once(" provider.terraform-provider-inferadb")?.1;
-    let message = entry
-        .get(..entry.find("@module=terraform_provider_inferadb.progress")?)?
-        .split_once(": ")?
-        .1;
+    let module = format!("@module={}", PROGRESS_TARGET.replace("::", "."));
+    let message = entry.get(..entry.find(&module)?)?.split_once(": ")?.1;
     // The order of the fields after the message varies.
     Some(
         message

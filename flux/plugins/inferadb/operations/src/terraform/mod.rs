@@ -6,6 +6,7 @@
 
 mod adoption;
 mod attributes;
+mod conflicts;
 mod events;
 mod init;
 mod journal;

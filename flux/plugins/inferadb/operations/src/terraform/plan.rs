@@ -123,6 +123,14 @@ impl Plan {
             .all(|change| change.kind != "inferadb_cluster" || change.action() == "update")
     }
 
+    pub(super) fn warnings_about(&self, address: &str) -> Vec<&str> {
+        self.warnings
+            .iter()
+            .filter(|(subject, _)| subject.as_deref() == Some(address))
+            .map(|(_, text)| text.as_str())
+            .collect()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.changes.is_empty() && !self.has_output_changes
     }

@@ -89,12 +89,13 @@ fn changes_only_what_is_approved_and_still_wanted() {
     approved().says("does not show this update");
     production.change("update", 2);
     // Without a zone, it asks no DNS server.
-    workspace.shell("sed -i s/zone/hidden/ provider/account");
+    let mut zone = None;
+    workspace.edit_account(|account| zone = account.zone.take());
     production
         .run("bootstrap production --only infrastructure --yes")
         .exits(2)
         .says("several running clusters");
-    workspace.shell("sed -i s/hidden/zone/ provider/account");
+    workspace.edit_account(|account| account.zone = zone);
 
     let promoted = json!({ "data": { "DATABASE_ROLE": "active" } });
     workspace.write("home/sfo1.settings", &promoted.to_string());

@@ -171,7 +171,7 @@ prod         foundationdb-ca  40d  Deployment inferadb/fdb-status
         .exits(1)
         .says("✗ cannot read `prod-sfo1`");
     workspace.shell("rm provider/prod-sfo1.error");
-    assert!(!workspace.read("provider/calls").contains(" put "));
+    assert!(!workspace.read("provider/calls").contains("PutSecret"));
 
     let mut expected = stored(workspace, "control");
     run("control --yes")

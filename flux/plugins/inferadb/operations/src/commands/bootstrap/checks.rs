@@ -72,7 +72,7 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     let mut without_flux = Vec::new();
     for cluster in &run.clusters {
         let account = deployment.account(cluster).await?;
-        let exists = account.has_cluster(cluster);
+        let exists = account.has_cluster(&cluster.name);
         if exists && run.includes(Phase::Infrastructure) {
             check_release(run, cluster).await?;
         }

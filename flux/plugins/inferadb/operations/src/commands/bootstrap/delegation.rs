@@ -6,12 +6,12 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::account::Zone;
 use simple_dns::rdata::RData;
 use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, TYPE};
 use tokio::net::UdpSocket;
 
 use super::Run;
-use crate::deployment::Zone;
 use crate::progress::{Poll, Step, wait_until};
 
 const ATTEMPTS: usize = 3;

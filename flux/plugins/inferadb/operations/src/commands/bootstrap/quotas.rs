@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use clouds::{CloudRegion, ProviderType, QuotaTotals};
+use clouds::{ProviderType, QuotaTotals};
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::account::Account;
 
-use crate::deployment::Account;
 use crate::inventory::Cluster;
 
 /// What the new clusters need together.
@@ -17,10 +17,7 @@ pub(super) struct Needs {
 
 impl Needs {
     pub(super) fn add(&mut self, cluster: &Cluster, account: &Account) {
-        let region = CloudRegion {
-            provider_type: cluster.provider_type,
-            provider_region: cluster.provider_region.clone(),
-        };
+        let region = cluster.location();
         for quota in &account.quotas {
             self.totals.add(&region, quota.clone());
         }

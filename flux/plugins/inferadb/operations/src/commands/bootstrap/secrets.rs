@@ -103,7 +103,11 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
         ));
     }
     for cluster in clusters {
-        if !deployment.account(cluster).await?.has_cluster(cluster) {
+        if !deployment
+            .account(cluster)
+            .await?
+            .has_cluster(&cluster.name)
+        {
             continue;
         }
         let read = async {

@@ -46,13 +46,13 @@ impl Outcome {
         for cluster in clusters {
             for resource in deployment.account(cluster).await?.resources {
                 let name = format!("{} ({})", resource.name, resource.id);
-                let is_selected = region.is_none() || resource.belongs_to(cluster);
+                let is_selected = region.is_none() || resource.region == cluster.region;
                 if is_selected
                     && !resource.is_kept
                     && remaining.iter().all(|listed| listed.name != name)
                 {
                     remaining.push(Remainder {
-                        kind: resource.kind,
+                        kind: clouds::tags::kind_name(resource.kind).to_owned(),
                         name,
                         monthly_cost: None,
                     });

@@ -10,7 +10,7 @@ use inferadb_terminal::output::{print_message, print_note};
 use serde_json::json;
 
 use super::args::{InitArgs, split_list};
-use crate::deployment::Account;
+use crate::deployment::account;
 use crate::git::origin_url;
 use crate::process::blocking;
 use crate::provider::{Project, Provider};
@@ -68,10 +68,10 @@ pub(super) async fn complete(root: &Path, args: &InitArgs, draft: &mut Draft) ->
 
 async fn find_default(root: &Path, draft: &Draft, key: &str, has_terminal: bool) -> Option<String> {
     match key {
-        "account" => Account::id_in(draft.get("state_regions")[0].as_str()?)
+        "account" => account::id_in(draft.get("state_regions")[0].as_str()?)
             .await
             .ok(),
-        "digitalocean_team" => Account::team_of_token().await.ok(),
+        "digitalocean_team" => account::team_of_token().await.ok(),
         "gcp_project_number" => {
             let id = draft.get("gcp_project").as_str()?;
             let region = draft.get("state_regions")[0].as_str()?;

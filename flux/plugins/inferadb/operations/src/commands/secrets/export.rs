@@ -10,7 +10,7 @@ use inferadb_terminal::error::{Error, Result};
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
-use crate::deployment::Account;
+use crate::deployment::account;
 use crate::inventory::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::process::Program;
@@ -103,7 +103,7 @@ pub(super) async fn open_store(
     let fleet = Fleet::open(repository)?;
     let provider = Provider::locate()?;
     let store = SecretStore::new(&provider, &fleet, environment)?;
-    Account::check_environment(&provider, &fleet.environment(environment)?).await?;
+    account::check_environment(&provider, &fleet.environment(environment)?).await?;
     Ok(store)
 }
 

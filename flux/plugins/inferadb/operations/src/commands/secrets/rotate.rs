@@ -10,7 +10,7 @@ use inferadb_terminal::output::{print_error, print_message};
 use serde::Serialize;
 
 use super::change;
-use crate::deployment::Account;
+use crate::deployment::account;
 use crate::duration;
 use crate::inventory::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
@@ -109,7 +109,7 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     let store = SecretStore::new(&provider, &fleet, environment)?;
 
     let step = Step::start(format!("Reading {environment}"));
-    Account::check_environment(&provider, &clusters).await?;
+    account::check_environment(&provider, &clusters).await?;
     let (stored, sites) = tokio::join!(store.get_for_update(entry.key), Site::read_all(&clusters));
     let sites: Vec<Site<'_>> = sites.into_iter().collect::<Result<_>>()?;
     let (stored, mut current) = stored?.filter(|_| !sites.is_empty()).ok_or_else(|| {

@@ -11,12 +11,12 @@ mod workloads;
 use std::collections::BTreeMap;
 
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::cluster::Health;
 
 use super::model::ClusterStatus;
 use super::snapshot::Snapshot;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object};
-use crate::provider::Health;
 pub(super) use nodes::report_machines;
 
 pub(super) fn diagnose(

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use inferadb_terminal::error::Result;
+use provider_requests::cluster::Health;
 
 use crate::kubernetes::{Object, kinds};
-use crate::provider::Health;
 use crate::status::model::{ClusterStatus, Etcd, Ratio};
 use crate::status::snapshot::Snapshot;
 
@@ -82,7 +82,7 @@ fn diagnose_api(checks: &str, health: &Result<Health>, status: &mut ClusterStatu
     let members = health
         .as_ref()
         .ok()
-        .and_then(Health::etcd_members)
+        .and_then(|health| health.etcd_members)
         .map(|(ready, total)| Ratio { ready, total });
     status.etcd = Some(Etcd {
         has_quorum: checks.contains("[+]etcd ok"),
@@ -92,11 +92,10 @@ fn diagnose_api(checks: &str, health: &Result<Health>, status: &mut ClusterStatu
 
 /// Reports what the cloud and Talos know, and Kubernetes does not.
 pub(in crate::status) fn report_machines(health: &Health, status: &mut ClusterStatus) {
-    if let Some(cause) = health.problem("EtcdHealthy") {
+    if let Some(cause) = health.etcd_healthy.problem() {
         // If etcd has a quorum, the only problem is that the user's machine cannot reach the Talos
         // API.
-        if health.etcd_members().is_none()
-            && status.etcd.as_ref().is_some_and(|etcd| etcd.has_quorum)
+        if health.etcd_members.is_none() && status.etcd.as_ref().is_some_and(|etcd| etcd.has_quorum)
         {
             status.warning("etcd", cause);
         } else {
@@ -104,10 +103,12 @@ pub(in crate::status) fn report_machines(health: &Health, status: &mut ClusterSt
         }
     }
     // Nodes that Kubernetes knows are reported one by one.
-    if let Some(cause) = health.missing_nodes() {
+    if health.has_missing_nodes
+        && let Some(cause) = health.nodes_ready.problem()
+    {
         status.error("Instances", cause);
     }
-    if let Some(cause) = health.problem("CertificatesValid") {
+    if let Some(cause) = health.certificates_valid.problem() {
         status.warning("Control plane", cause);
     }
 }

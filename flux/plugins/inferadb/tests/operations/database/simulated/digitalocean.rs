@@ -33,7 +33,12 @@ fn a_promotion_rewrites_the_record_without_the_lost_region() {
         workspace.read("provider/record"),
         "digitalocean/sfo3 example.com api 203.0.113.7\n"
     );
-    assert!(!workspace.read("provider/calls").contains("aws"));
+    assert!(
+        !workspace
+            .read("provider/calls")
+            .to_lowercase()
+            .contains("aws")
+    );
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::database::fork::Fork;
 fn assert_calls_only_google(world: &World) {
     let calls = world.fork.workspace.read("provider/calls");
     assert!(
-        calls.contains("gcp/us-west1") && !calls.contains("aws"),
+        calls.contains("gcp/us-west1") && !calls.to_lowercase().contains("aws"),
         "{calls}"
     );
 }

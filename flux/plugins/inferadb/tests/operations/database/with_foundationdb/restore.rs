@@ -2,7 +2,6 @@
 
 use std::fs::File;
 
-use serde_json::json;
 use test_support::program;
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime};
@@ -175,8 +174,10 @@ fn the_replica_and_the_exported_keys_are_enough() {
     let sfo1 = &world.regions[1];
     let workspace = &world.fork.workspace;
     let id = nyc1.cluster.setting("ACCOUNT_ID");
-    let account = json!({ "id": id, "has_bucket": true, "quotas": [], "resources": [] });
-    workspace.write("provider/account", &account.to_string());
+    workspace.edit_account(|account| {
+        account.id = id;
+        account.zone = None;
+    });
     let age = program("age").display().to_string();
     let recipient = workspace.shell(&format!(
         "'{age}-keygen' -o identity && '{age}-keygen' -y identity"
