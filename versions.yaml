@@ -1,11 +1,12 @@
 # Versions of all components. `preferred` is used in examples, environments and tests. `supported` is the accepted range. `source`
-# says where the range comes from.
+# says where the range comes from. `previous` is a release of the minor version before `preferred`, from which tests upgrade.
 #
 # Change a version with `cargo xtask set-version`. The comments for Renovate name a chart or image; `prefix=v` means that its tags
 # have no `v`.
 
 talos:
   preferred: v1.14.1
+  previous: v1.13.9
   supported: { from: v1.8, to: v1.14 }
   source: siderolabs/talos, pkg/machinery v1.8.0 to v1.14.1 (August 2026)
   # Supported Kubernetes versions of each Talos version.
@@ -21,6 +22,7 @@ talos:
 
 kubernetes:
   preferred: 1.36.8
+  previous: 1.35.4
   supported: { from: "1.26", to: "1.37" }
   source: all of talos.kubernetes. The preferred version is the newest that Flux, Cilium and cert-manager support too.
 
@@ -360,4 +362,4 @@ kwok:
 
 moto:
   preferred: 5.2.5
-  source: acceptance-tests/simulators/sandbox/moto/requirements.txt installs it
+  source: acceptance-tests/simulators/sandbox/aws/moto/requirements.txt installs it

@@ -27,7 +27,7 @@ updates:
     directory: /acceptance-tests/tests/load
     schedule: { interval: weekly }
   - package-ecosystem: pip
-    directory: /acceptance-tests/simulators/sandbox/moto
+    directory: /acceptance-tests/simulators/sandbox/aws/moto
     schedule: { interval: weekly }
   - package-ecosystem: terraform
     directories: [/terraform/modules/*]

@@ -4,6 +4,7 @@ use acceptance_macros::acceptance;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import;
@@ -131,7 +132,7 @@ async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kin
             it.extra = format!("etcd_snapshots {{\n {BUCKET}\n aws {{\n {KEY}\n }}\n }}\n{extra}");
         })
     };
-    let workspace = world.workspace(kind, &cluster("1.35.4", ""));
+    let workspace = world.workspace(kind, &cluster(PREVIOUS_KUBERNETES, ""));
     workspace.apply().await.unwrap().succeeds();
     let backup = workspace.attributes(BACKUP).await.unwrap();
     assert!(
@@ -152,7 +153,7 @@ async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kin
     .await;
     imported.plan().await.unwrap().is_empty_plan();
 
-    apply(&workspace, &cluster("1.36.8", "")).await;
+    apply(&workspace, &cluster(KUBERNETES, "")).await;
     let objects = format!(
         "boto3.client('s3', 'us-west-2').list_objects_v2(Bucket={})['Contents']",
         backup["bucket"]
@@ -170,7 +171,7 @@ async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kin
     apply(
         &workspace,
         &cluster(
-            "1.35.4",
+            PREVIOUS_KUBERNETES,
             &format!("restore_from {{\n {BUCKET}\n key = \"{key}\"\n }}"),
         ),
     )

@@ -348,12 +348,13 @@ async fn keeps_all_tags_if_s3_does_not_show_them(kind: Kind) {
         code: "NoSuchBucket".to_owned(),
         message: "The specified bucket does not exist".to_owned(),
     };
-    world.ledger().inject(
+    let injection = world.ledger().inject(
         Matcher::cloud("s3", "GetBucketTagging").after(3),
         Injection::Fault(fault),
         Some(1),
     );
     workspace.apply_plan().await.unwrap().succeeds();
+    world.ledger().withdraw(injection);
     workspace.plan().await.unwrap().is_empty_plan();
 
     workspace.write("main.tf", &configuration.hcl()).unwrap();

@@ -4,6 +4,7 @@ use acceptance_macros::acceptance;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
@@ -98,10 +99,10 @@ async fn restores_a_snapshot_from_spaces(kind: Kind) {
                 );
             })
     };
-    let workspace = world.workspace(kind, &configuration("1.35.4", ""));
+    let workspace = world.workspace(kind, &configuration(PREVIOUS_KUBERNETES, ""));
     workspace.apply().await.unwrap().succeeds();
     workspace
-        .write("main.tf", &configuration("1.36.8", "").hcl())
+        .write("main.tf", &configuration(KUBERNETES, "").hcl())
         .unwrap();
     workspace.apply().await.unwrap().succeeds();
     let upload = world
@@ -117,7 +118,10 @@ async fn restores_a_snapshot_from_spaces(kind: Kind) {
         upload["Bucket"], upload["Key"]
     );
     workspace
-        .write("main.tf", &configuration("1.35.4", &restore).hcl())
+        .write(
+            "main.tf",
+            &configuration(PREVIOUS_KUBERNETES, &restore).hcl(),
+        )
         .unwrap();
     workspace
         .run(&["taint", "inferadb_cluster.demo"])

@@ -4,6 +4,7 @@ use acceptance_macros::acceptance;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
 use terraform_driver::Kind;
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES};
 
 use crate::harness::assertions;
 use crate::harness::imports::import;
@@ -170,10 +171,10 @@ async fn restores_a_snapshot_from_cloud_storage(kind: Kind) {
                 );
             })
     };
-    let workspace = world.workspace(kind, &configuration("1.35.4", ""));
+    let workspace = world.workspace(kind, &configuration(PREVIOUS_KUBERNETES, ""));
     workspace.apply().await.unwrap().succeeds();
     workspace
-        .write("main.tf", &configuration("1.36.8", "").hcl())
+        .write("main.tf", &configuration(KUBERNETES, "").hcl())
         .unwrap();
     workspace.apply().await.unwrap().succeeds();
     let bucket = world.inventory().await.of("bucket")[0].name.clone();
@@ -190,7 +191,10 @@ async fn restores_a_snapshot_from_cloud_storage(kind: Kind) {
 
     let restore = format!("restore_from {{\n bucket = \"{bucket}\"\n key = {key}\n }}");
     workspace
-        .write("main.tf", &configuration("1.35.4", &restore).hcl())
+        .write(
+            "main.tf",
+            &configuration(PREVIOUS_KUBERNETES, &restore).hcl(),
+        )
         .unwrap();
     workspace
         .run(&["taint", "inferadb_cluster.demo"])

@@ -65,19 +65,18 @@ async fn passes_and_leaves_nothing(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(digitalocean, slow)]
 async fn cleans_up_after_ctrl_c_and_after_a_failed_destroy(kind: Kind) {
     let world = World::start().await;
     let (workspace, account) = ask(&world, kind).await;
-    for action in ["DeleteVpc", "DELETE /v2/vpcs/{vpc_id}", "networks.delete"] {
-        let denied = Fault::Refuse {
-            code: "forbidden".to_owned(),
-            message: "denied".to_owned(),
-        };
-        world
-            .ledger()
-            .inject(Matcher::action(action), Injection::Fault(denied), None);
-    }
+    let action = "DELETE /v2/vpcs/{vpc_id}";
+    let denied = Fault::Refuse {
+        code: "forbidden".to_owned(),
+        message: "denied".to_owned(),
+    };
+    world
+        .ledger()
+        .inject(Matcher::action(action), Injection::Fault(denied), None);
     let run = start(&world, &workspace, &account);
     world
         .ledger()

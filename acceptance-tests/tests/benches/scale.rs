@@ -16,6 +16,7 @@ use sandbox::digitalocean::{Config, Sandbox};
 use terraform_driver::process::provider_of;
 use terraform_driver::workspace::Install;
 use terraform_driver::{Tool, Workspace};
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 const WORKERS: usize = 500;
 const MAX_RATIO: f64 = 12.0;
@@ -67,9 +68,9 @@ async fn plan_and_upgrade(workers: usize) -> [Usage; 2] {
         let text = cluster::configuration("digitalocean", &network, workers, version);
         workspace.write("main.tf", &text).unwrap();
     };
-    configure("v1.13.9");
+    configure(PREVIOUS_TALOS);
     workspace.apply().await.unwrap().succeeds();
-    configure("v1.14.1");
+    configure(TALOS);
     [
         measure(&workspace, &["plan", "-json", "-out=plan"]).await,
         measure(&workspace, &["apply", "-json", "plan"]).await,

@@ -23,6 +23,7 @@ use terraform_driver::workspace::Install;
 use terraform_driver::{Tool, Workspace};
 
 use cluster::{CONTROL_PLANE_NODES, MAX_UNAVAILABLE, configuration};
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 const WORKERS: usize = 50;
 /// The upgrade may take at most this many times as long as the critical path.
@@ -42,7 +43,7 @@ async fn main() -> ExitCode {
             )
             .unwrap();
     };
-    configure("v1.13.9");
+    configure(PREVIOUS_TALOS);
     workspace.apply().await.unwrap().succeeds();
 
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -55,7 +56,7 @@ async fn main() -> ExitCode {
         &slow_down("control-plane", CONTROL_PLANE_NODES),
         &slow_down("general", WORKERS),
     );
-    configure("v1.14.1");
+    configure(TALOS);
     workspace.plan().await.unwrap().has_changes();
     let started = Instant::now();
     workspace.apply_plan().await.unwrap().succeeds();

@@ -11,6 +11,7 @@ use talos::credentials;
 use talos::pki::CertificateAndKey;
 use talos::secrets::SecretsBundle;
 use test_support::api_server::ApiServer;
+use test_support::versions::KUBERNETES;
 use tokio_util::sync::CancellationToken;
 
 static SECRETS: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
@@ -52,7 +53,7 @@ impl Server {
                 ca_certificate_pem: SECRETS.kubernetes_ca().to_owned(),
                 ca_key_pem: secrets["kubernetes"]["key"].as_str().unwrap().to_owned(),
                 names: vec![address.to_string()],
-                version: "v1.35.4".to_owned(),
+                version: format!("v{KUBERNETES}"),
             };
             if serve(
                 KubeCluster::new(Ledger::new()),

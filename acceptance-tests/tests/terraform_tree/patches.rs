@@ -10,6 +10,7 @@ use talos::secrets::SecretsBundle;
 use talos::validate::validate;
 use talos::version::{KubernetesVersion, TalosVersion};
 use test_support::machinery::Machinery;
+use test_support::versions::KUBERNETES;
 
 use crate::page::{table, without_backticks};
 use crate::tree::{TreeCopy, directories, files, read, read_yaml};
@@ -127,7 +128,7 @@ fn talos(minor: u16) -> TalosVersion {
 fn machine_config(machinery: &mut Machinery, secrets: &Json, contract: u16, role: Role) -> String {
     let request = json!({
         "op": "generate", "contract": format!("v1.{contract}"), "secrets": secrets, "cluster": "c", "endpoint": "https://api.example.com:6443",
-        "kubernetes": "1.36.8", "role": role.as_str(), "disk": "/dev/xvda", "image": "ghcr.io/siderolabs/installer:v1",
+        "kubernetes": KUBERNETES, "role": role.as_str(), "disk": "/dev/xvda", "image": "ghcr.io/siderolabs/installer:v1",
     });
     machinery.request(&request).unwrap()["config"]
         .as_str()

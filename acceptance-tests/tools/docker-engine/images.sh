@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Builds the images for the tests and loads them into a Docker engine, without an image registry: `images.sh HOST FOLDER`.
+# Builds the images for the tests and loads them into a Docker engine, without an image registry.
 #   tests/haproxy:1      HAProxy from this machine's release of Debian or Ubuntu
 #   tests/versitygw:1    Versity's S3 gateway, from `cargo xtask tools versitygw`
 #   tests/talos:VERSION  a simulated Talos node (../../simulators/sandbox/src/bin/talos-node.rs)
-# INFERADB_TEST_TALOS_VERSIONS lists the versions (default: v1.13.9 v1.14.1).
+# Usage: images.sh HOST FOLDER TALOS_VERSION...
 set -euo pipefail
 
 host=$1
@@ -49,13 +49,13 @@ versitygw() {
     import tests/versitygw:1 "$root" 'ENTRYPOINT ["/app/versitygw"]'
 }
 
-talos() {
+talos() { # VERSION...
     local root=$work/talos version
     mkdir -p "$root/etc" "$root/talos-world"
     rustc --edition 2024 -C target-feature=+crt-static -C opt-level=s -C strip=symbols -o "$root/talos-node" \
         "$here/../../simulators/sandbox/src/bin/talos-node.rs"
     # The program ignores SIGTERM as PID 1, so the image needs another stop signal, which `docker import` cannot set.
-    for version in ${INFERADB_TEST_TALOS_VERSIONS:-v1.13.9 v1.14.1}; do
+    for version in "$@"; do
         printf 'FROM scratch\nCOPY . /\nENV TALOS_VERSION=%s\nSTOPSIGNAL SIGKILL\nENTRYPOINT ["/talos-node"]\n' "$version" |
             DOCKER_BUILDKIT=0 docker --host "$host" build --quiet --tag "tests/talos:$version" --file - "$root" >"$work/build.log" 2>&1 ||
             { cat "$work/build.log" >&2 && return 1; }
@@ -64,4 +64,4 @@ talos() {
 
 haproxy
 versitygw
-talos
+talos "${@:3}"

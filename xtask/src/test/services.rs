@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 use tempfile::TempDir;
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 use toolbox::run_quietly;
 use xshell::{Shell, cmd};
 
@@ -88,14 +89,20 @@ impl<'s> Services<'s> {
                 .stderr(log)
                 .spawn()?,
         );
-        run_quietly(cmd!(sh, "{ENGINE}/images.sh {host} .build/docker-images"))?;
+        run_quietly(cmd!(
+            sh,
+            "{ENGINE}/images.sh {host} .build/docker-images {PREVIOUS_TALOS} {TALOS}"
+        ))?;
         let variables = [
             ("DOCKER_HOST", host.as_str()),
             ("TALOS_WORLD", &world.display().to_string()),
             ("PROXY_IMAGE", "tests/haproxy:1"),
             ("STORE_IMAGE", "tests/versitygw:1"),
-            ("TALOS_IMAGE", "tests/talos:v1.14.1"),
-            ("OLDER_TALOS_IMAGE", "tests/talos:v1.13.9"),
+            ("TALOS_IMAGE", &format!("tests/talos:{TALOS}")),
+            (
+                "OLDER_TALOS_IMAGE",
+                &format!("tests/talos:{PREVIOUS_TALOS}"),
+            ),
         ]
         .map(|(name, value)| (format!("INFERADB_TEST_{name}"), value.to_owned()));
         self.env.extend(variables);

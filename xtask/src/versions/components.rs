@@ -27,6 +27,8 @@ const FDB_OPERATOR_RELEASE: &str = "flux/infrastructure/**/foundationdb-operator
 const TOOLS: &str = "tools.yaml";
 const CONDA_PACKAGE: &str = "Update the package of conda-forge and its checksum in tools.yaml.";
 const GENERATE: &str = "Run `make docs` to update the generated files.";
+const PREVIOUS: &str =
+    "For a new minor version, set `previous` in versions.yaml to the old version.";
 const PLUGIN_TESTS: &str =
     "Update the version that the tests in flux/plugins/inferadb/tests expect in messages.";
 
@@ -84,8 +86,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[
             "Run `go -C acceptance-tests/oracles/machinery get -modfile=v1.{minor}.mod \
              github.com/siderolabs/talos/pkg/machinery@v{version}`.",
-            "Add v{version} to `talos_versions` and `NEWEST_PATCHES` in \
-             acceptance-tests/simulators/sandbox/src, so that the sandbox has its image.",
+            PREVIOUS,
             GENERATE,
         ],
     ),
@@ -96,7 +97,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             "kubernetesVersion",
             Key(".flux-inferadb.yaml", "schemas/kubernetes")
         ),
-        &[GENERATE],
+        &[PREVIOUS, GENERATE],
     ),
     component(
         CLOUD_CONTROLLER_MANAGER,
@@ -523,11 +524,11 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "moto",
         &[Text(
-            "acceptance-tests/simulators/sandbox/moto/requirements.in",
+            "acceptance-tests/simulators/sandbox/aws/moto/requirements.in",
             r"^moto\[.*\]=={version}",
         )],
         &[
-            "Generate acceptance-tests/simulators/sandbox/moto/requirements.txt again, with the command in \
+            "Generate acceptance-tests/simulators/sandbox/aws/moto/requirements.txt again, with the command in \
              requirements.in.",
         ],
     ),

@@ -11,12 +11,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use sandbox_core::instance_host::{Instance, InstanceHost, Platform, UserData};
+use sandbox_core::nodes::NodeHost;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader, copy_bidirectional};
 use tokio::net::{TcpStream, UnixListener, UnixStream};
 use tokio_util::sync::{CancellationToken, DropGuard};
-
-use crate::instance_host::{Instance, InstanceHost, Platform, UserData};
-use crate::nodes::NodeHost;
 
 /// Maximum length of a line, which can contain a machine config.
 const LINE_LIMIT: u64 = 1 << 20;

@@ -18,13 +18,13 @@ use http::{Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::service::service_fn;
+use sandbox_core::http_server;
+use sandbox_core::ledger::{Injection, Matcher};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::DropGuard;
 
 use crate::Sandbox;
-use crate::http_server;
-use crate::ledger::{Injection, Matcher};
 
 /// A running server. Stops when dropped.
 pub struct Control {
@@ -153,6 +153,8 @@ async fn execute(
             let id = sandbox
                 .ledger()
                 .inject(request.matcher, request.injection, request.times);
+            // A person is experimenting.
+            sandbox.ledger().make_optional(id);
             serde_json::to_value(id).map_err(|error| internal_error(&error))
         }
         ("DELETE", "/faults") => {

@@ -17,13 +17,12 @@ use http_body_util::{BodyExt, Empty, Full};
 use hyper::body::{Body, Incoming};
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use sandbox_core::Object;
+use sandbox_core::ledger::{Answer, Audit, Fault, Ledger, Plane};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 use tokio::net::{UnixListener, UnixStream};
 use tokio_util::sync::{CancellationToken, DropGuard};
-
-use crate::aws::Object;
-use crate::ledger::{Answer, Fault, Ledger, Plane};
 
 /// Service in the ledger.
 pub const SERVICE: &str = "docker";
@@ -53,6 +52,7 @@ pub struct DockerEngine {
     /// Version of control groups in responses. 0 for the engine's own.
     cgroups: Arc<AtomicU8>,
     _stop: DropGuard,
+    _audit: Audit,
 }
 
 impl DockerEngine {
@@ -78,6 +78,7 @@ impl DockerEngine {
         Ok(Self {
             engine: engine.to_owned(),
             folder,
+            _audit: ledger.audit(),
             ledger,
             cgroups,
             _stop: stop.drop_guard(),

@@ -2,39 +2,19 @@
 //! addresses.
 //!
 //! [`Sandbox`] starts everything at once. [`digitalocean::Sandbox`] and [`gcp::Sandbox`] start one
-//! cloud, without Python. A cloud hands its instances to an [`instance_host`]. [`nodes`] runs them
-//! as Talos nodes with a [`kube_api`], and [`load_balancer`] connects clients to them.
-//! `image_factory` builds images with system extensions. The [`ledger`] records every call, and
-//! injects faults.
+//! cloud, without Python. Each cloud is a crate, so that a program compiles only those that it
+//! starts. [`sandbox_core`] has what they share.
 
-pub mod aws;
-pub mod cli_config;
 pub mod container_nodes;
 pub mod control;
-pub mod digitalocean;
 pub mod docker_engine;
-mod form_encoding;
-pub mod gcp;
-mod hash;
-mod http_server;
-mod https_probe;
-mod image_factory;
-pub mod instance_host;
-mod json;
-pub mod kube_api;
-pub mod ledger;
-pub mod load_balancer;
-pub mod nodes;
-pub mod python;
-mod random;
 mod sandbox;
-mod site;
-mod xml;
 
-pub use self::aws::Object;
-pub use self::image_factory::disk::DiskImageSize;
-pub use self::sandbox::{Sandbox, SandboxConfig};
-pub use self::site::{Error, NUMBERS};
+pub use sandbox_aws::{self as aws, python};
+pub use sandbox_core::image_factory::disk::DiskImageSize;
+pub use sandbox_core::site::NUMBERS;
+pub use sandbox_core::{Object, cli_config, instance_host, kube_api, ledger, load_balancer, nodes};
+pub use sandbox_digitalocean as digitalocean;
+pub use sandbox_gcp as gcp;
 
-/// The user's key for secrets in the buckets of DigitalOcean and Google Cloud.
-const ENCRYPTION_KEY: &str = "sandbox-key-that-protects-nothing-real";
+pub use self::sandbox::{Error, Sandbox, SandboxConfig};

@@ -5,15 +5,26 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use ipnet::Ipv4Net;
+use sandbox_core::Object;
+use sandbox_core::image_factory::disk::DiskImageSize;
+use sandbox_core::instance_host::{InstanceHost, NoHost, Platform};
+use sandbox_core::ledger::{Fault, Injection, InjectionId, Ledger, Matcher};
+use sandbox_core::nodes::{NodeHost, Timing};
+use sandbox_core::site::{self, Site};
 
-use crate::aws::Object;
 use crate::aws::{self, Aws};
-use crate::image_factory::disk::DiskImageSize;
-use crate::instance_host::{InstanceHost, NoHost, Platform};
-use crate::ledger::{Fault, Injection, InjectionId, Ledger, Matcher};
-use crate::nodes::{NodeHost, Timing};
-use crate::site::{Error, Site};
 use crate::{digitalocean, gcp};
+
+/// Error of starting a sandbox or listing its resources.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// Error of AWS.
+    #[error(transparent)]
+    Aws(#[from] aws::Error),
+    /// Error of another cloud, or of what the clouds share.
+    #[error(transparent)]
+    Site(#[from] site::Error),
+}
 
 /// Configuration of a sandbox.
 #[derive(Clone, Debug, Default)]
@@ -244,12 +255,15 @@ impl Sandbox {
         }
         for matcher in matchers {
             let failure = Injection::Fault(Fault::ServerError);
-            self.site.ledger.inject(matcher, failure, None);
+            let id = self.ledger().inject(matcher, failure, None);
+            // Tests show that a repair does not need these APIs.
+            self.ledger().make_optional(id);
         }
     }
 
     /// Denies an action until [`Ledger::withdraw`]. Services are `ec2`, `elasticloadbalancing`,
     /// `iam`, `route53`, `s3` and `sts`.
+    #[track_caller]
     pub fn deny(&self, service: &str, action: &str) -> InjectionId {
         let account = self
             .aws

@@ -1,7 +1,6 @@
 //! The exit code of a plan tells "no drift" from "not checked".
 
 use acceptance_macros::acceptance;
-use sandbox::ledger::{Fault, Injection, Matcher};
 use serde_json::Value as Json;
 use terraform_driver::{Kind, Workspace};
 
@@ -64,38 +63,4 @@ async fn only_a_complete_check_exits_with_zero(kind: Kind) {
         .unwrap()
         .fails()
         .says(&["Invalid `INFERADB_STRICT_REFRESH`"]);
-}
-
-#[acceptance]
-async fn a_strict_refresh_needs_the_kubernetes_api(kind: Kind) {
-    let world = World::start().await;
-    let strict = world
-        .two_nodes("")
-        .with(|it| it.provider_extra = "strict_refresh = true".to_owned());
-    let workspace = world.workspace(kind, &strict);
-    workspace.apply().await.unwrap().succeeds();
-    for action in ["list persistentvolumes", "list poddisruptionbudgets"] {
-        let fault = Fault::Refuse {
-            code: "Forbidden".to_owned(),
-            message: "the list is forbidden".to_owned(),
-        };
-        let injection =
-            world
-                .ledger()
-                .inject(Matcher::action(action), Injection::Fault(fault), None);
-        workspace
-            .plan()
-            .await
-            .unwrap()
-            .fails()
-            .says(&["Cannot read the volumes and disruption budgets"]);
-        assert!(world.ledger().withdraw(injection));
-    }
-    world.delete_api_load_balancer().await;
-    workspace
-        .plan()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["Kubernetes API of cluster `demo` does not respond"]);
 }

@@ -3,6 +3,7 @@
 use acceptance_macros::acceptance;
 use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::PREVIOUS_TALOS;
 
 use crate::harness::assertions::cluster;
 use crate::harness::cloud::Cloud;
@@ -139,7 +140,8 @@ async fn no_update_exceeds_the_limit(kind: Kind) {
     let world = World::start().await;
     let limited =
         |limit: &str| world.two_nodes(&format!("max_disruption = \"{limit}\"\n{LATE_GENERATION}"));
-    let older = |limit| limited(limit).with_cluster(|it| it.talos_version = "v1.14.0".to_owned());
+    let older =
+        |limit| limited(limit).with_cluster(|it| it.talos_version = PREVIOUS_TALOS.to_owned());
     let mut workspace = world.workspace(kind, &older("none"));
     set_late(&workspace, 0, "");
     workspace.apply().await.unwrap().succeeds();

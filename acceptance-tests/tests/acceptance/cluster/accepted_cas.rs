@@ -13,6 +13,7 @@ use talos::lifecycle::Operation;
 use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use terraform_driver::Kind;
+use test_support::versions::TALOS;
 use tokio::time::Instant;
 
 use crate::harness::assertions::cluster;
@@ -65,7 +66,7 @@ async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind)
     let as_new = || operation(&new, &old, &leader);
     let set = async |node: &str, issuing: &SecretsBundle, accepted: Option<&SecretsBundle>| {
         let config =
-            MachineConfig::parse(&config(node), &TalosVersion::parse("v1.14.1").unwrap()).unwrap();
+            MachineConfig::parse(&config(node), &TalosVersion::parse(TALOS).unwrap()).unwrap();
         let config = config.with_cas(
             issuing,
             accepted.map(SecretsBundle::ca_certificates).as_slice(),

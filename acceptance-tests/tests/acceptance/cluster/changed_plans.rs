@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 use talos::credentials::{expiry, kubeconfig, kubernetes_certificate};
 use talos::secrets::SecretsBundle;
 use terraform_driver::Kind;
+use test_support::versions::{KUBERNETES, TALOS};
 
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
@@ -35,12 +36,18 @@ async fn accepts_unknown_values_that_turn_out_unchanged(kind: Kind) {
     let catalogue = |release: &str, kubernetes: &str| {
         let hcl = small(&world).with_cluster(|it| it.workers = 1).hcl();
         let hcl = hcl
-            .replace("\"v1.14.1\"", "terraform_data.catalogue.output.talos")
-            .replace("\"1.36.8\"", "terraform_data.catalogue.output.kubernetes")
+            .replace(
+                &format!("\"{TALOS}\""),
+                "terraform_data.catalogue.output.talos",
+            )
+            .replace(
+                &format!("\"{KUBERNETES}\""),
+                "terraform_data.catalogue.output.kubernetes",
+            )
             .replace("\"medium\"", "terraform_data.catalogue.output.machine")
             .replace("\"large\"", "terraform_data.catalogue.output.machine");
         format!(
-            "{hcl}\nresource \"terraform_data\" \"catalogue\" {{\n  input = {{ release = \"{release}\", talos = \"v1.14.1\", \
+            "{hcl}\nresource \"terraform_data\" \"catalogue\" {{\n  input = {{ release = \"{release}\", talos = \"{TALOS}\", \
              kubernetes = \"{kubernetes}\", machine = \"medium\" }}\n}}\n"
         )
     };
@@ -61,14 +68,11 @@ async fn accepts_unknown_values_that_turn_out_unchanged(kind: Kind) {
 
     // The apply compares them.
     workspace
-        .write("main.tf", &catalogue("3", "1.36.8"))
+        .write("main.tf", &catalogue("3", KUBERNETES))
         .unwrap();
-    workspace
-        .apply()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["Kubernetes cannot be upgraded from 1.33.5 to 1.36.8 in one step"]);
+    workspace.apply().await.unwrap().fails().says(&[&format!(
+        "Kubernetes cannot be upgraded from 1.33.5 to {KUBERNETES} in one step"
+    )]);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -83,12 +87,9 @@ async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
 
     workspace.write("main.tf", &small(&world).hcl()).unwrap();
-    workspace
-        .plan()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["Kubernetes cannot be upgraded from 1.33.5 to 1.36.8 in one step"]);
+    workspace.plan().await.unwrap().fails().says(&[&format!(
+        "Kubernetes cannot be upgraded from 1.33.5 to {KUBERNETES} in one step"
+    )]);
     let replace = [
         "plan",
         "-json",
@@ -134,7 +135,8 @@ async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
 #[acceptance(slow)]
 async fn accepts_talos_versions_without_v(kind: Kind) {
     let world = World::start().await;
-    let configuration = small(&world).with_cluster(|it| "1.14.1".clone_into(&mut it.talos_version));
+    let configuration =
+        small(&world).with_cluster(|it| TALOS[1..].clone_into(&mut it.talos_version));
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let created = cluster(&workspace).await;
@@ -143,7 +145,7 @@ async fn accepts_talos_versions_without_v(kind: Kind) {
             &created["config_contract"],
             &created["nodes"]["general-0"]["talos_version"]
         ),
-        (&json!("v1.14.1"), &json!("v1.14.1"))
+        (&json!(TALOS), &json!(TALOS))
     );
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.write("main.tf", &small(&world).hcl()).unwrap();

@@ -8,6 +8,7 @@ use acceptance_macros::acceptance;
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{KUBERNETES, next_patch};
 
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
@@ -145,12 +146,12 @@ async fn an_unknown_feature_gate_of_the_scheduler_breaks_only_the_first_node(kin
 
 #[acceptance(slow)]
 async fn a_missing_kubelet_image_breaks_only_the_first_node(kind: Kind) {
-    let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeletConfig", "image": "ghcr.io/siderolabs/missing:v1.36.8" });
+    let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeletConfig", "image": format!("ghcr.io/siderolabs/missing:v{KUBERNETES}") });
     stops_at_the_first_node(
         kind,
         &patch,
         "kubelet",
-        "ghcr.io/siderolabs/missing:v1.36.8: not found",
+        &format!("ghcr.io/siderolabs/missing:v{KUBERNETES}: not found"),
     )
     .await;
 }
@@ -262,13 +263,14 @@ async fn reverts_a_config_that_an_interrupted_apply_has_staged(kind: Kind) {
 /// It needs a config without `nodeIP`, which the provider sets on DigitalOcean.
 #[acceptance(gcp, slow)]
 async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) {
+    let newer = next_patch(KUBERNETES);
     let world = World::start().await;
     let workspace = create_cluster(kind, &world).await;
     let nodes = world.nodes().unwrap();
     let machines = world.node_ids().await;
     for id in &machines {
         let config = nodes.config(id).unwrap();
-        assert!(config.contains(":v1.36.8"));
+        assert!(config.contains(&format!(":v{KUBERNETES}")));
         // `talosctl` also adds empty sections.
         let patched = config.replace(
             "kind: KubeNodeConfig\n",
@@ -276,14 +278,17 @@ async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) 
         );
         assert_ne!(patched, config);
         nodes
-            .apply_config(id, &patched.replace(":v1.36.8", ":v1.36.9"))
+            .apply_config(
+                id,
+                &patched.replace(&format!(":v{KUBERNETES}"), &format!(":v{newer}")),
+            )
             .await
             .unwrap();
     }
     let plan = workspace.plan().await.unwrap().is_empty_plan();
     plan.warns(&[
-        "runs Kubernetes 1.36.9",
-        "Set `kubernetes_version` to `1.36.9`",
+        &format!("runs Kubernetes {newer}"),
+        &format!("Set `kubernetes_version` to `{newer}`"),
     ]);
 
     // Another change does not downgrade the nodes.
@@ -297,15 +302,15 @@ async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) 
         let config = nodes.config(id).unwrap();
         assert!(
             config.contains("262144")
-                && config.contains(":v1.36.9")
-                && !config.contains(":v1.36.8")
+                && config.contains(&format!(":v{newer}"))
+                && !config.contains(&format!(":v{KUBERNETES}"))
         );
     }
-    assert_eq!(cluster(&workspace).await["kubernetes_version"], "1.36.9");
+    assert_eq!(cluster(&workspace).await["kubernetes_version"], newer);
 
     // The configured version can follow.
-    let followed = patched(&world, &sysctl())
-        .with_cluster(|it| "1.36.9".clone_into(&mut it.kubernetes_version));
+    let followed =
+        patched(&world, &sysctl()).with_cluster(|it| newer.clone_into(&mut it.kubernetes_version));
     workspace.write("main.tf", &followed.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().is_empty_plan();
     assert!(plan.warnings().is_empty(), "{}", plan.report());

@@ -3,6 +3,7 @@
 use acceptance_macros::acceptance;
 use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{KUBERNETES, TALOS};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
@@ -126,10 +127,13 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     for (name, message) in [
         ("NodesReady", "3 of 3 nodes are ready."),
         ("EtcdHealthy", "1 of 1 members are healthy."),
-        ("ApiReachable", "The API server runs Kubernetes v1.36.8."),
+        (
+            "ApiReachable",
+            &format!("The API server runs Kubernetes v{KUBERNETES}."),
+        ),
         (
             "VersionsMatch",
-            "All nodes run Talos v1.14.1, Kubernetes v1.36.8.",
+            &format!("All nodes run Talos {TALOS}, Kubernetes v{KUBERNETES}."),
         ),
     ] {
         assert_eq!(

@@ -85,7 +85,7 @@ async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
         .has_changes()
         .warns(&["Update and reboot 4 nodes, one at a time"]);
     let interrupted = world
-        .kill_planned_apply_at(
+        .try_kill_planned_apply_at(
             &workspace,
             Signal::KillProvider,
             Matcher::cloud("ec2", "ModifyVolume").after(1),

@@ -2,6 +2,7 @@
 
 use acceptance_macros::acceptance;
 use terraform_driver::Kind;
+use test_support::versions::{PREVIOUS_KUBERNETES, TALOS};
 
 use crate::harness::assertions::{cluster, credentials, valid_configs};
 use crate::harness::imports::assert_state_is_a_configuration;
@@ -57,7 +58,7 @@ async fn replace_load_balancer(kind: Kind, talos: &str, has_integration: bool) {
     };
     let configuration = world.two_nodes(extra).with_cluster(|it| {
         it.talos_version = talos.to_owned();
-        it.kubernetes_version = "1.35.4".to_owned();
+        it.kubernetes_version = PREVIOUS_KUBERNETES.to_owned();
     });
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -84,7 +85,7 @@ async fn replace_load_balancer(kind: Kind, talos: &str, has_integration: bool) {
 
 #[acceptance]
 async fn tokens_survive_a_new_load_balancer(kind: Kind) {
-    Box::pin(replace_load_balancer(kind, "v1.14.1", false)).await;
+    Box::pin(replace_load_balancer(kind, TALOS, false)).await;
 }
 
 #[acceptance(slow)]

@@ -6,6 +6,7 @@ use acceptance_macros::acceptance;
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Plane};
 use serde_json::Value as Json;
 use terraform_driver::{Kind, Outcome};
+use test_support::versions::{KUBERNETES, PREVIOUS_TALOS, TALOS};
 
 use super::snapshot_bucket::{
     BUCKET, KEY, create_bucket, delete_bucket, objects, restored_from, with_snapshots,
@@ -99,7 +100,7 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
         "a new cluster only stores its secrets"
     );
 
-    let talos = created.with_cluster(|it| it.talos_version = "v1.14.1".to_owned());
+    let talos = created.with_cluster(|it| it.talos_version = TALOS.to_owned());
     workspace.write("main.tf", &talos.hcl()).unwrap();
     let denied = world.aws().deny("s3", "UploadPart");
     let before = world.ledger().newest();
@@ -120,7 +121,7 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
 
     let kubernetes = talos
         .clone()
-        .with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
+        .with_cluster(|it| it.kubernetes_version = KUBERNETES.to_owned());
     let smaller = kubernetes.clone().with_cluster(|it| it.control_plane = 1);
     let mut all = Vec::new();
     for change in [&talos, &kubernetes, &smaller] {
@@ -161,7 +162,7 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     put_damaged_copy(
         &world,
         &objects(&world).await.1[0],
-        "20200101T000000Z-v1.13.9.snapshot",
+        &format!("20200101T000000Z-{PREVIOUS_TALOS}.snapshot"),
         "STANDARD",
     )
     .await;
@@ -173,7 +174,7 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
             kubernetes.add_disruption_budget("default", labels.into(), 1);
         })
         .unwrap();
-    let upgraded = old.with_cluster(|it| it.talos_version = "v1.14.1".to_owned());
+    let upgraded = old.with_cluster(|it| it.talos_version = TALOS.to_owned());
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
     world
         .kill_provider_at(&workspace, Matcher::cloud("s3", "UploadPart"))
@@ -213,7 +214,7 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     world.ledger().inject(
         Matcher::node("restore"),
         Injection::Delay(Duration::from_secs(12)),
-        None,
+        Some(1),
     );
     world
         .kill_provider_at(&workspace, Matcher::talos("Bootstrap"))
@@ -231,7 +232,7 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
         "the nodes of the old cluster are gone"
     );
     assert_eq!(
-        state["config_contract"], "v1.13.9",
+        state["config_contract"], PREVIOUS_TALOS,
         "etcd's encrypted objects need the contract of the old cluster"
     );
     assertions::one_etcd_cluster(&world).await;
@@ -265,7 +266,7 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     });
     let workspace = world.workspace(kind, &old);
     workspace.apply().await.unwrap().succeeds();
-    let upgraded = old.with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
+    let upgraded = old.with_cluster(|it| it.kubernetes_version = KUBERNETES.to_owned());
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     workspace.destroy().await.unwrap().succeeds();
@@ -319,7 +320,7 @@ async fn recovers_from_a_lost_quorum(kind: Kind) {
     let configuration = with_snapshots(world.cluster(), "");
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
-    let upgraded = configuration.with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
+    let upgraded = configuration.with_cluster(|it| it.kubernetes_version = KUBERNETES.to_owned());
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -350,7 +351,7 @@ async fn recovers_from_a_lost_quorum(kind: Kind) {
     let kube_proxy: Json = kubernetes::get(&workspace, kube_proxy).await;
     assert_eq!(
         kube_proxy["spec"]["template"]["spec"]["containers"][0]["image"],
-        "registry.k8s.io/kube-proxy:v1.36.1"
+        format!("registry.k8s.io/kube-proxy:v{KUBERNETES}")
     );
     world.assert_valid_nodes();
     workspace.destroy().await.unwrap().succeeds();
@@ -396,7 +397,7 @@ async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     let newer = put_damaged_copy(
         &world,
         &secrets[0],
-        "20261224T130511Z-v1.14.1.snapshot",
+        &format!("20261224T130511Z-{TALOS}.snapshot"),
         "STANDARD",
     )
     .await;
@@ -406,7 +407,7 @@ async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     let refused = workspace.plan().await.unwrap().fails();
     refused
         .clone()
-        .says(&["Talos v1.14.1", "etcd 3.7", "Set `talos_version`"]);
+        .says(&[&format!("Talos {TALOS}"), "etcd 3.7", "Set `talos_version`"]);
     refused
         .clone()
         .warns(&["Cannot check the Kubernetes version of the snapshot"]);

@@ -5,12 +5,15 @@ use std::collections::BTreeSet;
 use acceptance_macros::acceptance;
 use sandbox::ledger::Matcher;
 use terraform_driver::Kind;
+use test_support::versions::TALOS;
 
 use crate::harness::assertions;
 use crate::harness::imports::import;
 use crate::harness::running::Running;
 
-const OWN: &str = "talos_version = \"v1.14.1\"\nextensions = [\"siderolabs/gvisor\"]";
+fn own_image() -> String {
+    format!("talos_version = \"{TALOS}\"\nextensions = [\"siderolabs/gvisor\"]")
+}
 
 fn pool(count: u32, settings: &str) -> String {
     format!(
@@ -18,7 +21,7 @@ fn pool(count: u32, settings: &str) -> String {
     )
 }
 
-/// Asserts that exactly the nodes of the pool have [`OWN`], and that an import finds that out.
+/// Asserts that exactly the nodes of the pool have [`own_image`], and that an import sees it.
 async fn assert_only_the_pool_differs(cluster: &Running, count: usize) {
     let world = &cluster.world;
     let nodes = world.nodes().unwrap();
@@ -30,11 +33,7 @@ async fn assert_only_the_pool_differs(cluster: &Running, count: usize) {
     assert_eq!(machines.len(), others.len() + count);
     for id in &machines {
         let is_own = !others.contains(id.as_str());
-        assert_eq!(
-            nodes.talos_version(id).unwrap() == "v1.14.1",
-            is_own,
-            "{id}"
-        );
+        assert_eq!(nodes.talos_version(id).unwrap() == TALOS, is_own, "{id}");
         assert_eq!(nodes.schematic(id).unwrap() == schematic, is_own, "{id}");
     }
     cluster.plan().await.is_empty_plan();
@@ -58,7 +57,7 @@ async fn a_canary_pool_goes_ahead_of_the_cluster(kind: Kind) {
         .fails()
         .says(&["Pool `trial` cannot run Talos v1.12.0"]);
     cluster
-        .configure(|it| it.extra = pool(2, OWN))
+        .configure(|it| it.extra = pool(2, &own_image()))
         .apply()
         .await
         .succeeds();
@@ -70,13 +69,13 @@ async fn a_canary_pool_goes_ahead_of_the_cluster(kind: Kind) {
 async fn groups_launch_the_image_of_their_pool(kind: Kind) {
     let cluster = Running::create(kind, |it| {
         it.workers = 1;
-        it.extra = pool(1, &format!("{OWN}\nspot {{}}"));
+        it.extra = pool(1, &format!("{}\nspot {{}}", own_image()));
     })
     .await;
     assert_only_the_pool_differs(&cluster, 1).await;
 
     cluster.configure(|it| {
-        it.talos_version = "v1.14.1".into();
+        it.talos_version = TALOS.into();
         it.extra = pool(1, "extensions = [\"siderolabs/gvisor\"]\nspot {}");
     });
     let plan = cluster.plan().await.warns(&["Upgrade 2 nodes"]).report();

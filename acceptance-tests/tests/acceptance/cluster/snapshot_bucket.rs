@@ -1,5 +1,7 @@
 //! The bucket for snapshots of etcd, in S3 or Spaces, and configurations that use it.
 
+use test_support::versions::{PREVIOUS_KUBERNETES, PREVIOUS_TALOS};
+
 use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
 use crate::harness::policies::documented_policy;
@@ -72,8 +74,8 @@ pub(crate) async fn objects(world: &World) -> (Vec<String>, Vec<String>) {
 pub(crate) fn with_snapshots(configuration: Configuration, settings: &str) -> Configuration {
     configuration.with_cluster(|it| {
         // Before the upgrades.
-        it.talos_version = "v1.13.9".into();
-        it.kubernetes_version = "1.35.4".into();
+        it.talos_version = PREVIOUS_TALOS.into();
+        it.kubernetes_version = PREVIOUS_KUBERNETES.into();
         it.workers = 1;
         it.extra = format!("etcd_snapshots {{\n    bucket = \"{BUCKET}\"\n    prefix = \"etcd\"\n    {settings}\n  }}");
     })

@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::Value as Json;
 use talos::version::{KubernetesVersion, TalosVersion};
 use test_support::repository;
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 
 fn read(path: &str) -> String {
     fs::read_to_string(repository().join(path)).unwrap()
@@ -19,6 +20,20 @@ fn text<'a>(versions: &'a Json, pointer: &str) -> &'a str {
         .pointer(pointer)
         .and_then(Json::as_str)
         .unwrap_or_else(|| panic!("versions.yaml has no text at {pointer}"))
+}
+
+#[test]
+fn tests_upgrade_from_the_previous_minor_version_to_the_preferred_one() {
+    let versions = versions();
+    let minor = |version: &str| version.split('.').nth(1).unwrap().parse::<u32>().unwrap();
+    for (component, previous, preferred) in [
+        ("talos", PREVIOUS_TALOS, TALOS),
+        ("kubernetes", PREVIOUS_KUBERNETES, KUBERNETES),
+    ] {
+        assert_eq!(versions[component]["previous"], previous);
+        assert_eq!(versions[component]["preferred"], preferred);
+        assert_eq!(minor(previous) + 1, minor(preferred), "{component}");
+    }
 }
 
 #[test]
@@ -93,7 +108,7 @@ fn tools_use_the_preferred_versions() {
             .contains(&format!("github.com/opentofu/opentofu v{opentofu} "))
     );
     assert!(
-        read("acceptance-tests/simulators/sandbox/moto/requirements.txt")
+        read("acceptance-tests/simulators/sandbox/aws/moto/requirements.txt")
             .contains(&format!("moto=={}", text(&versions, "/moto/preferred")))
     );
     let talos = text(&versions, "/talos/preferred");

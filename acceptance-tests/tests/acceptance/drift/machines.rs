@@ -100,38 +100,3 @@ async fn tags_and_names_decide_nothing_about_a_machine(kind: Kind) {
     workspace.run(&destroy).await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines(), &all - &own);
 }
-
-#[acceptance(digitalocean)]
-async fn a_resource_without_its_anchor_is_not_created_again(kind: Kind) {
-    let world = World::start().await;
-    let configuration = small(&world, "").with(|it| it.backup = Some(String::new()));
-    let workspace = create(&world, kind, &configuration).await;
-    let objects = objects::read(&world).await;
-    let find = |kind: &str| {
-        objects
-            .values()
-            .find(|it| it.kind == kind && it.fields["default"] != true)
-            .unwrap()
-    };
-
-    world
-        .digitalocean()
-        .delete_bucket(find("internal-bucket").id());
-    workspace
-        .plan()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["no longer recognized", "of node `control-plane-0`"])
-        .says(&["no longer recognized", "Bucket `inferadb-test-fdb-backup`"]);
-
-    let mut vpc = find("vpc").clone();
-    vpc.fields["name"] = json!("renamed");
-    objects::write(&world, &objects, &[vpc]).await;
-    workspace
-        .plan()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["no longer recognized", "Network"]);
-}

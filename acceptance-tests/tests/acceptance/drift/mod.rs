@@ -8,6 +8,7 @@ mod deployment;
 mod exceptions;
 mod fields;
 mod firewall;
+mod incomplete;
 mod machines;
 mod mutations;
 pub(crate) mod objects;

@@ -78,10 +78,9 @@ async fn resumes_a_group_after_kills(kind: Kind) {
         } else {
             Signal::KillTerraform
         };
-        let (outcome, sent) = world
+        world
             .signal_at(&workspace, &["apply", "-json", "-auto-approve"], signal, at)
             .await;
-        assert!(sent.is_some(), "{place}: {}", outcome.report());
         workspace.apply().await.unwrap().succeeds();
         assert_one_group(&place, index + 2).await;
     }

@@ -6,6 +6,7 @@ use acceptance_macros::acceptance;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 use terraform_driver::Kind;
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 
 use super::pools::{
     ONE_ZONE, PATCH, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy,
@@ -239,7 +240,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
             it.kubernetes_version = kubernetes.into();
         })
     };
-    let old = versions("v1.13.9", "1.35.4");
+    let old = versions(PREVIOUS_TALOS, PREVIOUS_KUBERNETES);
     let workspace = world.workspace(kind, &old);
     apply(&workspace, &old).await;
 
@@ -258,7 +259,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
         });
     }
     let before = world.ledger().newest();
-    apply(&workspace, &versions("v1.14.1", "1.36.8")).await;
+    apply(&workspace, &versions(TALOS, KUBERNETES)).await;
     let interruptions = world
         .ledger()
         .calls_after(before)
@@ -275,7 +276,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
         nodes(&workspace)
             .await
             .iter()
-            .all(|node| node["status"]["nodeInfo"]["kubeletVersion"] == "v1.36.8")
+            .all(|node| node["status"]["nodeInfo"]["kubeletVersion"] == format!("v{KUBERNETES}"))
     );
     let state = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     for id in instances(&world, "spot").await {
@@ -285,7 +286,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
                 nodes.talos_version(&id).unwrap(),
                 json!(nodes.schematic(&id))
             ),
-            ("v1.14.1".to_owned(), state["schematic_id"].clone())
+            (TALOS.to_owned(), state["schematic_id"].clone())
         );
     }
     // Only the groups use the new image.

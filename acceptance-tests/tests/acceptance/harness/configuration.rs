@@ -4,6 +4,7 @@ use sandbox::cli_config::ADDRESS;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use std::fmt::Write as _;
+use test_support::versions::{KUBERNETES, TALOS};
 
 /// A Terraform configuration. The `extra` fields are additional HCL for the blocks.
 #[derive(Clone, Debug)]
@@ -40,8 +41,8 @@ pub(crate) struct Cluster {
 impl Default for Cluster {
     fn default() -> Self {
         Self {
-            talos_version: "v1.14.1".to_owned(),
-            kubernetes_version: "1.36.8".to_owned(),
+            talos_version: TALOS.to_owned(),
+            kubernetes_version: KUBERNETES.to_owned(),
             control_plane: 3,
             control_plane_type: "medium".to_owned(),
             control_plane_extra: String::new(),

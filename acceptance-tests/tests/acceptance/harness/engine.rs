@@ -11,6 +11,7 @@ use sandbox::container_nodes::ContainerNodes;
 use sandbox::docker_engine::DockerEngine;
 use sandbox::ledger::Ledger;
 use sandbox::nodes::{NodeHost, Timing};
+use test_support::versions::TALOS;
 
 use super::configuration::{Cluster, Configuration};
 
@@ -18,10 +19,6 @@ use super::configuration::{Cluster, Configuration};
 const NUMBERS: u8 = 40;
 /// A test reserves its number by listening on this port, at an address for the number.
 const NUMBER_PORT: u16 = 40_017;
-/// Talos version of real nodes if the image has no version tag.
-const TALOS: &str = "v1.14.1";
-/// Talos version of `INFERADB_TEST_OLDER_TALOS_IMAGE`.
-pub(crate) const OLDER_TALOS: &str = "v1.13.9";
 
 /// A Docker engine. Each test has its own number, and thus its own names, networks and ports.
 pub(crate) struct Engine {

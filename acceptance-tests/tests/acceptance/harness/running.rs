@@ -3,6 +3,7 @@
 use sandbox::kube_api::{KubeCluster, PodKind};
 use serde_json::Value as Json;
 use terraform_driver::{Kind, Outcome, Workspace};
+use test_support::versions::{PREVIOUS_KUBERNETES, PREVIOUS_TALOS};
 
 use super::assertions::cluster;
 use super::configuration::{Cluster, Configuration};
@@ -17,7 +18,8 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    /// Creates a cluster, by default with one control-plane node, two workers and Talos v1.13.
+    /// Creates a cluster, by default with one control-plane node, two workers and the previous
+    /// versions.
     pub(crate) async fn create(kind: Kind, change: impl FnOnce(&mut Cluster)) -> Self {
         Self::create_in(World::start().await, kind, change).await
     }
@@ -32,8 +34,8 @@ impl Running {
             .with(|it| it.provider_extra = world.image_factory_setting())
             .with_cluster(|it| {
                 it.control_plane = 1;
-                it.talos_version = "v1.13.9".into();
-                it.kubernetes_version = "1.35.4".into();
+                it.talos_version = PREVIOUS_TALOS.into();
+                it.kubernetes_version = PREVIOUS_KUBERNETES.into();
                 change(it);
             });
         let workspace = world.workspace(kind, &configuration);

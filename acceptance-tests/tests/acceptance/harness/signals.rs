@@ -34,7 +34,7 @@ impl World {
     /// workspace.apply().await.unwrap().succeeds();
     /// ```
     pub(crate) async fn kill_provider_at(&self, workspace: &Workspace, at: Matcher) {
-        let (outcome, sent) = self
+        let (outcome, _) = self
             .signal_at(
                 workspace,
                 &["apply", "-json", "-auto-approve"],
@@ -42,24 +42,19 @@ impl World {
                 at,
             )
             .await;
-        assert!(
-            sent.is_some(),
-            "the request was not sent: {}",
-            outcome.report()
-        );
         assert_ne!(outcome.code, Some(0), "{}", outcome.report());
     }
 
-    /// Applies the saved plan, and kills the process like [`World::signal_at`]. Returns `None` if
-    /// the apply ended without such a request.
-    pub(crate) async fn kill_planned_apply_at(
+    /// Applies the saved plan, and kills the process like [`World::try_signal_at`].
+    #[must_use]
+    pub(crate) async fn try_kill_planned_apply_at(
         &self,
         workspace: &Workspace,
         signal: Signal,
         at: Matcher,
     ) -> Option<Sent> {
         let (outcome, sent) = self
-            .signal_at(workspace, &["apply", "-json", "plan"], signal, at)
+            .try_signal_at(workspace, &["apply", "-json", "plan"], signal, at)
             .await;
         assert_eq!(
             outcome.code == Some(0),
@@ -73,7 +68,8 @@ impl World {
     /// Applies the saved plan, and kills Terraform or the provider in the middle of the given part
     /// of its requests. Returns whether it did: the client can cancel the request, and then nothing
     /// is killed.
-    pub(crate) async fn kill_planned_apply_in_part(
+    #[must_use]
+    pub(crate) async fn try_kill_planned_apply_in_part(
         &self,
         workspace: &Workspace,
         signal: Signal,
@@ -83,15 +79,32 @@ impl World {
         let index = requests * (2 * part + 1) / (2 * parts);
         eprintln!("{signal:?} at request {index} of {requests}");
         let at = Matcher::number(self.ledger().newest() + 1 + index as u64);
-        self.kill_planned_apply_at(workspace, signal, at)
+        self.try_kill_planned_apply_at(workspace, signal, at)
             .await
             .is_some()
     }
 
     /// Runs a Terraform command, and sends the signal after the first matching request was executed
-    /// and before its response. After SIGKILL, the response is lost. Returns `None` if the command
-    /// ended without such a request.
+    /// and before its response. After SIGKILL, the response is lost. Panics if there is no such
+    /// request.
     pub(crate) async fn signal_at(
+        &self,
+        workspace: &Workspace,
+        arguments: &[&str],
+        signal: Signal,
+        at: Matcher,
+    ) -> (Outcome, Sent) {
+        let (outcome, sent) = self
+            .try_signal_at(workspace, arguments, signal, at.clone())
+            .await;
+        let sent = sent.unwrap_or_else(|| panic!("{at:?} was not sent: {}", outcome.report()));
+        (outcome, sent)
+    }
+
+    /// Like [`World::signal_at`], for a request that only some runs send. Returns `None` without it,
+    /// so the caller must assert that enough signals were sent.
+    #[must_use]
+    pub(crate) async fn try_signal_at(
         &self,
         workspace: &Workspace,
         arguments: &[&str],
@@ -100,7 +113,8 @@ impl World {
     ) -> (Outcome, Option<Sent>) {
         let (terraform, mut started) = watch::channel(None);
         let (sent, was_sent) = oneshot::channel();
-        self.ledger()
+        let hook = self
+            .ledger()
             .on_answer(at, signal != Signal::CtrlC, move |_| async move {
                 let terraform: u32 = started.wait_for(Option::is_some).await.unwrap().unwrap();
                 let provider = process::provider_of(terraform).unwrap();
@@ -115,11 +129,12 @@ impl World {
                     provider,
                 });
             });
+        self.ledger().make_optional(hook);
         let run = workspace.start(arguments).unwrap();
         terraform.send(Some(run.process())).unwrap();
         let outcome = run.finish(workspace.limit()).await.unwrap();
         // Removes the hook and its sender if the request was never sent.
-        self.ledger().clear();
+        self.ledger().withdraw(hook);
         (outcome, was_sent.await.ok())
     }
 }

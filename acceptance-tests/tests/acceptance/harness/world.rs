@@ -8,10 +8,11 @@ use sandbox::nodes::NodeHost;
 use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, digitalocean, gcp};
 use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Tool, Workspace};
+use test_support::versions::PREVIOUS_TALOS;
 
 use super::cloud::Cloud;
 use super::configuration::Configuration;
-use super::engine::{Engine, OLDER_TALOS, required};
+use super::engine::{Engine, required};
 
 /// Label of containers with their address in the region's network.
 const ADDRESS: &str = "inferadb.com/address";
@@ -65,7 +66,6 @@ impl World {
     /// Starts a sandbox of AWS with this configuration.
     pub(crate) async fn start_with(config: SandboxConfig) -> Self {
         assert_eq!(Cloud::selected(), Cloud::Aws, "the test must say `aws`");
-        test_support::tool("machinery", "machinery");
         Self::new(Stage::Aws(Sandbox::start(config).await.unwrap()))
     }
 
@@ -79,16 +79,12 @@ impl World {
                 })
                 .await
             }
-            Cloud::DigitalOcean => {
-                test_support::tool("machinery", "machinery");
-                Self::new(Stage::DigitalOcean(
-                    digitalocean::Sandbox::start(digitalocean::Config::default())
-                        .await
-                        .unwrap(),
-                ))
-            }
+            Cloud::DigitalOcean => Self::new(Stage::DigitalOcean(
+                digitalocean::Sandbox::start(digitalocean::Config::default())
+                    .await
+                    .unwrap(),
+            )),
             Cloud::Gcp => {
-                test_support::tool("machinery", "machinery");
                 test_support::tool("google-discovery", "google-discovery");
                 Self::new(Stage::Gcp(
                     gcp::Sandbox::start(gcp::Config::default()).await.unwrap(),
@@ -99,12 +95,12 @@ impl World {
     }
 
     /// Connects to the Docker engine. Also returns a cluster before and after an upgrade from
-    /// [`OLDER_TALOS`].
+    /// [`PREVIOUS_TALOS`].
     pub(crate) async fn before_a_talos_upgrade_on_docker() -> (Self, Configuration, Configuration) {
         let world = Self::start().await;
         let after = world.cluster();
         let before = after.clone().with_cluster(|it| {
-            it.talos_version = OLDER_TALOS.to_owned();
+            it.talos_version = PREVIOUS_TALOS.to_owned();
             it.image = Some(required("INFERADB_TEST_OLDER_TALOS_IMAGE"));
         });
         (world, before, after)

@@ -4,6 +4,7 @@ use acceptance_macros::acceptance;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, without_patch};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::aws;
@@ -76,7 +77,8 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     let at = |version: &str| {
         configuration(&world, "").with_cluster(|it| version.clone_into(&mut it.kubernetes_version))
     };
-    let workspace = world.workspace(kind, &at("1.35.4"));
+    let controller_for = |version| format!("cloud-controller-manager:v{}.", without_patch(version));
+    let workspace = world.workspace(kind, &at(PREVIOUS_KUBERNETES));
     workspace.apply().await.unwrap().succeeds();
     nodes_are_initialized(&workspace).await;
     assert_eq!(
@@ -86,7 +88,7 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     assert!(
         controller_image(&workspace)
             .await
-            .contains("cloud-controller-manager:v1.35.")
+            .contains(&controller_for(PREVIOUS_KUBERNETES))
     );
 
     let inventory = world.inventory().await;
@@ -120,12 +122,12 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
         );
     }
 
-    workspace.write("main.tf", &at("1.36.8").hcl()).unwrap();
+    workspace.write("main.tf", &at(KUBERNETES).hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert!(
         controller_image(&workspace)
             .await
-            .contains("cloud-controller-manager:v1.36.")
+            .contains(&controller_for(KUBERNETES))
     );
     workspace.plan().await.unwrap().is_empty_plan();
 

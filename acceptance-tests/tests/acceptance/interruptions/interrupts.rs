@@ -26,7 +26,7 @@ async fn stops_quickly_and_resumes(kind: Kind, at: Matcher) {
             at,
         )
         .await;
-    let took = sent.unwrap().at.elapsed();
+    let took = sent.at.elapsed();
     assert_ne!(outcome.code, Some(0), "{}", outcome.report());
     assert!(
         took < ENDS_WITHIN,

@@ -64,7 +64,10 @@ async fn resumes_after_kills(
             workspace.plan().await.unwrap().has_changes();
             let before = ledger.newest();
             let at = Matcher::number(before + 1 + index as u64);
-            let Some(sent) = world.kill_planned_apply_at(&workspace, signal, at).await else {
+            let Some(sent) = world
+                .try_kill_planned_apply_at(&workspace, signal, at)
+                .await
+            else {
                 calls = ledger.calls_after(before);
                 // If the client cancels the request, nothing is killed.
                 let missed = calls
@@ -157,7 +160,7 @@ async fn resumes_after_a_kill_at_every_change(kind: Kind) {
                 .is_some()
         };
         let (outcome, sent) = world
-            .signal_at(
+            .try_signal_at(
                 &workspace,
                 &["apply", "-json", "-auto-approve"],
                 Signal::KillProvider,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 
 use super::repair::hang;
 use super::replacement::{each, is_complete};
@@ -169,17 +170,17 @@ async fn does_not_upgrade_nodes_that_it_replaces(kind: Kind) {
             it.control_plane = 1;
             it.workers = 1;
             it.talos_version = talos.into();
-            it.kubernetes_version = "1.35.4".into();
+            it.kubernetes_version = PREVIOUS_KUBERNETES.into();
             it.control_plane_type = machine_type.into();
             it.worker_type = machine_type.into();
         })
     };
-    let workspace = world.workspace(kind, &configuration("v1.13.9", "small"));
+    let workspace = world.workspace(kind, &configuration(PREVIOUS_TALOS, "small"));
     workspace.apply().await.unwrap().succeeds();
     let old = world.inventory().await.machines();
 
     workspace
-        .write("main.tf", &configuration("v1.14.1", "medium").hcl())
+        .write("main.tf", &configuration(TALOS, "medium").hcl())
         .unwrap();
     workspace.apply().await.unwrap().succeeds();
     for action in [Matcher::node("install"), Matcher::node("boot")] {
@@ -193,7 +194,7 @@ async fn does_not_upgrade_nodes_that_it_replaces(kind: Kind) {
         assert!(!old.contains(&id));
         assert_eq!(
             world.nodes().unwrap().talos_version(&id).as_deref(),
-            Some("v1.14.1")
+            Some(TALOS)
         );
     }
     is_complete(&world, &workspace).await;

@@ -3,6 +3,7 @@
 use acceptance_macros::acceptance;
 use serde_json::Value as Json;
 use terraform_driver::Kind;
+use test_support::versions::{KUBERNETES, without_patch};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
@@ -163,7 +164,7 @@ async fn refuses_new_kubernetes_versions_with_cgroup_v1(kind: Kind) {
     world.docker().way.report_cgroups(1);
     let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.plan().await.unwrap().fails().says(&[
-        "Kubernetes 1.36",
+        &format!("Kubernetes {}", without_patch(KUBERNETES)),
         "cgroup v1",
         "systemd.unified_cgroup_hierarchy=1",
     ]);

@@ -10,6 +10,7 @@ use clouds::tags::{INDEX, POOL};
 use planner_model::{Apply, Config, Fault, Id, Nodes, Operation, Plans};
 use sandbox::ledger::Matcher;
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 
 use super::repair::hang;
 use super::replacement::{each, is_complete};
@@ -50,9 +51,9 @@ fn configuration(world: &World, config: Config) -> Configuration {
         .cluster()
         .with(|it| it.region_extra = zones("abc"))
         .with_cluster(|it| {
-            ["v1.13.9", "v1.14.1"][usize::from(config.talos - 13)]
+            [PREVIOUS_TALOS, TALOS][usize::from(config.talos - 13)]
                 .clone_into(&mut it.talos_version);
-            ["1.35.4", "1.36.8"][usize::from(config.kubernetes - 35)]
+            [PREVIOUS_KUBERNETES, KUBERNETES][usize::from(config.kubernetes - 35)]
                 .clone_into(&mut it.kubernetes_version);
             it.control_plane = config.control_plane.count.into();
             it.workers = 0;

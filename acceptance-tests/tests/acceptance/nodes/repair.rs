@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use acceptance_macros::acceptance;
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 
 use crate::harness::assertions;
 use crate::harness::aws;
@@ -229,16 +230,16 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     let with = |talos: &str| {
         world.cluster().with_cluster(|it| {
             it.talos_version = talos.into();
-            it.kubernetes_version = "1.35.4".into();
+            it.kubernetes_version = PREVIOUS_KUBERNETES.into();
             it.control_plane = 1;
         })
     };
-    let workspace = world.workspace(kind, &with("v1.13.9"));
+    let workspace = world.workspace(kind, &with(PREVIOUS_TALOS));
     workspace.apply().await.unwrap().succeeds();
     hang(&world, &workspace, &["general-0"], 11).await;
-    workspace.write("main.tf", &with("v1.14.1").hcl()).unwrap();
+    workspace.write("main.tf", &with(TALOS).hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes().warns(&[
-        "Upgrade 2 nodes to Talos v1.14.1",
+        &format!("Upgrade 2 nodes to Talos {TALOS}"),
         "Replace 1 node (unhealthy",
     ]);
     nodes.take_availability();

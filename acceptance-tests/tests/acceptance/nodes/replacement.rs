@@ -214,7 +214,7 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
         };
         kills += usize::from(
             world
-                .kill_planned_apply_in_part(&workspace, signal, (point, POINTS), requests)
+                .try_kill_planned_apply_in_part(&workspace, signal, (point, POINTS), requests)
                 .await,
         );
         workspace.apply().await.unwrap().succeeds();
@@ -233,7 +233,7 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     let machines = world.inventory().await.machines();
     assert!(
         world
-            .kill_planned_apply_at(&workspace, Signal::KillProvider, world.cloud().creation())
+            .try_kill_planned_apply_at(&workspace, Signal::KillProvider, world.cloud().creation())
             .await
             .is_some()
     );

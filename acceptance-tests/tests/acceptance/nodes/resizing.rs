@@ -251,13 +251,18 @@ async fn kill_while_shrinking(kind: Kind, requests: Vec<Matcher>, points: usize)
             Some(request) => {
                 eprintln!("{signal:?} at {request:?}");
                 world
-                    .kill_planned_apply_at(&workspace, signal, request.clone())
+                    .try_kill_planned_apply_at(&workspace, signal, request.clone())
                     .await
                     .is_some()
             }
             None => {
                 world
-                    .kill_planned_apply_in_part(&workspace, signal, (point, points), calls.len())
+                    .try_kill_planned_apply_in_part(
+                        &workspace,
+                        signal,
+                        (point, points),
+                        calls.len(),
+                    )
                     .await
             }
         };

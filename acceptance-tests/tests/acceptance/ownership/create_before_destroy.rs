@@ -3,7 +3,7 @@
 
 use acceptance_macros::acceptance;
 use serde_json::Value as Json;
-use terraform_driver::Kind;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
@@ -18,18 +18,16 @@ fn with_dependent(configuration: &Configuration, attribute: &str) -> String {
 /// Applies a change that replaces the resource, which cannot exist twice. The existing one stays
 /// the current object of the state.
 async fn keeps_the_existing_one(
-    kind: Kind,
+    world: &World,
+    workspace: &Workspace,
     address: &str,
     attribute: &str,
-    change: impl Fn(&World) -> [Configuration; 2],
+    [before, after]: [&Configuration; 2],
 ) {
-    let world = World::start().await;
-    let [before, after] = change(&world);
-    let workspace = world.workspace(kind, &before);
     workspace
         .write(
             "main.tf",
-            &with_dependent(&before, &format!("{address}.{attribute}")),
+            &with_dependent(before, &format!("{address}.{attribute}")),
         )
         .unwrap();
     workspace.apply().await.unwrap().succeeds();
@@ -38,7 +36,7 @@ async fn keeps_the_existing_one(
     workspace
         .write(
             "main.tf",
-            &with_dependent(&after, &format!("{address}.{attribute}")),
+            &with_dependent(after, &format!("{address}.{attribute}")),
         )
         .unwrap();
     workspace
@@ -67,36 +65,47 @@ async fn keeps_the_existing_one(
     workspace
         .write(
             "main.tf",
-            &with_dependent(&before, &format!("{address}.{attribute}")),
+            &with_dependent(before, &format!("{address}.{attribute}")),
         )
         .unwrap();
     workspace.plan().await.unwrap().is_empty_plan();
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }
 
-#[acceptance]
-async fn a_cluster_that_cannot_exist_twice_stays(kind: Kind) {
-    keeps_the_existing_one(kind, "inferadb_cluster.demo", "endpoint", |world| {
-        let configuration = world.cluster().with_cluster(|it| {
-            it.control_plane = 1;
-            it.workers = 0;
-        });
-        let other_pods = configuration
-            .clone()
-            .with_cluster(|it| it.extra = "pod_cidr = \"10.32.0.0/16\"".to_owned());
-        [configuration, other_pods]
-    })
+pub(super) async fn a_cluster_that_cannot_exist_twice_stays(
+    world: &World,
+    workspace: &Workspace,
+    configuration: &Configuration,
+) {
+    let other_pods = configuration
+        .clone()
+        .with_cluster(|it| it.extra = "pod_cidr = \"10.32.0.0/16\"".to_owned());
+    let change = [configuration, &other_pods];
+    keeps_the_existing_one(
+        world,
+        workspace,
+        "inferadb_cluster.demo",
+        "endpoint",
+        change,
+    )
     .await;
 }
 
 #[acceptance]
 async fn a_region_that_cannot_exist_twice_stays(kind: Kind) {
-    keeps_the_existing_one(kind, "inferadb_region.nyc1", "network_id", |world| {
-        let smaller = world
-            .region()
-            .with(|it| it.cidr_block = it.cidr_block.replace("/16", "/17"));
-        [world.region(), smaller]
-    })
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.region());
+    let smaller = world
+        .region()
+        .with(|it| it.cidr_block = it.cidr_block.replace("/16", "/17"));
+    let change = [&world.region(), &smaller];
+    keeps_the_existing_one(
+        &world,
+        &workspace,
+        "inferadb_region.nyc1",
+        "network_id",
+        change,
+    )
     .await;
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
 }

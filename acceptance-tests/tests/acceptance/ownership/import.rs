@@ -3,6 +3,7 @@
 use acceptance_macros::acceptance;
 use serde_json::json;
 use terraform_driver::Kind;
+use test_support::versions::TALOS;
 
 use crate::harness::assertions;
 use crate::harness::aws;
@@ -313,13 +314,15 @@ async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
 
 /// Returns an image of another account with the same name as the official one.
 async fn other_image(world: &World) -> String {
-    const SCRIPT: &str = r#"
+    let script = format!(
+        r#"
 import boto3
-names = [{"Name": "name", "Values": ["talos-v1.14.1-us-east-1-amd64"]}]
+names = [{{"Name": "name", "Values": ["talos-{TALOS}-us-east-1-amd64"]}}]
 images = boto3.client("ec2").describe_images(Filters=names)["Images"]
 print(next(image["ImageId"] for image in images if image["OwnerId"] != "540036508848"))
-"#;
-    String::from_utf8(aws::python(SCRIPT, world.aws().env()).await)
+"#
+    );
+    String::from_utf8(aws::python(&script, world.aws().env()).await)
         .unwrap()
         .trim()
         .to_owned()

@@ -3,7 +3,7 @@
 use std::fs;
 
 use acceptance_macros::acceptance;
-use terraform_driver::Kind;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import;
@@ -16,12 +16,7 @@ fn small_cluster(world: &World) -> Configuration {
     })
 }
 
-#[acceptance]
-async fn an_apply_without_state_needs_an_import(kind: Kind) {
-    let world = World::start().await;
-    let first = world.workspace(kind, &small_cluster(&world));
-    // No refresh follows, so nothing but the apply can have tagged the resources.
-    first.apply().await.unwrap().succeeds();
+pub(super) async fn an_apply_without_state_needs_an_import(world: &World, first: &Workspace) {
     let machines = world.inventory().await.machines();
 
     let second = first.copy().unwrap();
@@ -66,8 +61,6 @@ async fn an_apply_without_state_needs_an_import(kind: Kind) {
     assert_eq!(world.inventory().await.machines(), machines);
 
     first.plan().await.unwrap().is_empty_plan();
-    first.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }
 
 /// Other runs may refresh an outdated state, for example plans with `-lock=false`.

@@ -6,6 +6,7 @@ mod generated_config;
 mod import;
 mod lost_state;
 mod query;
+mod refusals;
 mod renames;
 mod shared_account;
 mod two_states;

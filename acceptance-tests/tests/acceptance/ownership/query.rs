@@ -6,6 +6,7 @@ use acceptance_macros::acceptance;
 use serde_json::Value as Json;
 use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Tool, Workspace};
+use test_support::versions::TALOS;
 use test_support::{program, repository};
 
 use crate::harness::world::World;
@@ -30,7 +31,7 @@ async fn the_examples_lead_to_an_empty_plan(kind: Kind) {
 
 async fn recover(kind: Kind, query: &str) {
     let world = World::start().await;
-    let cilium = r#"config_patches = provider::inferadb::cilium_patches("v1.14.1")"#;
+    let cilium = format!(r#"config_patches = provider::inferadb::cilium_patches("{TALOS}")"#);
     let configuration = world
         .two_nodes("")
         .with_cluster(|it| cilium.clone_into(&mut it.control_plane_extra))

@@ -1,18 +1,15 @@
 //! A plan that is known to fail destroys nothing.
 
-use acceptance_macros::acceptance;
-use terraform_driver::Kind;
+use terraform_driver::Workspace;
 
+use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-#[acceptance(opentofu)]
-async fn a_rename_without_moved_destroys_nothing(kind: Kind) {
-    let world = World::start().await;
-    let configuration = world
-        .two_nodes("")
-        .with(|it| it.backup = Some(String::new()));
-    let workspace = world.workspace(kind, &configuration);
-    workspace.apply().await.unwrap().succeeds();
+pub(super) async fn a_rename_without_moved_destroys_nothing(
+    world: &World,
+    workspace: &Workspace,
+    configuration: &Configuration,
+) {
     let before = world.ledger().newest();
 
     for (resource, label) in [
@@ -42,6 +39,4 @@ async fn a_rename_without_moved_destroys_nothing(kind: Kind) {
             .says(&["The plan destroys", resource, "`moved`"]);
     }
     world.assert_unchanged_since(before);
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }

@@ -9,7 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value as Json;
 use talos::client::{Client, ErrorKind, Identity};
-use terraform_driver::Kind;
+use terraform_driver::{Kind, Workspace};
 
 use crate::harness::assertions;
 use crate::harness::world::World;
@@ -32,24 +32,11 @@ fn openssl(arguments: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-#[acceptance(needs = "openssl")]
-async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
-    let world = World::start().await;
-    let configuration = world.cluster().with_cluster(|it| {
-        it.control_plane = 1;
-        it.extra = "credentials_in_state = true".to_owned();
-    });
-    let workspace = world.workspace(kind, &configuration);
-    workspace.apply().await.unwrap().succeeds();
-    let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let config = world
-        .nodes()
-        .unwrap()
-        .configs()
-        .iter()
-        .map(|config| assertions::parsed_config(config))
-        .find(|config| config["machine"]["type"] == "controlplane")
-        .unwrap();
+async fn credentials_are_signed_by_the_clusters_cas(world: &World, workspace: &Workspace) {
+    let cluster = assertions::cluster(workspace).await;
+    let node = cluster["nodes"]["control-plane-0"]["instance_id"].as_str();
+    let config = world.nodes().unwrap().config(node.unwrap()).unwrap();
+    let config = assertions::parsed_config(&config);
     let folder = tempfile::tempdir().unwrap();
     let file = |name: &str, value: &Json| decode(folder.path(), name, value).display().to_string();
 
@@ -105,9 +92,6 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
         openssl(&["x509", "-in", &certificate, "-noout", "-pubkey"])
     );
     assert!(openssl(&["x509", "-in", &certificate, "-noout", "-subject"]).contains("os:admin"));
-
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }
 
 #[acceptance(opentofu, slow)]
@@ -163,8 +147,8 @@ fn client(credentials: &Json, trusted: &Json, node: &str) -> Client {
     Client::new(node, &identity).unwrap()
 }
 
-#[acceptance]
-async fn a_talosconfig_works_only_for_its_own_cluster(kind: Kind) {
+#[acceptance(needs = "openssl")]
+async fn credentials_belong_to_one_cluster(kind: Kind) {
     let world = World::start().await;
     let one_node = |pods: &str| {
         let extra = format!("credentials_in_state = true\n  pod_cidr = \"{pods}\"");
@@ -182,6 +166,13 @@ async fn a_talosconfig_works_only_for_its_own_cluster(kind: Kind) {
         .unwrap();
     workspace.apply().await.unwrap().succeeds();
 
+    credentials_are_signed_by_the_clusters_cas(&world, &workspace).await;
+    a_talosconfig_works_only_for_its_own_cluster(&workspace).await;
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
+}
+
+async fn a_talosconfig_works_only_for_its_own_cluster(workspace: &Workspace) {
     let mut contexts = Vec::new();
     let mut nodes = Vec::new();
     for address in ["inferadb_cluster.demo", "inferadb_cluster.second"] {
@@ -211,6 +202,4 @@ async fn a_talosconfig_works_only_for_its_own_cluster(kind: Kind) {
             "{refused}"
         );
     }
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }

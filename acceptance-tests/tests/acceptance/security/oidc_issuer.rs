@@ -93,12 +93,17 @@ pub(super) async fn tamper(world: &World) {
 }
 
 #[acceptance(aws)]
-async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
+async fn nobody_else_keeps_control_of_the_issuer(kind: Kind) {
     let (world, workspace) = start(kind, "").await;
+    what_others_add_is_drift_that_the_apply_removes(&world, &workspace).await;
+    a_destroy_keeps_the_bucket_while_iam_trusts_it(&world, &workspace).await;
+}
+
+async fn what_others_add_is_drift_that_the_apply_removes(world: &World, workspace: &Workspace) {
     let refusal = world.run_boto3(&[FIND, OVERWRITE].concat()).await;
     assert!(refusal.contains("explicit deny"), "{refusal}");
     let intact = world.run_boto3(&[FIND, PRINT_TRUST].concat()).await;
-    tamper(&world).await;
+    tamper(world).await;
     workspace.plan().await.unwrap().has_changes();
     let plan = workspace.show_plan().await.unwrap();
     let changes = plan["resource_changes"].as_array().unwrap();
@@ -125,17 +130,15 @@ async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
 }
 
-#[acceptance(aws)]
-async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(kind: Kind) {
-    let (world, workspace) = start(kind, "").await;
-    refuse_once(&world, "iam", "DeleteOpenIDConnectProvider");
+async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(world: &World, workspace: &Workspace) {
+    refuse_once(world, "iam", "DeleteOpenIDConnectProvider");
     workspace
         .destroy()
         .await
         .unwrap()
         .fails()
         .says(&["NotToday"]);
-    assert_eq!(counts(&world).await, (1, 1));
+    assert_eq!(counts(world).await, (1, 1));
 
     let untag = "iam.untag_open_id_connect_provider(OpenIDConnectProviderArn=provider, \
                  TagKeys=['inferadb.com/cluster'])";
@@ -146,7 +149,7 @@ async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(kind: Kind) {
         .unwrap()
         .fails()
         .says(&["Delete the OIDC provider first"]);
-    assert_eq!(counts(&world).await, (1, 1));
+    assert_eq!(counts(world).await, (1, 1));
 
     world
         .run_boto3(

@@ -13,7 +13,7 @@ use sandbox::cli_config;
 use serde_json::{Value as Json, json};
 use talos::client::{Client, ErrorKind, Identity};
 use talos::credentials::expiry;
-use terraform_driver::{Kind, Workspace};
+use terraform_driver::{Kind, Outcome, Workspace};
 use time::{Duration, OffsetDateTime};
 
 use crate::harness::configuration::Configuration;
@@ -85,7 +85,7 @@ async fn assert_reader(talosconfig: &str) {
 }
 
 #[acceptance(opentofu)]
-async fn ephemeral_credentials_work(kind: Kind) {
+async fn ephemeral_resources_and_commands_issue_credentials(kind: Kind) {
     let world = World::start().await;
     let configuration = format!("{}{CONSUMER}", small(&world).hcl());
     let mut workspace = world.workspace(kind, &small(&world));
@@ -94,6 +94,15 @@ async fn ephemeral_credentials_work(kind: Kind) {
     // The plan cannot open them, because the cluster does not exist yet.
     let plan = workspace.plan().await.unwrap().has_changes();
     let applied = workspace.apply_plan().await.unwrap().succeeds();
+
+    ephemeral_credentials_work(&workspace, plan, applied).await;
+    commands_issue_credentials_to_people(&world).await;
+    workspace.unset("TF_LOG");
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
+}
+
+async fn ephemeral_credentials_work(workspace: &Workspace, plan: Outcome, applied: Outcome) {
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     assert_eq!(
         (&cluster["credentials_in_state"], &cluster["kubeconfig"]),
@@ -139,9 +148,6 @@ async fn ephemeral_credentials_work(kind: Kind) {
             .collect();
         assert!(leaking.is_empty(), "texts {leaking:?} contain `{needle}`");
     }
-    workspace.unset("TF_LOG");
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }
 
 #[acceptance(opentofu, slow)]
@@ -169,11 +175,11 @@ async fn a_cluster_without_control_plane_can_be_destroyed(kind: Kind) {
 }
 
 /// Runs the provider's program with the credentials of the cloud.
-async fn run(workspace: &Workspace, env: &[(String, String)], arguments: &[&str]) -> Output {
+async fn run(folder: &Path, env: &[(String, String)], arguments: &[&str]) -> Output {
     let mut command = tokio::process::Command::new(cli_config::provider().unwrap());
     command
         .args(arguments)
-        .current_dir(workspace.path())
+        .current_dir(folder)
         .env_clear()
         .stdin(Stdio::null());
     command
@@ -191,17 +197,15 @@ fn mode(path: &Path) -> u32 {
     path.metadata().unwrap().permissions().mode() & 0o777
 }
 
-#[acceptance]
-async fn commands_issue_credentials_to_people(kind: Kind) {
-    let world = World::start().await;
-    let workspace = world.workspace(kind, &small(&world));
-    workspace.apply().await.unwrap().succeeds();
+async fn commands_issue_credentials_to_people(world: &World) {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
     let env = world.env();
     let id: &str = &world.cluster_id();
     let other = format!("{}/other", world.region_id());
     let missing = format!("error: Cluster `{other}` does not exist");
 
-    let printed = run(&workspace, &env, &["kubeconfig", id]).await;
+    let printed = run(folder, &env, &["kubeconfig", id]).await;
     assert_eq!(
         (printed.status.code(), stderr(&printed)),
         (Some(0), String::new())
@@ -210,7 +214,7 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
     assert_eq!(kubernetes::node_names_with(&kubeconfig).await.len(), 2);
     assert!(lifetime(&kubeconfig) <= Duration::HOUR);
 
-    let path = workspace.path().join("talosconfig");
+    let path = folder.join("talosconfig");
     let arguments = [
         "talosconfig",
         id,
@@ -221,7 +225,7 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
         "--output",
         "talosconfig",
     ];
-    let written = run(&workspace, &env, &arguments).await;
+    let written = run(folder, &env, &arguments).await;
     assert_eq!(
         (written.status.code(), written.stdout.len()),
         (Some(0), 0),
@@ -259,7 +263,7 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
             "a similar subcommand exists: 'kubeconfig'",
         ),
     ] {
-        let failed = run(&workspace, &env, arguments).await;
+        let failed = run(folder, &env, arguments).await;
         assert_eq!(
             (failed.status.code(), failed.stdout.len()),
             (Some(code), 0),
@@ -271,12 +275,9 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
             stderr(&failed)
         );
     }
-    let help = run(&workspace, &[], &["kubeconfig", "--help"]).await;
+    let help = run(folder, &[], &["kubeconfig", "--help"]).await;
     assert!(
         help.status.success()
             && String::from_utf8_lossy(&help.stdout).contains("ec2:DescribeInstanceAttribute")
     );
-
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Call, Matcher};
 use terraform_driver::Kind;
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 use super::talos_in_place::{
     all, assert_available, configuration, create, finish, installed_after, instances, versions,
@@ -44,7 +45,7 @@ fn different_requests(calls: &[Call], upgraded: &[String]) -> Vec<Matcher> {
 async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &Matcher) -> bool) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let workspace = create(&world, kind, &configuration(&world, "v1.14.1", 1)).await;
+    let workspace = create(&world, kind, &configuration(&world, TALOS, 1)).await;
     let instances = instances(&workspace).await;
     let upgraded = [
         instances["control-plane-1"].clone(),
@@ -53,7 +54,7 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
     // Back to the old version, without Terraform.
     let prepare = async || {
         for id in &upgraded {
-            nodes.reinstall(id, "v1.13.9");
+            nodes.reinstall(id, PREVIOUS_TALOS);
         }
         wait_until_ready(nodes, &upgraded).await;
         workspace.plan().await.unwrap().has_changes();
@@ -69,7 +70,8 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
         .enumerate()
         .filter(|(index, request)| which(*index, request))
         .collect();
-    assert!(!selected.is_empty());
+    let points = selected.len();
+    let mut kills = 0;
     for (_, request) in selected {
         let place = format!("{signal:?} at {request:?}");
         eprintln!("{place}");
@@ -77,10 +79,11 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
         nodes.take_availability();
         // Requests that only some runs send are no failure.
         let killed = world
-            .kill_planned_apply_at(&workspace, signal, request)
+            .try_kill_planned_apply_at(&workspace, signal, request)
             .await
             .is_some();
-        let is_done = |id: &&String| nodes.talos_version(id).as_deref() == Some("v1.14.1");
+        kills += usize::from(killed);
+        let is_done = |id: &&String| nodes.talos_version(id).as_deref() == Some(TALOS);
         let done: BTreeSet<&String> = upgraded.iter().filter(is_done).collect();
         let resumed = world.ledger().newest();
         let second = workspace.apply().await.unwrap();
@@ -93,7 +96,7 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
         assert!(killed || again.is_empty(), "{place}");
         assert_eq!(
             all(&versions(&world, &workspace).await),
-            ["v1.14.1"].into(),
+            [TALOS].into(),
             "{place}"
         );
         assert_available(&nodes.take_availability(), 1);
@@ -103,6 +106,10 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
         );
         workspace.plan().await.unwrap().is_empty_plan();
     }
+    assert!(
+        kills > points / 2,
+        "only {kills} of {points} applies were killed"
+    );
     finish(&world, &workspace).await;
 }
 

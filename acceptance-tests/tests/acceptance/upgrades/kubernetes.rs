@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::json;
-use terraform_driver::{Kind, Workspace, process};
-use tokio::sync::watch;
+use terraform_driver::{Kind, Workspace};
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, without_patch};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
@@ -167,21 +167,8 @@ async fn upgrades_two_minor_versions_on_docker(kind: Kind) {
 /// Applies the configuration, and kills the provider when it has sent this many configs. Each one
 /// is sent twice: first as a dry run.
 async fn kill_after(world: &World, workspace: &Workspace, configs: u32) {
-    let (terraform, mut started) = watch::channel(None);
-    world.ledger().on_answer(
-        Matcher::talos("ApplyConfiguration").after(2 * configs - 1),
-        true,
-        move |_| async move {
-            let terraform: u32 = started.wait_for(Option::is_some).await.unwrap().unwrap();
-            process::kill(process::provider_of(terraform).unwrap()).unwrap();
-        },
-    );
-    let run = workspace
-        .start(&["apply", "-json", "-auto-approve"])
-        .unwrap();
-    terraform.send(Some(run.process())).unwrap();
-    assert_ne!(run.finish(workspace.limit()).await.unwrap().code, Some(0));
-    world.ledger().clear();
+    let at = Matcher::talos("ApplyConfiguration").after(2 * configs - 1);
+    world.kill_provider_at(workspace, at).await;
 }
 
 #[acceptance(slow)]
@@ -220,23 +207,24 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
 
 #[acceptance(slow)]
 async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) {
+    let missing = format!("{}.99", without_patch(KUBERNETES));
     let world = World::start().await;
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let before = world.ledger().newest();
     workspace
-        .write("main.tf", &at(&configuration, "1.36.99").hcl())
+        .write("main.tf", &at(&configuration, &missing).hcl())
         .unwrap();
     workspace.apply().await.unwrap().fails().says(&[
-        "Cannot pull the images of Kubernetes 1.36.99",
-        "kube-apiserver:v1.36.99: not found",
+        &format!("Cannot pull the images of Kubernetes {missing}"),
+        &format!("kube-apiserver:v{missing}: not found"),
         "This apply did not upgrade Kubernetes on any node",
     ]);
     assert!(config_changes(&world.ledger().calls_after(before)).is_empty());
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.plan().await.unwrap().is_empty_plan();
-    runs(&world, &workspace, "1.36.8").await;
+    runs(&world, &workspace, KUBERNETES).await;
     finish(&world, &workspace).await;
 }
 
@@ -271,7 +259,7 @@ async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
 #[acceptance(slow)]
 async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
     let world = World::start().await;
-    let configuration = at(&world.cluster(), "1.35.4");
+    let configuration = at(&world.cluster(), PREVIOUS_KUBERNETES);
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"]
@@ -284,10 +272,10 @@ async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
     });
     let before = world.ledger().newest();
     workspace
-        .write("main.tf", &at(&broken, "1.36.1").hcl())
+        .write("main.tf", &at(&broken, KUBERNETES).hcl())
         .unwrap();
     workspace.apply().await.unwrap().fails().says(&[
-        "Node `control-plane-0` is not healthy with kube-apiserver 1.36.1",
+        &format!("Node `control-plane-0` is not healthy with kube-apiserver {KUBERNETES}"),
         "unknown flag: --no-such-flag",
     ]);
     let calls = world.ledger().calls_after(before);
@@ -297,7 +285,10 @@ async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
             .all(|call| call.service == first),
         "the other nodes are untouched"
     );
-    assert_eq!(cluster(&workspace).await["kubernetes_version"], "1.35.4");
+    assert_eq!(
+        cluster(&workspace).await["kubernetes_version"],
+        PREVIOUS_KUBERNETES
+    );
     assert_eq!(
         kubernetes::node_names(&workspace).await.len(),
         5,
@@ -307,8 +298,8 @@ async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
     // The first node can return to the previous version, because no other node has left it.
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
-    runs(&world, &workspace, "1.35.4").await;
-    upgrade(&workspace, &configuration, "1.36.1").await;
-    runs(&world, &workspace, "1.36.1").await;
+    runs(&world, &workspace, PREVIOUS_KUBERNETES).await;
+    upgrade(&workspace, &configuration, KUBERNETES).await;
+    runs(&world, &workspace, KUBERNETES).await;
     finish(&world, &workspace).await;
 }

@@ -7,10 +7,10 @@ use sandbox::docker_engine;
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::Value as Json;
 use terraform_driver::Kind;
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
-use crate::harness::engine::OLDER_TALOS as BEFORE;
 use crate::harness::world::World;
 
 fn versions(cluster: &Json) -> BTreeSet<String> {
@@ -40,26 +40,26 @@ async fn replaces_containers_one_at_a_time_and_keeps_their_volumes(kind: Kind) {
     let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     let old = cluster(&workspace).await;
-    assert_eq!(versions(&old), [BEFORE.to_owned()].into());
+    assert_eq!(versions(&old), [PREVIOUS_TALOS.to_owned()].into());
     let machines = world.inventory().await.machines();
     let nodes = world.node_ids().await;
 
     workspace.write("main.tf", &after.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
-    plan.warns(&[
-        "Replace 5 nodes to run Talos v1.14.1, one at a time, keeping disks and IP addresses",
-    ]);
+    plan.warns(&[&format!(
+        "Replace 5 nodes to run Talos {TALOS}, one at a time, keeping disks and IP addresses"
+    )]);
     let before_update = world.ledger().newest();
     workspace.apply_plan().await.unwrap().succeeds();
     let new = cluster(&workspace).await;
-    assert_eq!(versions(&new), ["v1.14.1".to_owned()].into());
+    assert_eq!(versions(&new), [TALOS.to_owned()].into());
     assert_eq!(
         addresses(&new),
         addresses(&old),
         "the addresses stay the same"
     );
     assert_eq!(
-        new["config_contract"], BEFORE,
+        new["config_contract"], PREVIOUS_TALOS,
         "the config contract never changes"
     );
     assert!(
@@ -124,7 +124,7 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
         );
         assert_eq!(
             versions(&cluster(&workspace).await),
-            ["v1.14.1".to_owned()].into()
+            [TALOS.to_owned()].into()
         );
         assert_eq!(
             world.inventory().await.machines().len(),
@@ -172,7 +172,7 @@ async fn starts_no_replacement_of_a_container_that_does_not_stop(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(
         versions(&cluster(&workspace).await),
-        ["v1.14.1".to_owned()].into()
+        [TALOS.to_owned()].into()
     );
     assertions::one_etcd_cluster(&world).await;
     workspace.plan().await.unwrap().is_empty_plan();
@@ -198,7 +198,7 @@ async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
         workspace.write("main.tf", &at(after, new).hcl()).unwrap();
         workspace.apply().await.unwrap().succeeds();
         let upgraded = cluster(&workspace).await;
-        assert_eq!(versions(&upgraded), ["v1.14.1".to_owned()].into());
+        assert_eq!(versions(&upgraded), [TALOS.to_owned()].into());
         assert_eq!(upgraded["kubernetes_version"], new);
         workspace.plan().await.unwrap().is_empty_plan();
         workspace.destroy().await.unwrap().succeeds();
@@ -231,7 +231,7 @@ async fn refuses_unsupported_upgrades(kind: Kind) {
         .await
         .unwrap()
         .fails()
-        .says(&["`image` is not an image of Talos v1.14.1"]);
+        .says(&[&format!("`image` is not an image of Talos {TALOS}")]);
     workspace.write("main.tf", &after.hcl()).unwrap();
     workspace
         .plan()

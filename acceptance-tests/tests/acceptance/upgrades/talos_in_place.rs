@@ -8,6 +8,7 @@ use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Outcome};
 use sandbox::nodes::{Availability, NodeHost};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
@@ -143,6 +144,7 @@ async fn upgrades_one_minor_version_after_the_other(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
     let workspace = create(&world, kind, &configuration(&world, "v1.12.0", 4)).await;
+    lists_the_steps_of_an_upgrade_that_skips_a_version(&world, &workspace).await;
     let instances_before = instances(&workspace).await;
     for (version, max_unavailable) in [("v1.13.9", 1), ("v1.14.1", 2)] {
         add_pods(nodes, &instances_before, 100);
@@ -263,9 +265,12 @@ async fn stops_if_an_installer_refuses_after_the_request(kind: Kind) {
 async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
     stops_if_an_installer_refuses(
         kind,
-        "v1.13.9",
-        "v1.14.1",
-        &["no GPT partition table", "still runs v1.13.9"],
+        PREVIOUS_TALOS,
+        TALOS,
+        &[
+            "no GPT partition table",
+            &format!("still runs {PREVIOUS_TALOS}"),
+        ],
     )
     .await;
 }
@@ -274,7 +279,7 @@ async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
 async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let configuration = configuration(&world, "v1.13.9", 2).with_cluster(|it| {
+    let configuration = configuration(&world, PREVIOUS_TALOS, 2).with_cluster(|it| {
         it.extra =
             "drain_timeout = \"2s\"\nunchecked_disruption_budgets = [\"default/*\"]".to_owned();
     });
@@ -286,7 +291,7 @@ async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
         .filter(|(name, _)| name.starts_with("general"))
         .collect();
     add_pods(nodes, &workers, 0);
-    let upgraded = configuration.with_cluster(|it| "v1.14.1".clone_into(&mut it.talos_version));
+    let upgraded = configuration.with_cluster(|it| TALOS.clone_into(&mut it.talos_version));
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
     workspace.apply().await.unwrap().fails().says(&[
         "default/web-general-0",
@@ -299,7 +304,7 @@ async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
             running["control-plane-2"].as_str(),
             running["general-0"].as_str()
         ),
-        ("v1.14.1", "v1.13.9")
+        (TALOS, PREVIOUS_TALOS)
     );
     assert!(
         kubernetes::cordoned_nodes(&workspace).await.is_empty(),
@@ -318,7 +323,7 @@ async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
 async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let configuration = configuration(&world, "v1.14.1", 2).with_cluster(|it| it.control_plane = 1);
+    let configuration = configuration(&world, TALOS, 2).with_cluster(|it| it.control_plane = 1);
     let workspace = create(&world, kind, &configuration).await;
     let instances = instances(&workspace).await;
     let workers = [
@@ -327,7 +332,7 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     ];
     // Only the workers need the upgrade, so that little precedes the wait.
     for id in &workers {
-        nodes.reinstall(id, "v1.13.9");
+        nodes.reinstall(id, PREVIOUS_TALOS);
     }
     wait_until_ready(nodes, &workers).await;
     let lost = workers[0].as_str();
@@ -357,41 +362,34 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     assert_eq!(world.ledger().count(&boot), boots + 1);
     assert_eq!(
         nodes.talos_version(&workers[1]).as_deref(),
-        Some("v1.13.9"),
+        Some(PREVIOUS_TALOS),
         "the next node was not changed"
     );
 
     nodes.power_cycle(lost);
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(all(&versions(&world, &workspace).await), ["v1.14.1"].into());
+    assert_eq!(all(&versions(&world, &workspace).await), [TALOS].into());
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
-async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
-    let world = World::start().await;
-    let one =
-        |version: &str| configuration(&world, version, 0).with_cluster(|it| it.control_plane = 1);
-    let workspace = create(&world, kind, &one("v1.12.0")).await;
+async fn lists_the_steps_of_an_upgrade_that_skips_a_version(world: &World, workspace: &Workspace) {
+    let at = |version: &str| configuration(world, version, 4);
     let before = world.ledger().newest();
-    workspace.write("main.tf", &one("v1.14.1").hcl()).unwrap();
+    workspace.write("main.tf", &at("v1.14.1").hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&[
         "Talos cannot be upgraded from v1.12.0 to v1.14.1 in one step",
         "1. `talos_version`: the newest release of v1.13",
         "2. `talos_version = \"v1.14.1\"`",
     ]);
     let unsupported =
-        one("v1.13.9").with_cluster(|it| "1.30.2".clone_into(&mut it.kubernetes_version));
+        at("v1.13.9").with_cluster(|it| "1.30.2".clone_into(&mut it.kubernetes_version));
     workspace.write("main.tf", &unsupported.hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&[
         "supports 1.31 to 1.36",
         "first upgrade `kubernetes_version` to 1.31",
     ]);
     world.assert_unchanged_since(before);
-    workspace.write("main.tf", &one("v1.12.0").hcl()).unwrap();
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }
 
 #[acceptance(slow)]
@@ -401,14 +399,14 @@ async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
     let workspace = create(
         &world,
         kind,
-        &configuration(&world, "v1.13.9", 4).with_cluster(|it| it.control_plane = 1),
+        &configuration(&world, PREVIOUS_TALOS, 4).with_cluster(|it| it.control_plane = 1),
     )
     .await;
     let down = instances(&workspace).await["general-3"].clone();
     nodes.with_kubernetes(&down, |kubernetes, node| {
         kubernetes.set_ready(node, false, "KubeletNotReady", "PLEG is not healthy");
     });
-    let upgraded = configuration(&world, "v1.14.1", 4).with_cluster(|it| it.control_plane = 1);
+    let upgraded = configuration(&world, TALOS, 4).with_cluster(|it| it.control_plane = 1);
     workspace
         .write("main.tf", &with_max_unavailable(&upgraded, 2))
         .unwrap();
@@ -420,7 +418,7 @@ async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
         .map(|moment| moment.unavailable.get("general").map_or(0, BTreeSet::len))
         .max();
     assert_eq!(unavailable, Some(2));
-    assert_eq!(all(&versions(&world, &workspace).await), ["v1.14.1"].into());
+    assert_eq!(all(&versions(&world, &workspace).await), [TALOS].into());
     finish(&world, &workspace).await;
 }
 

@@ -2,6 +2,7 @@
 
 use acceptance_macros::acceptance;
 use terraform_driver::Kind;
+use test_support::versions::TALOS;
 
 use crate::harness::kubernetes;
 use crate::harness::running::Running;
@@ -41,7 +42,7 @@ async fn the_last_schedulable_worker_stays(kind: Kind) {
     let refused = &["Cordoned nodes block", "`general-0`"];
     cluster.plan().await.fails().says(refused);
     cluster
-        .configure(|it| it.talos_version = "v1.14.1".into())
+        .configure(|it| it.talos_version = TALOS.into())
         .plan()
         .await
         .fails()

@@ -6,6 +6,7 @@ use std::time::Duration;
 use acceptance_macros::acceptance;
 use sandbox::SandboxConfig;
 use terraform_driver::Kind;
+use test_support::versions::TALOS;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
@@ -71,7 +72,7 @@ async fn upgrade_and_replace(kind: Kind) {
 
     for (change, machine_type) in [("upgrade", "large"), ("replacement", "medium")] {
         cluster.configure(|it| {
-            it.talos_version = "v1.14.1".into();
+            it.talos_version = TALOS.into();
             it.worker_type = machine_type.into();
         });
         let mut answered = 0;

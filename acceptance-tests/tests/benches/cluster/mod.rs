@@ -1,6 +1,7 @@
 //! The cluster that the benchmarks upgrade.
 
 use sandbox::cli_config::ADDRESS;
+use test_support::versions::PREVIOUS_KUBERNETES;
 
 pub(crate) const CONTROL_PLANE_NODES: usize = 3;
 pub(crate) const MAX_UNAVAILABLE: usize = 5;
@@ -33,7 +34,7 @@ resource "inferadb_cluster" "demo" {{
   name               = "demo"
   region_id          = inferadb_region.nyc1.id
   talos_version      = "{talos_version}"
-  kubernetes_version = "1.35.4"
+  kubernetes_version = "{PREVIOUS_KUBERNETES}"
   pod_cidr           = "10.240.0.0/14"
 
   control_plane {{

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 use serde_json::Value as Json;
+use test_support::versions::KUBERNETES;
 use test_support::{charts, program};
 
 use crate::apps::list;
@@ -70,7 +71,7 @@ fn render(release: &BuiltObject) -> Vec<Json> {
     let values = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&values, release.object["spec"]["values"].to_string()).unwrap();
     let output = Command::new(program("helm"))
-        .args(["template", "--no-hooks", "--kube-version=1.36.0"])
+        .args(["template", "--no-hooks", "--kube-version", KUBERNETES])
         .arg(format!("--namespace={}", release.namespace()))
         .arg(format!("--values={}", values.path().display()))
         .arg(release.name())

@@ -20,6 +20,7 @@ pub mod machinery;
 pub mod oracle;
 mod paths;
 pub mod random;
+pub mod versions;
 
 pub use cached::cached;
-pub use paths::{built, charts, program, repository, schemas, tool};
+pub use paths::{built, charts, is_withheld, program, repository, schemas, tool};

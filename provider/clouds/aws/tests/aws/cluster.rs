@@ -5,6 +5,7 @@ use std::sync::Arc;
 use clouds::{
     ApplyContext, ClusterRef, Error, MachineSpec, MachineStatus, OwnershipId, RegionSpec,
 };
+use test_support::versions::TALOS;
 
 use crate::account::Account;
 use crate::fixture::{cluster_spec, machine_spec, region_spec, scope};
@@ -58,7 +59,7 @@ async fn cluster_lifecycle() {
         Some(with_ingress)
     );
 
-    let image = cloud.image("v1.13.9", "amd64", None).await.expect("image");
+    let image = cloud.image(TALOS, "amd64", None).await.expect("image");
     assert_eq!(
         cloud
             .machine_type("t3.medium")

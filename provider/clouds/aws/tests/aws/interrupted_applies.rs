@@ -10,6 +10,7 @@ use clouds::{
     NetworkSpec, OwnershipId, RegionSpec, ReplicaSpec, ResourceKind, Result, RootDisk, Scope,
     Topology,
 };
+use test_support::versions::TALOS;
 use zeroize::Zeroizing;
 
 use crate::account::Account;
@@ -105,7 +106,7 @@ async fn resumes_interrupted_regions_and_clusters() {
                 .apply_cluster(&spec, &ApplyContext::new(&ownership_id, None))
                 .await?;
             cloud.allow_ingress(&cluster, &region, true).await?;
-            let image = cloud.image("v1.13.9", "amd64", None).await?;
+            let image = cloud.image(TALOS, "amd64", None).await?;
             let cluster_ref = ClusterRef {
                 scope: scope(),
                 name: "prod".to_owned(),

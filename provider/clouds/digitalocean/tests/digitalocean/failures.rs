@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{Error, ResourceKind};
-use sandbox::ledger::{Fault, Injection, Matcher, Outcome};
+use sandbox_core::ledger::{Fault, Injection, Matcher, Outcome};
 use serde_json::{Value as Json, json};
 
 use crate::fixture::{Run, assert_complete, destroy, list, settings, start};
@@ -83,10 +83,11 @@ async fn a_deletion_between_two_pages_hides_no_other_object() {
         .as_str()
         .unwrap();
     let path = format!("/v2/vpcs/{id}");
-    let other = sandbox.clone();
+    let other = std::sync::Arc::downgrade(&sandbox);
     sandbox
         .ledger()
         .on_answer(Matcher::any(), false, |_| async move {
+            let other = other.upgrade().unwrap();
             drop(other.call("DELETE", &path, &Json::Null).unwrap());
         });
     let networks = Run::new(&sandbox).cloud.networks().await.unwrap();

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{
     AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef,
@@ -11,9 +10,11 @@ use clouds::{
     MachineRole, MachineSpec, NetworkSpec, OwnershipId, ProviderType, RegionSpec, RegionState,
     ResourceKind, Result, RootDisk, Scope, Topology, VolumePolicy,
 };
+use clouds_macros::async_trait;
 use ipnet::Ipv4Net;
-use sandbox::digitalocean::{Config, Sandbox};
+use sandbox_digitalocean::{Config, Sandbox};
 use serde_json::Value as Json;
+use test_support::versions::TALOS;
 
 pub(crate) const BUCKET: &str = "test-backup";
 
@@ -206,11 +207,11 @@ impl Run {
             .unwrap()
             .to_owned();
         let source = Url(format!(
-            "https://factory.talos.dev/image/{schematic}/v1.14.1/digital-ocean-amd64.raw.gz"
+            "https://factory.talos.dev/image/{schematic}/{TALOS}/digital-ocean-amd64.raw.gz"
         ));
         let image = DiskImageSpec {
             schematic,
-            talos_version: "v1.14.1".to_owned(),
+            talos_version: TALOS.to_owned(),
             architecture: "amd64".to_owned(),
             tags: BTreeMap::new(),
         };

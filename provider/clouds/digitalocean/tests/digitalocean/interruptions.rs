@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use sandbox::digitalocean::Sandbox;
-use sandbox::ledger::{Call, Injection, Matcher};
+use sandbox_core::ledger::{Call, Injection, Matcher};
+use sandbox_digitalocean::Sandbox;
 use tokio::sync::oneshot;
 
 use crate::fixture::{Run, assert_complete, destroy, start};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clouds::{Error, OwnershipId, ResourceKind, VolumePolicy};
-use sandbox::ledger::Matcher;
+use sandbox_core::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
 use crate::fixture::{BUCKET, Run, assert_complete, destroy, list, start};

@@ -2,8 +2,8 @@
 
 use clouds::Failover::{self, Primary, Secondary};
 use clouds::{ApplyContext, Error, HealthCheckSpec, RegionState, ResourceKind, Result};
-use sandbox::gcp::Sandbox;
-use sandbox::ledger::{Injection, Matcher};
+use sandbox_core::ledger::{Injection, Matcher};
+use sandbox_gcp::Sandbox;
 use serde_json::{Value as Json, json};
 
 use crate::fixture::{Run, counts, destroy, settings, start};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clouds::gcp::GcpSettings;
 use clouds::poll::Poll;
 use clouds::{Error, GroupSize, GroupSpec};
-use sandbox::ledger::{Fault, Injection, Matcher};
+use sandbox_core::ledger::{Fault, Injection, Matcher};
 use serde_json::{Value as Json, json};
 
 use crate::fixture::{BUCKET, Run, cluster_ref, counts, destroy, settings, start};

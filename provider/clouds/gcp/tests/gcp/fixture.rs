@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use clouds::gcp::GcpSettings;
 use clouds::{
     AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef,
@@ -12,9 +11,11 @@ use clouds::{
     OwnershipId, ProviderType, RegionSpec, RegionState, ResourceKind, Result, RootDisk, Scope,
     Spot, TokenIssuerSpec, Topology, VolumePolicy,
 };
+use clouds_macros::async_trait;
 use ipnet::Ipv4Net;
-use sandbox::gcp::{Config, Sandbox};
+use sandbox_gcp::{Config, Sandbox};
 use serde_json::{Value as Json, json};
+use test_support::versions::TALOS;
 
 pub(crate) const BUCKET: &str = "test-backup";
 
@@ -213,12 +214,12 @@ impl Run {
             .unwrap()
             .to_owned();
         let source = Url(format!(
-            "http://{}/image/{schematic}/v1.14.1/gcp-amd64.raw.tar.gz",
+            "http://{}/image/{schematic}/{TALOS}/gcp-amd64.raw.tar.gz",
             self.image_factory
         ));
         let image = DiskImageSpec {
             schematic,
-            talos_version: "v1.14.1".to_owned(),
+            talos_version: TALOS.to_owned(),
             architecture: "amd64".to_owned(),
             tags: BTreeMap::new(),
         };

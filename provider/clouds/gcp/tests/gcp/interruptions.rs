@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use clouds::{MachineSpec, Result, Topology};
 use futures_util::{StreamExt, stream};
-use sandbox::gcp::Sandbox;
-use sandbox::ledger::{Call, Injection, Matcher, Outcome, Plane};
+use sandbox_core::ledger::{Call, Injection, Matcher, Outcome, Plane};
+use sandbox_gcp::Sandbox;
 use tokio::sync::oneshot;
 
 use crate::fixture::{Run, cluster_ref, counts, destroy, start};
@@ -41,11 +41,13 @@ async fn kill_at<T>(
     work: impl Future<Output = Result<T>>,
 ) -> bool {
     let (kill, killed) = oneshot::channel();
-    sandbox
+    let hook = sandbox
         .ledger()
         .on_answer(call, true, |_| async { kill.send(()).unwrap() });
     let was_killed = tokio::select! { biased; _ = killed => true, result = work => result.map(|_| false).unwrap() };
-    sandbox.ledger().clear();
+    // The callers assert the result.
+    sandbox.ledger().make_optional(hook);
+    sandbox.ledger().withdraw(hook);
     was_killed
 }
 

@@ -2,8 +2,8 @@
 //! permissions, so those that a call needs for the objects that it refers to, such as
 //! `compute.subnetworks.use`, are not tested.
 
-use sandbox::gcp::Sandbox;
-use sandbox::ledger::Call;
+use sandbox_core::ledger::Call;
+use sandbox_gcp::Sandbox;
 
 const ROLE: &str = include_str!("../../../../../docs/deploy/gcp-role.yaml");
 

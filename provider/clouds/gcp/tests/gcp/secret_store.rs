@@ -1,7 +1,7 @@
 //! The secrets of an environment.
 
 use futures_util::future::join_all;
-use sandbox::ledger::{Fault, Injection, Matcher};
+use sandbox_core::ledger::{Fault, Injection, Matcher};
 
 use crate::fixture::{Run, start};
 use crate::permissions::assert_allowed;

@@ -8,6 +8,7 @@ use std::io::Write as _;
 
 use sandbox::gcp::{Config, Sandbox};
 use serde_json::{Value as Json, json};
+use test_support::versions::TALOS;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -77,7 +78,7 @@ impl Project {
             &json!({ "name": "images" }),
         );
         let mut archive = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
-        archive.write_all(b"v1.14.1 0123 amd64").unwrap();
+        write!(archive, "{TALOS} 0123 amd64").unwrap();
         project
             .http(
                 "POST /upload/storage/v1/b/images/o?uploadType=media&name=a.tar.gz",

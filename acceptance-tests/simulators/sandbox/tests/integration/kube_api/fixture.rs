@@ -20,7 +20,7 @@ use rcgen::{
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
 use sandbox::kube_api::{KubeCluster, NodeRegistration, PORT, ServingIdentity, serve};
-use sandbox::ledger::Ledger;
+use sandbox::ledger::{Audit, Ledger};
 use serde_json::{Value as Json, json};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -105,6 +105,7 @@ pub(crate) struct TestCluster {
     pub(crate) address: Ipv4Addr,
     pub(crate) authority: Authority,
     pub(crate) ledger: Ledger,
+    _audit: Audit,
     pub(crate) cluster: Arc<KubeCluster>,
     pub(crate) stop: CancellationToken,
     _end: DropGuard,
@@ -154,6 +155,7 @@ impl TestCluster {
         Self {
             address,
             authority,
+            _audit: ledger.audit(),
             ledger,
             cluster,
             _end: stop.clone().drop_guard(),

@@ -15,7 +15,7 @@ use proto::cosi::resource as cosi;
 use proto::talos::machine::apply_configuration_request::Mode;
 use proto::talos::machine::{self as wire, ApplyConfigurationRequest};
 use sandbox::instance_host::{Instance, InstanceHost, Platform, UserData};
-use sandbox::ledger::{Ledger, Matcher, Outcome, Plane};
+use sandbox::ledger::{Audit, Ledger, Matcher, Outcome, Plane};
 use sandbox::nodes::{NodeHost, Timing};
 
 use crate::talos_client::{self, Answer, Credentials, Secrets};
@@ -44,6 +44,7 @@ cluster:
 struct Cluster {
     host: NodeHost,
     ledger: Ledger,
+    _audit: Audit,
     secrets: Secrets,
     octet: u8,
 }
@@ -61,6 +62,7 @@ impl Cluster {
         let ledger = Ledger::new();
         Self {
             host: NodeHost::new(ledger.clone(), *timing),
+            _audit: ledger.audit(),
             ledger,
             secrets: Secrets::new(CONFIG),
             octet,

@@ -1,5 +1,0 @@
-//! Cloud DNS.
-
-pub(super) mod records;
-pub(super) mod resolver;
-pub(super) mod zones;
