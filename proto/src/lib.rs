@@ -1,4 +1,5 @@
 //! Protobuf messages and gRPC services, generated from `proto/`.
+//! After a change there, run `make docs`.
 //!
 //! The `.proto` files contain only the messages, fields and methods that this repository uses. They
 //! are compatible with the originals: prost ignores unknown fields.
@@ -9,49 +10,49 @@
 pub mod talos {
     /// Health checks of clusters.
     pub mod cluster {
-        tonic::include_proto!("cluster");
+        include!("generated/cluster.rs");
     }
 
     /// Messages that all services share: response metadata and data streams.
     pub mod common {
-        tonic::include_proto!("common");
+        include!("generated/common.rs");
     }
 
     /// Controllers of a node.
     pub mod inspect {
-        tonic::include_proto!("inspect");
+        include!("generated/inspect.rs");
     }
 
     /// Management of a node: machine configuration, etcd, lifecycle, services and files.
     pub mod machine {
-        tonic::include_proto!("machine");
+        include!("generated/machine.rs");
     }
 
     /// Specs of COSI resources.
     pub mod resource {
-        tonic::include_proto!("talos.resource");
+        include!("generated/talos.resource.rs");
     }
 
     /// The trustd service, which signs certificates for workers.
     pub mod security {
-        tonic::include_proto!("securityapi");
+        include!("generated/securityapi.rs");
     }
 
     /// Disks of a node.
     pub mod storage {
-        tonic::include_proto!("storage");
+        include!("generated/storage.rs");
     }
 
     /// Clock of a node.
     pub mod time {
-        tonic::include_proto!("time");
+        include!("generated/time.rs");
     }
 
     /// `google.rpc.Status`, at the path where the generated code expects it.
     pub mod google {
         /// The gRPC error model.
         pub mod rpc {
-            tonic::include_proto!("google.rpc");
+            include!("generated/google.rpc.rs");
         }
     }
 }
@@ -61,6 +62,6 @@ pub mod cosi {
     /// Resources and the state service.
     #[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
     pub mod resource {
-        tonic::include_proto!("cosi.resource");
+        include!("generated/cosi.resource.rs");
     }
 }

@@ -2,6 +2,7 @@
 //! `flux/observability`.
 
 mod dashboards;
+pub(crate) mod protobuf;
 mod slos;
 mod sources;
 

@@ -1,4 +1,5 @@
 //! Protobuf messages and gRPC services of a Terraform plugin, generated from `proto/`.
+//! After a change there, run `make docs`.
 //!
 //! The `.proto` files contain only the messages, fields and methods that the framework uses. They
 //! are compatible with the originals: prost ignores unknown fields.
@@ -7,15 +8,15 @@
 
 /// Terraform's plugin protocol, version 5.10.
 pub mod tfplugin5 {
-    tonic::include_proto!("tfplugin5");
+    include!("generated/tfplugin5.rs");
 }
 
 /// The services that HashiCorp's go-plugin requires of every plugin: broker, controller and stdio.
 pub mod plugin {
-    tonic::include_proto!("plugin");
+    include!("generated/plugin.rs");
 }
 
 /// The gRPC health checking protocol.
 pub mod health {
-    tonic::include_proto!("grpc.health.v1");
+    include!("generated/grpc.health.v1.rs");
 }
