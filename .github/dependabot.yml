@@ -6,6 +6,7 @@ updates:
     schedule: { interval: weekly }
     groups:
       crates: { update-types: [minor, patch] }
+    ignore: [{ dependency-name: idna_adapter }] # its minor version selects the Unicode library
   - package-ecosystem: gomod
     directories: [/acceptance-tests/tests/live/*, /acceptance-tests/oracles/*, /acceptance-tests/tools/go-modules/*]
     schedule: { interval: weekly }

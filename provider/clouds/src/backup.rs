@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 
 use crate::{ApplyContext, OwnershipId, Result, Scope};
 

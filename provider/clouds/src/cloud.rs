@@ -1,6 +1,6 @@
 //! The trait that every cloud implements: a required core, and accessors for the optional parts.
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 
 use crate::{
     AnchorApi, BackupApi, CloudRegion, ClusterApi, ClusterSecretsApi, ContainerHostApi,

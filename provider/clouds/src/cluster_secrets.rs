@@ -1,6 +1,6 @@
 //! The secrets of clusters whose Terraform state does not have them.
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::{AnchorResource, Result};

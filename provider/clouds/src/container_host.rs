@@ -1,6 +1,6 @@
 //! Clouds whose machines are containers on one host.
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 
 use crate::{ClusterRef, Error, Machine, MachineSpec, Result};
 

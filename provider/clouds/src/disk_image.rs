@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use bytes::Bytes;
+use clouds_macros::async_trait;
 use futures_util::stream::BoxStream;
 
 use crate::{ClusterRef, Image, Result};

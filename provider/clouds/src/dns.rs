@@ -1,6 +1,6 @@
 //! Public DNS zones, and the records of regions.
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 
 use crate::anchor::Scope;
 use crate::error::Result;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 

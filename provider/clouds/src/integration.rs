@@ -1,7 +1,7 @@
 //! What Kubernetes' controllers need to use a cloud: roles for the machines, and tags by which they
 //! find the cluster's objects.
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 
 use crate::{ClusterRef, Machine, MachineRole, Result, Scope};
 

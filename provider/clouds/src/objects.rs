@@ -1,7 +1,7 @@
 //! Objects in buckets of the user, such as snapshots of etcd.
 
-use async_trait::async_trait;
 use bytes::Bytes;
+use clouds_macros::async_trait;
 
 use crate::Result;
 

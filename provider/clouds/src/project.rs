@@ -1,7 +1,7 @@
 //! What `flux inferadb` needs from a project on Google Cloud, and Terraform cannot provide without
 //! keeping a secret in its state (ADR 0020).
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::Result;

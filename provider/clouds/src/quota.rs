@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use serde::{Deserialize, Serialize};
 
 use crate::{CloudRegion, Pricing, ProviderType, Result};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use ipnet::Ipv4Net;
 
 use crate::dns::{DnsSpec, DnsState};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use serde_json::json;
 
 use crate::{AnchorResource, ClusterRef, Result};

@@ -1,6 +1,6 @@
 //! The user data of machines, which is also the store of a cluster's secrets.
 
-use async_trait::async_trait;
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::error::Result;

@@ -7,10 +7,10 @@ use std::time::Duration;
 use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use aws_smithy_runtime_api::client::result::SdkError;
 use aws_smithy_types::error::metadata::ProvideErrorMetadata;
-use backon::{BackoffBuilder, Retryable};
+use backon::BackoffBuilder as _;
 use clouds::backoff::backoff;
 pub(crate) use clouds::poll::Poll;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::client::Aws;
 pub(crate) use super::concurrency::Api;
@@ -93,49 +93,58 @@ impl<'a> Call<'a> {
         self
     }
 
-    /// Sends the call and retries it as its failures allow.
+    /// Sends the call and retries it as its failures allow. Each of over 200 callers compiles this
+    /// function again, so keep it short.
     pub(crate) async fn send<T, E, F, Fut>(self, send: F) -> Result<T, Failure>
     where
         F: Fn() -> Fut + Send,
         Fut: Future<Output = Result<T, SdkError<E, HttpResponse>>> + Send,
         E: std::error::Error + ProvideErrorMetadata + Send + Sync + 'static,
     {
-        let call = &self;
-        let attempt = move || {
-            // Boxed, because the SDK's futures are tens of kilobytes.
-            let request = Box::pin(send());
-            async move {
-                let permit = call.aws.concurrency_limits().of(call.api).acquire().await;
-                let answer = request.await;
+        // Boxed, because the SDK's futures and the retries would add up in the futures of callers.
+        let mut pause_after = Box::new(self.pauses());
+        loop {
+            let permit = self.aws.concurrency_limits().of(self.api).acquire().await;
+            let failure = {
+                let answer = Box::pin(send()).await;
                 drop(permit);
                 // Also after a failure, because the write may have succeeded.
-                if is_write(call.operation) {
-                    call.aws.caches().invalidate(call.api);
+                if is_write(self.operation) {
+                    self.aws.caches().invalidate(self.api);
                 }
-                answer.map_err(|error| {
-                    let mut failure = Failure::new(call.operation, &call.object, &error);
-                    if failure.class == Class::MissingCredentials {
-                        failure.message = missing_credentials::explain(call.aws.settings(), &error);
-                    }
-                    failure
-                })
-            }
-        };
-        // Boxed, because the state of the retries would add up in the futures of callers.
-        Box::pin(attempt.retry(backoff(FIRST_PAUSE)).adjust(self.pauses())).await
+                match answer {
+                    Ok(output) => return Ok(output),
+                    Err(error) => self.failure(&error),
+                }
+            };
+            let pause = pause_after(&failure).ok_or(failure)?;
+            sleep(pause).await;
+        }
     }
 
-    /// Returns a function that turns the usual pause into the one after this failure, or into
-    /// `None` to give up.
-    fn pauses(&self) -> impl FnMut(&Failure, Option<Duration>) -> Option<Duration> + Send {
+    fn failure<E>(&self, error: &SdkError<E, HttpResponse>) -> Failure
+    where
+        E: std::error::Error + ProvideErrorMetadata + Send + Sync + 'static,
+    {
+        let mut failure = Failure::new(self.operation, &self.object, error);
+        if failure.class == Class::MissingCredentials {
+            failure.message = missing_credentials::explain(self.aws.settings(), error);
+        }
+        failure
+    }
+
+    /// Returns a function that gives the pause after a failure, or `None` to give up.
+    fn pauses(&self) -> impl FnMut(&Failure) -> Option<Duration> + Send {
         let started = Instant::now();
         let mut attempts = 0;
+        let mut usual_pauses = backoff(FIRST_PAUSE).build();
         let mut throttled_pauses = backoff(FIRST_THROTTLED_PAUSE).build();
-        move |failure, usual| {
+        move |failure| {
             attempts += 1;
             if !self.retries(failure, attempts, started.elapsed()) {
                 return None;
             }
+            let usual = usual_pauses.next();
             let throttled = throttled_pauses.next();
             let pause = match failure.class {
                 Class::Throttled => throttled,

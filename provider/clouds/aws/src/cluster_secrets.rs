@@ -1,8 +1,8 @@
 //! The secrets of a cluster in Secrets Manager.
 
-use async_trait::async_trait;
 use aws_sdk_secretsmanager::types::Tag;
 use clouds::{AnchorResource, ClusterSecretsApi, Result};
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::call::{Api, Call, random_token};

@@ -52,7 +52,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use async_trait::async_trait;
 use clouds::aws::AwsSettings;
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
@@ -65,6 +64,7 @@ use clouds::{
     TargetHealth, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi,
     UserDataTooLarge, Volume, VolumePolicy,
 };
+use clouds_macros::async_trait;
 use futures_util::future::BoxFuture;
 use zeroize::Zeroizing;
 

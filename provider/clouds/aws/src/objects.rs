@@ -1,6 +1,5 @@
 //! Objects in S3 buckets of the user.
 
-use async_trait::async_trait;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::primitives::ByteStream;
@@ -10,6 +9,7 @@ use aws_sdk_s3::types::{
 };
 use bytes::Bytes;
 use clouds::{Bucket, Download, Error, Result, StoredObject, Upload};
+use clouds_macros::async_trait;
 
 use super::bucket::OTHER_REGION;
 use super::bucket_content;

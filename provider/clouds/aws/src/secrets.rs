@@ -2,9 +2,9 @@
 
 use std::time::SystemTime;
 
-use async_trait::async_trait;
 use aws_sdk_secretsmanager::types::{Filter, FilterNameStringType, ReplicaRegionType};
 use clouds::{Result, SecretApi, StoredSecret};
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::call::{Api, random_token};

@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use clouds::tags::{self, Tags};
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope,
 };
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::json;
 

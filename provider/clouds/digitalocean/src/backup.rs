@@ -1,11 +1,11 @@
 //! Backup stores: a private bucket with versioning and lifecycle rules. A record in the bucket of
 //! the region is the anchor.
 
-use async_trait::async_trait;
 use clouds::ResourceKind::{Backup, Region};
 use clouds::{
     ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Error, ObjectApi, OwnershipId, Result,
 };
+use clouds_macros::async_trait;
 
 use crate::anchors::{self, Anchor};
 use crate::api::{CACHED, FRESH};

@@ -2,10 +2,10 @@
 
 use std::net::Ipv4Addr;
 
-use async_trait::async_trait;
 use clouds::{
     Bucket as _, BucketKey, BucketSpec, Error, Grants, HomeApi, ResourceKind, Result, Scope,
 };
+use clouds_macros::async_trait;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use clouds::poll::Poll;
 use clouds::{ClusterRef, DiskImageApi, DiskImageSource, DiskImageSpec, Error, Result};
+use clouds_macros::async_trait;
 use serde_json::json;
 
 use crate::api::types::{Droplet, Image, Resource};

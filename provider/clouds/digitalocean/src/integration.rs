@@ -1,13 +1,13 @@
 //! `cloud_integration`. DigitalOcean has no roles, so a cluster only records its issuers, and finds
 //! its volumes by their tag.
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::digitalocean::cluster_id;
 use clouds::{
     AnchorResource, ClusterRef, Error, IntegrationApi, IntegrationState, LateIntegrationApi,
     Machine, NodeIdentity, Result, Scope, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
 };
+use clouds_macros::async_trait;
 
 use crate::anchors::{self, Anchor};
 use crate::api::types::{Droplet, Volume};

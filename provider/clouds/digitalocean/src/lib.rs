@@ -28,13 +28,13 @@ mod tags;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{
     Cloud, CloudRegion, ContainerHostApi, DiskImageApi, DnsApi, ExistingNetworkApi, ExternalDnsApi,
     GroupApi, HomeApi, IntegrationApi, LateIntegrationApi, QuotaApi, Result, RootDiskApi,
     SecretApi, StatusCheckApi, TokenIssuerApi,
 };
+use clouds_macros::async_trait;
 
 use self::api::types::Account;
 use self::client::DigitalOcean;

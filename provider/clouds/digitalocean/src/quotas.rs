@@ -1,7 +1,7 @@
 //! The limits of a team. The API does not report that of load balancers.
 
-use async_trait::async_trait;
 use clouds::{Demand, Need, Quota, QuotaApi, Result};
+use clouds_macros::async_trait;
 
 use crate::api::CACHED;
 use crate::api::types::{Droplet, Resource, Volume};

@@ -10,9 +10,9 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use clouds::docker::REGION;
 use clouds::{Bucket, Bytes, Download, Error, Result, StoredObject, Upload};
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 /// End of the name of an incomplete upload.

@@ -37,7 +37,6 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use clouds::docker::{DockerSettings, REGION};
 use clouds::tags::Tags;
 use clouds::{
@@ -49,6 +48,7 @@ use clouds::{
     ResourceKind, Result, RootDiskApi, SecretApi, StatusCheckApi, TargetHealth, TokenIssuerApi,
     UserDataApi, UserDataTooLarge, VolumePolicy,
 };
+use clouds_macros::async_trait;
 use ipnet::Ipv4Net;
 use zeroize::Zeroizing;
 

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use clouds::tags::{self, Tags};
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope,
 };
+use clouds_macros::async_trait;
 use google_cloud_compute_v1::model::{Network, Subnetwork};
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};

@@ -3,12 +3,12 @@
 //! With versioning, a retention policy still lets FoundationDB replace and delete objects, but
 //! keeps their versions (Cloud Storage docs, "Bucket Lock").
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Backup;
 use clouds::gcp::{ARCHIVE_CLASS, dual_region};
 use clouds::{
     ApplyContext, BackupApi, BackupSpec, BackupState, Error, Lock, LockMode, OwnershipId, Result,
 };
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::{Value, json};
 

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::gcp::naming;
 use clouds::{Bucket, ClusterRef, DiskImageApi, DiskImageSource, DiskImageSpec, Error, Result};
+use clouds_macros::async_trait;
 use futures_util::StreamExt;
 use google_cloud_compute_v1::model::image::{RawDisk, Status};
 use google_cloud_compute_v1::model::{GuestOsFeature, Image, InstanceTemplate};

@@ -32,13 +32,13 @@ mod storage;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use clouds::gcp::GcpSettings;
 use clouds::{
     Cloud, CloudRegion, ContainerHostApi, DiskImageApi, DnsApi, ExistingNetworkApi, ExternalDnsApi,
     GroupApi, HomeApi, IntegrationApi, LateIntegrationApi, ProjectApi, QuotaApi, Result,
     RootDiskApi, SecretApi, StatusCheckApi, TokenIssuerApi,
 };
+use clouds_macros::async_trait;
 
 use self::client::Gcp;
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use clouds::poll::Poll;
 use clouds::{Error, ProjectApi, Result};
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::json;
 use zeroize::Zeroizing;

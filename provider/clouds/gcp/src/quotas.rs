@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use clouds::{Demand, MachineApi, MachineDemand, Need, Pricing, Quota, QuotaApi, Result};
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::Value;
 

@@ -5,10 +5,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clouds::{Error, Result, SecretApi, StoredSecret};
+use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 use http::Method;
 use serde_json::{Value, json};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use clouds::{DiskImage, DiskImageSource, DiskImageSpec, MachineType};
+use clouds_macros::async_trait;
 use futures_util::StreamExt;
 use futures_util::future::try_join_all;
 use talos::image_factory::ImageFactory;

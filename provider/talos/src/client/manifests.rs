@@ -50,8 +50,9 @@ impl Client {
                     ErrorKind::Malformed(format!("the manifest `{}` is invalid", metadata.id)),
                 )
             };
+            let manifests = serde_saphyr::from_str(&yaml).map_err(|_| malformed())?;
             let manifests: Vec<DynamicObject> =
-                serde_saphyr::from_str(&yaml).map_err(|_| malformed())?;
+                serde_json::from_value(manifests).map_err(|_| malformed())?;
             objects.extend(manifests);
         }
         Ok(objects)

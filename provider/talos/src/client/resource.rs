@@ -11,6 +11,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use zeroize::Zeroizing;
 
 use super::{Client, Error, ErrorKind, Timestamp};
+use crate::yaml;
 
 const CALL: &str = "cosi.resource.State/Get";
 
@@ -265,7 +266,7 @@ impl Client {
             })
             .await?;
         let parse = |resource: Resource| {
-            serde_saphyr::from_str(&resource.spec.unwrap_or_default().yaml_spec).map_err(|_| {
+            yaml::deserialize(&resource.spec.unwrap_or_default().yaml_spec).map_err(|_| {
                 self.error(
                     CALL,
                     ErrorKind::Malformed(format!("the spec of a `{resource_type}` is invalid")),
@@ -295,7 +296,7 @@ impl Client {
         let resource = self.resource(namespace, resource_type, id).await?;
         let version = resource.metadata.unwrap_or_default().version;
         let yaml = resource.spec.unwrap_or_default().yaml_spec;
-        serde_saphyr::from_str(&yaml)
+        yaml::deserialize(&yaml)
             .map(|spec| (spec, version))
             .map_err(|_| {
                 self.error(

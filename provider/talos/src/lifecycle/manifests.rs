@@ -64,11 +64,14 @@ impl Operation<'_> {
 
     /// Applies the objects of an inline manifest, which Talos does not update by itself.
     pub async fn apply_inline_manifest(&self, yaml: &str, in_inventory: bool) -> Result<(), Error> {
+        let invalid = |reason: String| Error::Kubernetes {
+            step: STEP,
+            source: crate::kubernetes::Error::Setup(reason),
+        };
+        let documents = serde_saphyr::from_multiple(yaml).map_err(|it| invalid(it.to_string()))?;
         let objects: Vec<DynamicObject> =
-            serde_saphyr::from_multiple(yaml).map_err(|error| Error::Kubernetes {
-                step: STEP,
-                source: crate::kubernetes::Error::Setup(error.to_string()),
-            })?;
+            serde_json::from_value(serde_json::Value::Array(documents))
+                .map_err(|it| invalid(it.to_string()))?;
         self.with_deadline(self.deadline.min(Instant::now() + APPLY_TIMEOUT))
             .apply_objects(&objects, in_inventory)
             .await

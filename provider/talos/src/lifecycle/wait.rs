@@ -49,6 +49,62 @@ pub(super) enum Recheck {
     Yes,
 }
 
+/// The status and the pace of one wait. It is not generic, so that it compiles only once.
+struct Wait<'a> {
+    operation: &'a Operation<'a>,
+    step: &'static str,
+    started: Instant,
+    status: Option<String>,
+    /// When each status was reported, because two errors can alternate.
+    reported: BTreeMap<String, Instant>,
+    /// When the latest new status was reported.
+    since: Instant,
+}
+
+impl<'a> Wait<'a> {
+    fn start(operation: &'a Operation<'a>, step: &'static str) -> Self {
+        let started = Instant::now();
+        Self {
+            operation,
+            step,
+            started,
+            status: None,
+            reported: BTreeMap::new(),
+            since: started,
+        }
+    }
+
+    fn report(&mut self, status: String) {
+        if self.status.as_deref().unwrap_or_default() == status {
+            return;
+        }
+        let previous = self.reported.get(&status);
+        if previous.is_none() {
+            self.since = Instant::now();
+        }
+        if previous.is_none_or(|at| at.elapsed() >= REPORT_INTERVAL) {
+            (self.operation.progress)(&format!("{}: {status}", self.step));
+            self.reported.insert(status.clone(), Instant::now());
+        }
+        self.status = Some(status);
+    }
+
+    /// Fails if the next check would be after the deadline.
+    fn next_check(&self) -> Result<Instant, Error> {
+        let interval =
+            (self.since.elapsed() / INTERVAL_DIVISOR).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
+        let next_check = Instant::now() + interval.mul_f64(rand::random_range(0.8..1.2));
+        if next_check >= self.operation.deadline {
+            return Err(Error::Timeout {
+                step: self.step,
+                elapsed: self.started.elapsed(),
+                status: self.status.as_deref().unwrap_or("no response").to_owned(),
+            });
+        }
+        Ok(next_check)
+    }
+}
+
 impl Operation<'_> {
     /// Repeats `check` until it returns [`Check::Ready`]. The interval grows, and is reset by every
     /// new status.
@@ -60,43 +116,15 @@ impl Operation<'_> {
     where
         F: Future<Output = Result<Check<T>, Error>>,
     {
-        let started = Instant::now();
-        let mut status = String::new();
-        // When each status was reported, because two errors can alternate.
-        let mut reported: BTreeMap<String, Instant> = BTreeMap::new();
-        // When the latest new status was reported.
-        let mut since = started;
+        let mut wait = Wait::start(self, step);
         loop {
             match timeout_at(self.deadline, check()).await {
                 Ok(Ok(Check::Ready(value))) => return Ok(value),
-                Ok(Ok(Check::Pending(reason))) => {
-                    if reason != status {
-                        let previous = reported.get(&reason);
-                        if previous.is_none() {
-                            since = Instant::now();
-                        }
-                        if previous.is_none_or(|at| at.elapsed() >= REPORT_INTERVAL) {
-                            (self.progress)(&format!("{step}: {reason}"));
-                            reported.insert(reason.clone(), Instant::now());
-                        }
-                        status = reason;
-                    }
-                }
+                Ok(Ok(Check::Pending(reason))) => wait.report(reason),
                 Ok(Err(error)) => return Err(error),
-                Err(_) if status.is_empty() => "no response".clone_into(&mut status),
                 Err(_) => {}
             }
-            let interval =
-                (since.elapsed() / INTERVAL_DIVISOR).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
-            let next_check = Instant::now() + interval.mul_f64(rand::random_range(0.8..1.2));
-            if next_check >= self.deadline {
-                return Err(Error::Timeout {
-                    step,
-                    elapsed: started.elapsed(),
-                    status,
-                });
-            }
-            sleep_until(next_check).await;
+            sleep_until(wait.next_check()?).await;
         }
     }
 

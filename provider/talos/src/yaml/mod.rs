@@ -3,10 +3,12 @@
 //! [`parse`] returns nodes with their lines. Scalars stay untyped, because their type depends on
 //! the field: `1.30` is a string in a string field, and a number elsewhere.
 
+mod deserialize;
 mod emit;
 mod parse;
 mod scalar;
 
+pub use deserialize::deserialize;
 pub use emit::emit;
 pub(crate) use emit::estimated_bytes;
 pub(crate) use parse::LIMITS;

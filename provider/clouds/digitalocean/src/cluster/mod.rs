@@ -8,13 +8,13 @@ mod targets;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::tags::Tags;
 use clouds::{
     ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineApi, OwnershipId,
     RegionState, Result, TargetHealth, VolumePolicy, api_target_drift,
 };
+use clouds_macros::async_trait;
 
 use self::firewall::NodeFirewall;
 use self::foreign_access::ForeignAccess;

@@ -1,10 +1,10 @@
 //! The secrets of a cluster. DigitalOcean has no secret store, so they are an encrypted object in
 //! the bucket of the region.
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::encryption::EncryptionKey;
 use clouds::{AnchorResource, Bucket, ClusterSecretsApi, Result};
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::anchors;

@@ -6,9 +6,9 @@ pub(crate) mod launches;
 pub(crate) mod ssh_key;
 mod user_data;
 
-use async_trait::async_trait;
 use clouds::tags::{Tags, of_provider};
 use clouds::{ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Result};
+use clouds_macros::async_trait;
 
 use self::launches::Launch;
 use crate::anchors::{self, Anchor};

@@ -1,7 +1,7 @@
 //! Copies of user data in the bucket of the region, because the API never returns it.
 
-use async_trait::async_trait;
 use clouds::{Result, UserDataApi, UserDataTooLarge};
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use super::{droplets, launches};

@@ -1,8 +1,8 @@
 //! The A record of a region. Records have no tags, so the region notes each one before it creates
 //! it.
 
-use async_trait::async_trait;
 use clouds::{DnsApi, DnsSpec, DnsState, DnsZone, Error, Result};
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::json;
 

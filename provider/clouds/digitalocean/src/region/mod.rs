@@ -3,12 +3,12 @@
 pub(crate) mod dns;
 mod vpc;
 
-use async_trait::async_trait;
 use clouds::ResourceKind::{Backup, Cluster, Region};
 use clouds::{
     ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
     Result, Subnet, check_no_members, existing_network_unsupported,
 };
+use clouds_macros::async_trait;
 use ipnet::Ipv4Net;
 
 use crate::anchors::{self, Anchor};

@@ -1,8 +1,8 @@
 //! Objects in a bucket. Large ones move in parts, each of which can be retried.
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use clouds::{Bucket, Download, Error, Result, StoredObject, Upload};
+use clouds_macros::async_trait;
 use http::{Method, Response};
 use quick_xml::escape::escape;
 

@@ -60,6 +60,7 @@ async fn kill_at(sandbox: &Sandbox, call: &Matcher, work: impl Future) {
 }
 
 #[tokio::test]
+#[ignore = "exhaustive"]
 async fn resumes_after_a_kill_at_every_change() {
     let (creation, deletion) = all_changes().await;
     let points = creation

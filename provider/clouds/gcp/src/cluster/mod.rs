@@ -8,13 +8,13 @@ mod volumes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use async_trait::async_trait;
 use clouds::ResourceKind::{Cluster, Region};
 use clouds::gcp::naming;
 use clouds::{
     ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState,
     Result, TargetHealth, VolumePolicy,
 };
+use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 
 use self::firewall::Rules;

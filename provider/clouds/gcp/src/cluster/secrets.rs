@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::tags::Tags;
 use clouds::{AnchorResource, ClusterSecretsApi, Result};
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;

@@ -1,8 +1,8 @@
 //! The disks that the CSI driver has created for a cluster.
 
-use async_trait::async_trait;
 use clouds::gcp::naming;
 use clouds::{IntegrationApi, Machine, ResourceKind, Result, Scope, Volume};
+use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::Disk;
 use serde_json::Value;

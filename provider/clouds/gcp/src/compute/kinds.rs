@@ -1,7 +1,7 @@
 //! The same four methods for every kind of object. Google's crate has unrelated types for each.
 
-use async_trait::async_trait;
 use clouds::{Error, Result};
+use clouds_macros::async_trait;
 use google_cloud_compute_v1::model;
 
 use super::calls::{Compute, Location, change, pages, read};

@@ -6,12 +6,12 @@ mod state;
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::{
     ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement,
     Result, RootDisk,
 };
+use clouds_macros::async_trait;
 use google_cloud_compute_v1::model::{
     Instance, InstanceGroupManager, InstanceGroupManagersAbandonInstancesRequest,
 };

@@ -4,11 +4,11 @@
 //! Google keeps a deleted pool for 30 days, and blocks its ID. A new cluster with the same name
 //! restores it. Its provider was disabled before the deletion, so the old keys get no new tokens.
 
-use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::{
     AnchorResource, ClusterRef, Error, Result, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
 };
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::{Value, json};
 

@@ -8,12 +8,12 @@ pub(crate) mod user_data;
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use clouds::tags::{self, Tags};
 use clouds::{
     ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, ResourceKind, Result,
     RootDisk, RootDiskApi,
 };
+use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::image::Architecture;
 use google_cloud_compute_v1::model::{Disk, DisksResizeRequest, Instance};

@@ -4,9 +4,9 @@
 //! again, even if no list shows the instance yet. Later, the user data moves into it, because every
 //! viewer of a project can read the metadata of its instances.
 
-use async_trait::async_trait;
 use clouds::tags::Tags;
 use clouds::{MachineSpec, Result, UserDataApi, UserDataTooLarge};
+use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::Instance;
 use zeroize::Zeroizing;

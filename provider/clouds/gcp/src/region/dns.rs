@@ -4,8 +4,8 @@
 //! Regions with `failover` share one record set. Each changes only its own target in it, and Cloud
 //! DNS refuses a change if another region's came first (ADR 0018).
 
-use async_trait::async_trait;
 use clouds::{DnsApi, DnsSpec, DnsState, DnsZone, Error, Failover, Result};
+use clouds_macros::async_trait;
 use http::Method;
 use serde_json::{Value, json};
 

@@ -5,13 +5,13 @@ mod health_check;
 pub(crate) mod network;
 mod record_set;
 
-use async_trait::async_trait;
 use clouds::ResourceKind::{Backup, Cluster, Region};
 use clouds::gcp::naming;
 use clouds::{
     ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
     Result, Subnet, Topology, check_no_members, existing_network_unsupported,
 };
+use clouds_macros::async_trait;
 use google_cloud_compute_v1::model::Subnetwork;
 use ipnet::Ipv4Net;
 

@@ -1,7 +1,7 @@
 //! Buckets and their objects.
 
-use async_trait::async_trait;
 use clouds::{Bucket, Download, Error, ObjectApi, Result, StoredObject, Upload};
+use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 use http::Method;
 use serde_json::{Value, json};

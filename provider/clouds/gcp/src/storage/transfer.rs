@@ -1,8 +1,8 @@
 //! Uploads and downloads of objects, in parts.
 
-use async_trait::async_trait;
 use bytes::{Buf, Bytes, BytesMut};
 use clouds::{Download, Error, Result, Upload};
+use clouds_macros::async_trait;
 use http::Method;
 use reqwest::{Response, Url};
 use serde_json::json;

@@ -128,7 +128,7 @@ pub(super) fn warn_about_addons(
 
 /// Returns the names of programs that do not support a version, with the range that they support.
 fn unsupported_addons(version: &KubernetesVersion) -> Vec<(&'static str, String)> {
-    let Ok(addons) = serde_saphyr::from_str::<Addons>(VERSIONS) else {
+    let Ok(addons) = talos::yaml::deserialize::<Addons>(VERSIONS) else {
         return Vec::new();
     };
     let minor = |text: &str| {

@@ -13,11 +13,11 @@ mod template;
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use clouds::{
     ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement,
     Result, RootDisk,
 };
+use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 pub(super) use self::remove::delete_all;
