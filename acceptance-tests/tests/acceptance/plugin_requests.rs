@@ -43,7 +43,7 @@ async fn answers_with_import_ids_and_checked_credentials(kind: Kind) {
     let issue = |ttl| ask(&workspace, id.clone(), IssueKubeconfig { ttl });
     let admin = issue(ttl).await.unwrap();
     assert!(kubernetes::refusal(admin.expose()).await.is_none());
-    let refusal = issue(ttl * 10_000).await.unwrap_err();
+    let refusal = issue(ttl * 10_000).await.map(drop).unwrap_err();
     assert!(refusal.contains("is not a duration between"), "{refusal}");
 
     let kubeconfig = |user: &str| {

@@ -17,6 +17,7 @@ use clouds::docker::DockerSettings;
 use clouds::gcp::GcpSettings;
 use clouds::{Cloud, CloudRegion, ProviderType};
 use futures_util::future::BoxFuture;
+use provider_requests::ProblemKind;
 use tf_provider::{Diagnostic, Value};
 
 use crate::diagnostics;
@@ -130,6 +131,7 @@ fn not_included(cloud: ProviderType) -> Diagnostic {
          `provider_type = \"{cloud}\"`, run `make install CLOUDS={cloud}` in the clone that you \
          built it from."
     ))
+    .code(ProblemKind::UnsupportedCloud.code())
 }
 
 /// Returns `None` if the value is unknown, and `Some(None)` if it is null.

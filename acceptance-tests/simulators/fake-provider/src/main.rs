@@ -9,7 +9,7 @@
 //! | `version` | the provider's version, if it is not the plugin's |
 //! | `account`, `CLUSTER.health`, `CLUSTER.merged`, `REGION.ingress` | an answer as JSON |
 //! | `CLUSTER.kubeconfig` | the kubeconfig |
-//! | `CLUSTER.problems` | why requests fail, as JSON |
+//! | `account.problems`, `CLUSTER.problems` | why requests fail, as JSON |
 //! | `CLUSTER.error`, `record.error` | the last words of a crash |
 //! | `CLUSTER.hangs` | nothing: requests get no reply |
 //! | `import-id` | the ID of the finished resource that every create conflicts with |
@@ -74,6 +74,9 @@ fn answer(message: &Message) -> Result<Reply> {
         Message::General((), GeneralRequest::CheckVersion(it)) => it.reply(()),
         Message::General((), GeneralRequest::FindImportId(it)) => it.reply(read("import-id")),
         Message::Account(_, AccountRequest::DescribeAccount(it)) => {
+            if let Some(problems) = parse("account.problems")? {
+                return Ok(Reply::failure(problems));
+            }
             it.reply(parse("account")?.ok_or("the test has no account")?)
         }
         Message::Cluster(id, request) => cluster(id, request)?,

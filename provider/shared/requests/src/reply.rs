@@ -41,6 +41,8 @@ pub struct Problem {
 pub enum ProblemKind {
     /// The account has no such cluster.
     MissingCluster,
+    /// The provider was built without the cloud.
+    UnsupportedCloud,
     /// Credentials are missing or refused.
     Unauthorized,
     /// The cloud or the nodes do not answer. Trying again can help.
@@ -54,6 +56,7 @@ impl ProblemKind {
     pub const fn code(self) -> &'static str {
         match self {
             Self::MissingCluster => "missing-cluster",
+            Self::UnsupportedCloud => "unsupported-cloud",
             Self::Unauthorized => "unauthorized",
             Self::Unreachable => "unreachable",
             Self::Other => "other",
@@ -62,9 +65,14 @@ impl ProblemKind {
 
     /// Returns the kind of a diagnostic with this code.
     pub fn of_code(code: Option<&str>) -> Self {
-        [Self::MissingCluster, Self::Unauthorized, Self::Unreachable]
-            .into_iter()
-            .find(|kind| Some(kind.code()) == code)
-            .unwrap_or(Self::Other)
+        [
+            Self::MissingCluster,
+            Self::UnsupportedCloud,
+            Self::Unauthorized,
+            Self::Unreachable,
+        ]
+        .into_iter()
+        .find(|kind| Some(kind.code()) == code)
+        .unwrap_or(Self::Other)
     }
 }

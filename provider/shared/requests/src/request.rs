@@ -20,13 +20,17 @@ pub trait Request {
     fn read_reply(output: &str) -> Option<Outcome<Self::Answer>>;
 }
 
-/// Declares the requests of one variant of [`Message`]: a struct for each, and an enum of all.
+/// Declares the requests of one variant of [`Message`]: a struct for each, and an enum of all. A
+/// last field `; secret NAME` is a `SecretText`, which `Debug` leaves out.
 macro_rules! requests {
     (
         Message::$variant:ident($target:ty, $group:ident);
         $(
             $(#[$attribute:meta])*
-            $name:ident { $($(#[$doc:meta])* $field:ident: $type:ty),* $(,)? } -> $answer:ty;
+            $name:ident {
+                $($(#[$doc:meta])* $field:ident: $type:ty),* $(,)?
+                $(; secret $secret:ident)?
+            } -> $answer:ty;
         )*
     ) => {
         /// Any request of this module.
@@ -38,11 +42,20 @@ macro_rules! requests {
 
         $(
             $(#[$attribute])*
-            #[derive(Debug, serde::Deserialize, serde::Serialize)]
+            #[derive(serde::Deserialize, serde::Serialize)]
             #[serde(deny_unknown_fields)]
             #[allow(missing_docs, reason = "the request's description covers most fields")]
             pub struct $name {
                 $($(#[$doc])* pub $field: $type,)*
+                $(pub $secret: $crate::SecretText,)?
+            }
+
+            impl std::fmt::Debug for $name {
+                fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                    f.debug_struct(stringify!($name))
+                        $(.field(stringify!($field), &self.$field))*
+                        .finish()
+                }
             }
 
             impl $crate::Request for $name {

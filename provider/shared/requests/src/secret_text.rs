@@ -1,11 +1,9 @@
 //! The secrets in requests and answers.
 
-use std::fmt;
-
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-/// Text whose memory is wiped, and which the log of a request leaves out.
+/// Text whose memory is wiped. It has no `Debug`.
 #[derive(Deserialize, Serialize)]
 #[serde(transparent)]
 pub struct SecretText(Zeroizing<String>);
@@ -26,12 +24,6 @@ impl From<Zeroizing<String>> for SecretText {
 impl From<String> for SecretText {
     fn from(text: String) -> Self {
         Self(text.into())
-    }
-}
-
-impl fmt::Debug for SecretText {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("[redacted]")
     }
 }
 

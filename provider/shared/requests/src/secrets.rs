@@ -13,12 +13,12 @@ requests! {
     /// Returns the value of a secret, if it exists.
     GetSecret { name: String } -> Option<SecretText>;
     /// Creates a secret. Returns `false`, and changes nothing, if it exists.
-    CreateSecret { name: String, value: SecretText } -> bool;
+    CreateSecret { name: String; secret value } -> bool;
     /// Returns the ID of a secret's current version, if it exists.
     GetVersion { name: String } -> Option<String>;
     /// Replaces a version, and returns the ID of the new one. Returns `None`, and changes nothing,
     /// if that version is no longer the current one.
-    PutSecret { name: String, value: SecretText, replaces: String } -> Option<String>;
+    PutSecret { name: String, replaces: String; secret value } -> Option<String>;
     /// Keeps copies of a secret in other regions of the cloud.
     ReplicateSecret { name: String, regions: Vec<String> } -> ();
 }

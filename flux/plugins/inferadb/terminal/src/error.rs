@@ -29,6 +29,8 @@ pub enum ErrorKind {
     Unauthorized,
     /// The cloud account has no such cluster.
     MissingCluster,
+    /// The provider was built without the cloud.
+    UnsupportedCloud,
     /// Another program has ended with this exit code.
     Exit(i32),
 }

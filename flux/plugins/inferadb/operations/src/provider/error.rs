@@ -10,6 +10,7 @@ pub(super) fn from_problems(problems: &[Problem]) -> Error {
         // rest.
         _ if problems.iter().any(|it| it.kind != first) => ErrorKind::Other,
         ProblemKind::MissingCluster => ErrorKind::MissingCluster,
+        ProblemKind::UnsupportedCloud => ErrorKind::UnsupportedCloud,
         ProblemKind::Unauthorized => ErrorKind::Unauthorized,
         ProblemKind::Unreachable => ErrorKind::Unreachable,
         ProblemKind::Other => ErrorKind::Other,

@@ -1,6 +1,9 @@
 //! What a new user runs before and after `bootstrap`.
 
+use serde_json::json;
+
 use super::{run, trial};
+use crate::workspace::Workspace;
 
 #[test]
 fn opening_an_environment_needs_an_approval() {
@@ -48,4 +51,20 @@ fn doctor_checks_terraform_and_the_provider_of_a_deployment() {
         .says("another version than this plugin");
     workspace.shell("rm -r environments");
     run(&workspace, "doctor").hides(&["Terraform", "another version"]);
+}
+
+#[test]
+fn init_says_how_to_add_a_cloud_that_the_provider_was_built_without() {
+    let advice = "Run `make install CLOUDS=aws`.";
+    let problem = provider_requests::Problem {
+        kind: provider_requests::ProblemKind::UnsupportedCloud,
+        summary: "This build of the provider does not support `aws`".to_owned(),
+        detail: advice.to_owned(),
+    };
+    let workspace = Workspace::with_remote();
+    workspace.add_local_release();
+    workspace.write("provider/account.problems", &json!([problem]).to_string());
+    run(&workspace, "init trial --region us-east-1")
+        .exits(2)
+        .says(advice);
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use inferadb_environment::settings::schema;
 use inferadb_environment::{Draft, SERVICES};
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
 use inferadb_terminal::output::{print_message, print_note};
 use serde_json::json;
 
@@ -68,15 +68,13 @@ pub(super) async fn complete(root: &Path, args: &InitArgs, draft: &mut Draft) ->
 
 async fn find_default(root: &Path, draft: &Draft, key: &str, has_terminal: bool) -> Option<String> {
     match key {
-        "account" => account::id_in(draft.get("state_regions")[0].as_str()?)
-            .await
-            .ok(),
-        "digitalocean_team" => account::team_of_token().await.ok(),
+        "account" => from_cloud(account::id_in(draft.get("state_regions")[0].as_str()?).await),
+        "digitalocean_team" => from_cloud(account::team_of_token().await),
         "gcp_project_number" => {
             let id = draft.get("gcp_project").as_str()?;
             let region = draft.get("state_regions")[0].as_str()?;
             let project = Project::new(&Provider::locate().ok()?, id, region);
-            project.number().await.ok()
+            from_cloud(project.number().await)
         }
         "git_url" => origin_url(root).await,
         "allowed_client_cidrs" if has_terminal => {
@@ -85,6 +83,16 @@ async fn find_default(root: &Path, draft: &Draft, key: &str, has_terminal: bool)
         }
         _ => None,
     }
+}
+
+/// `init` works without credentials. But a missing cloud needs a long build, so it says that early.
+fn from_cloud(answer: Result<String>) -> Option<String> {
+    if let Err(error) = &answer
+        && error.kind() == ErrorKind::UnsupportedCloud
+    {
+        print_note(&error.to_string());
+    }
+    answer.ok()
 }
 
 async fn ask_for_tags(draft: &mut Draft) -> Result<()> {
