@@ -16,9 +16,7 @@ const INTERVAL: Duration = Duration::from_millis(50);
 pub(crate) async fn run(api: Api, processes_budgets: Arc<AtomicBool>) {
     loop {
         let _ = stop_pods(&api).await;
-        if processes_budgets.load(Ordering::SeqCst) {
-            let _ = count_healthy_pods(&api).await;
-        }
+        let _ = count_healthy_pods(&api, &processes_budgets).await;
         tokio::time::sleep(INTERVAL).await;
     }
 }
@@ -41,8 +39,13 @@ async fn stop_pods(api: &Api) -> Result<(), kube::Error> {
 }
 
 /// Updates how many disruptions each budget allows.
-async fn count_healthy_pods(api: &Api) -> Result<(), kube::Error> {
-    for budget in api.list("poddisruptionbudgets").await? {
+async fn count_healthy_pods(api: &Api, is_enabled: &AtomicBool) -> Result<(), kube::Error> {
+    let budgets = api.list("poddisruptionbudgets").await?;
+    // Only now, because a slow list can have a budget that was created after the test disabled this.
+    if !is_enabled.load(Ordering::SeqCst) {
+        return Ok(());
+    }
+    for budget in budgets {
         let disrupted = &budget["status"]["disruptedPods"];
         let is_healthy = |pod: &&Json| {
             let metadata = &pod["metadata"];
