@@ -5,5 +5,5 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 plugin=${FLUXCD_PLUGINS:-$HOME/.fluxcd/plugins}/flux-inferadb
-[ -x "$plugin" ] || CLOUDS=${CLOUDS:-docker} scripts/install.sh
+[ -x "$plugin" ] || scripts/install.sh
 exec "$plugin" destroy dev --confirm dev "$@"

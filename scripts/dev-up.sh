@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 plugin=${FLUXCD_PLUGINS:-$HOME/.fluxcd/plugins}/flux-inferadb
-[ -x "$plugin" ] || CLOUDS=${CLOUDS:-docker} scripts/install.sh
+[ -x "$plugin" ] || scripts/install.sh
 case ${1:-} in -h | --help) exec "$plugin" bootstrap --help ;; esac
 
 "$plugin" init dev >/dev/null

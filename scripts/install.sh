@@ -18,7 +18,8 @@ usage: install.sh [DIRECTORY]    default: $FLUXCD_PLUGINS or ~/.fluxcd/plugins
 
 environment variables:
   FROM                  `source` builds even if there is a release, and `release` never builds
-  CLOUDS                clouds to add to those of your earlier builds: aws, digitalocean, docker, gcp. Default: `aws,docker`
+  CLOUDS                `aws`, `gcp` or both. A build always has DigitalOcean, Docker and the clouds of your earlier builds
+  OPTIMIZE              `1` builds faster programs, but compiles everything again
   INFERADB_HOME         where the releases are kept. Default: ~/.local/share/inferadb
   INFERADB_RELEASES     where releases are published, such as https://github.com/OWNER/REPOSITORY/releases/download
   INFERADB_SIGNING_KEY  file with the public GnuPG key of these releases, in ASCII armor
@@ -37,6 +38,11 @@ releases=${INFERADB_RELEASES:-$published_releases}
 case ${1:-} in -h | --help) usage && exit ;; esac
 from=${FROM:-}
 case $from in '' | source | release) ;; *) fail "FROM is \`$from\`. Use \`source\` or \`release\`." ;; esac
+case ${OPTIMIZE:-0} in
+  0) profile=debug ;;
+  1) profile=release ;;
+  *) fail "OPTIMIZE is \`$OPTIMIZE\`. Use \`1\` or \`0\`." ;;
+esac
 directory=${1:-${FLUXCD_PLUGINS:-$HOME/.fluxcd/plugins}}
 programs=("$plugin" "$provider")
 if [ -z "$releases" ]; then
@@ -160,30 +166,37 @@ describe_checkout() {
 # The new provider replaces the one that manages the existing clusters, so it keeps that one's clouds.
 list_clouds() {
   {
-    echo "${CLOUDS:-aws,docker}"
+    echo "digitalocean,docker,${CLOUDS:-}"
     [ ! -f "$clouds_file" ] || cat "$clouds_file"
   } | tr , ' ' | xargs -n 1 | sort -u | xargs
 }
 
 build() {
   command -v cargo >/dev/null || fail 'Building the programs needs Rust. Install it: https://rustup.rs'
-  local options=(--locked --profile laptop --no-default-features --package "$plugin" --package "$provider") program clouds cloud
+  # On macOS, another `strip` on PATH may not keep the signature that a program needs to start.
+  local strip=strip
+  [ $os != darwin ] || strip=/usr/bin/strip
+  require $strip
+  # Selecting the whole workspace gives each dependency the features that it has in the quickstart and the tests.
+  local options=(--workspace) program clouds cloud
+  [ $profile = debug ] || options=(--release --package "$plugin" --package "$provider")
+  options+=(--bin "$plugin" --bin "$provider" --no-default-features)
   clouds=$(list_clouds)
   for cloud in $clouds; do
     [ -f "provider/clouds/$cloud/Cargo.toml" ] || fail "\`$cloud\` is not a cloud. Use aws, digitalocean, docker or gcp."
     options+=(--features "$provider/$cloud")
   done
-  echo "The provider will support: ${clouds// /, }. To change that, set CLOUDS." >&2
-  [ ! -f "$clouds_file" ] || echo "It keeps the clouds of your earlier builds. To drop them, delete $clouds_file" >&2
+  echo "The provider will support: ${clouds// /, }. To add a cloud, set CLOUDS." >&2
+  ! grep -Eqs 'aws|gcp' "$clouds_file" || echo "It keeps the clouds of your earlier builds. To drop them, delete $clouds_file" >&2
   # Its warnings must come before the long build.
   describe_checkout
   if [[ " $clouds " == *' aws '* ]]; then
-    echo 'Checking the memory for the AWS SDK. The first check compiles for a few minutes.' >&2
-    cargo xtask preflight laptop || fail 'Nothing was installed. If you do not need AWS, set CLOUDS, such as CLOUDS=docker.'
+    echo 'Checking the memory for the AWS SDK. The first check compiles for a minute.' >&2
+    cargo xtask preflight $profile || fail 'Nothing was installed.'
   fi
-  cargo build "${options[@]}"
+  cargo build --locked "${options[@]}"
   for program in "${programs[@]}"; do
-    cp "${CARGO_TARGET_DIR:-target}/laptop/$program" "$work/ready/"
+    $strip -o "$work/ready/$program" "${CARGO_TARGET_DIR:-target}/$profile/$program"
   done
   cp provider/package/address provider/package/launcher.sh "$work/ready/"
   echo "$clouds" >"$clouds_file"

@@ -1,10 +1,10 @@
-//! The two builds of the workspace. They share all dependencies with each other and with the
-//! quickstart (docs/architecture-decisions/0042).
+//! The two builds of the workspace. They share all dependencies with each other, with the
+//! quickstart and with `make install` (docs/architecture-decisions/0042).
 
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::{preflight, workspace};
+use crate::preflight;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Build {
@@ -22,6 +22,7 @@ impl Build {
                 "--workspace",
                 "--exclude=clouds-aws",
                 "--exclude=clouds-gcp",
+                "--exclude=protobuf-code",
                 "--no-default-features",
                 "--features=terraform-provider-inferadb/digitalocean",
                 "--features=terraform-provider-inferadb/docker",
@@ -33,7 +34,7 @@ impl Build {
     /// Compiles the targets that Cargo's options such as `--bins` select.
     pub(crate) fn compile(self, sh: &Shell, targets: &[&str]) -> Result<()> {
         if self == Self::Full {
-            preflight::memory(sh, workspace::DEBUG)?;
+            preflight::memory(sh, preflight::Profile::Debug)?;
         }
         let build = cmd!(sh, "cargo build").args(self.options()).args(targets);
         Ok(build.quiet().run()?)

@@ -5,8 +5,9 @@ use toolbox::Toolbox;
 use xshell::{Shell, cmd};
 
 use crate::cargo::Build;
+use crate::generate::protobuf;
 use crate::report::Report;
-use crate::workspace::{self, files};
+use crate::workspace::files;
 use crate::{docs, links, preflight, site};
 
 type Check = fn(&Shell) -> Result<()>;
@@ -27,6 +28,7 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("cargo-deny", &["cargo-deny"], dependencies),
     ("cargo-machete", &["cargo-machete"], unused_dependencies),
     ("clippy", &[], clippy),
+    ("protobuf code", &[], protobuf::check),
     ("provider documentation", docs::TOOLS, docs::check),
 ];
 
@@ -63,7 +65,7 @@ fn clippy(sh: &Shell) -> Result<()> {
     if wrapper.is_ok_and(|wrapper| wrapper.ends_with("/rustc-with-clippy")) {
         return Build::Full.compile(sh, &["--all-targets"]);
     }
-    preflight::memory(sh, workspace::DEBUG)?;
+    preflight::memory(sh, preflight::Profile::Debug)?;
     Ok(cmd!(
         sh,
         "cargo clippy --locked --workspace --all-targets -- --deny warnings"
@@ -96,6 +98,7 @@ fn words(sh: &Shell) -> Result<()> {
         "*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml",
     ];
     patterns.push(":!terraform/talos/patches/common/cilium.yaml");
+    patterns.push(":!*/src/generated/*");
     let vale = cmd!(sh, "vale --output line").args(files(sh, &patterns)?);
     vale.quiet().run().ok().context("Vale failed")
 }

@@ -50,7 +50,7 @@ enum Task {
     },
     /// Format Rust and Terraform
     Fmt,
-    /// Generate all pages and tables
+    /// Generate all pages and tables, and the code of the `.proto` files
     Docs,
     /// Build the documentation as a website, in .build/site/html
     Site,
@@ -58,9 +58,9 @@ enum Task {
     Flux(flux::Args),
     /// Check that this machine has the memory to compile the AWS SDK
     Preflight {
-        /// The folder in `target` of the profile that will be built
-        #[arg(default_value = workspace::DEBUG)]
-        profile_folder: String,
+        /// The profile that will be built
+        #[arg(default_value = "debug")]
+        profile: preflight::Profile,
     },
     /// Change the version of a component in versions.yaml and wherever it is used
     SetVersion(versions::Args),
@@ -85,13 +85,14 @@ fn run(task: Task) -> anyhow::Result<()> {
         }
         Task::Fmt => lint::format(&sh),
         Task::Docs => {
+            generate::protobuf::write(&sh)?;
             generate::write(&sh)?;
             docs::write(&sh)?;
             test::update_generated_files(&sh)
         }
         Task::Site => site::run(&sh),
         Task::Flux(args) => flux::run(&sh, &args),
-        Task::Preflight { profile_folder } => preflight::memory(&sh, &profile_folder),
+        Task::Preflight { profile } => preflight::memory(&sh, profile),
         Task::SetVersion(args) => versions::run(&sh, args),
         Task::Release(args) => release::run(&sh, args),
     }

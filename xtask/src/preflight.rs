@@ -8,14 +8,23 @@ use xshell::Shell;
 use crate::workspace::target_dir;
 
 const GB: u64 = 1_000_000_000;
-/// The compiler's peak for `aws-sdk-ec2` is 7.3 GB.
-const NEEDED: u64 = 8 * GB;
+
+/// A Cargo profile, by its folder in `target`. Each compiles the SDK again.
+#[derive(Clone, Copy, clap::ValueEnum)]
+pub(crate) enum Profile {
+    Debug,
+    Release,
+}
 
 /// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other
-/// programs are closed. Each profile compiles the SDK again, in its own folder of `target`.
-pub(crate) fn memory(sh: &Shell, profile_folder: &str) -> Result<()> {
-    let dependencies = target_dir(sh).join(profile_folder).join("deps");
-    let compiled = sh.read_dir(dependencies).unwrap_or_default();
+/// programs are closed.
+pub(crate) fn memory(sh: &Shell, profile: Profile) -> Result<()> {
+    let (folder, needed, duration) = match profile {
+        // The compiler's peak for `aws-sdk-ec2` is 7.3 GB.
+        Profile::Debug => ("debug/deps", 8 * GB, "ten minutes"),
+        Profile::Release => ("release/deps", 12 * GB, "half an hour"),
+    };
+    let compiled = sh.read_dir(target_dir(sh).join(folder)).unwrap_or_default();
     let is_sdk =
         |name: &str| name.starts_with("libaws_sdk_ec2-") && name.rsplit('.').next() == Some("rlib");
     if compiled
@@ -31,29 +40,28 @@ pub(crate) fn memory(sh: &Shell, profile_folder: &str) -> Result<()> {
         .cgroup_limits()
         .map_or(system.total_memory(), |limits| limits.total_memory);
     if let Some(warning) = judge(
+        needed,
         total + system.total_swap(),
         system.available_memory().min(total) + system.free_swap(),
     )? {
         eprintln!("warning: {warning}");
     }
-    eprintln!(
-        "The first build compiles the AWS SDK. On two cores, it takes about a quarter of an hour."
-    );
+    eprintln!("The first build compiles the AWS SDK. On two cores, it takes about {duration}.");
     Ok(())
 }
 
-/// Both amounts are in bytes, and include swap space.
-fn judge(total: u64, available: u64) -> Result<Option<String>> {
+/// All amounts are in bytes. The last two include swap space.
+fn judge(needed: u64, total: u64, available: u64) -> Result<Option<String>> {
     let gigabytes = |bytes: u64| format!("{}.{} GB", bytes / GB, bytes % GB * 10 / GB);
-    let need = format!("compiling the AWS SDK takes {} GB of memory", NEEDED / GB);
-    if total < NEEDED {
+    let need = format!("compiling the AWS SDK takes {} GB of memory", needed / GB);
+    if total < needed {
         bail!(
             "{need}, and this machine has {}. Add memory or swap space. In a container or VM, \
              raise its limit.",
             gigabytes(total)
         );
     }
-    Ok((available < NEEDED).then(|| {
+    Ok((available < needed).then(|| {
         format!(
             "{need}, and only {} are free. Close other programs.",
             gigabytes(available)
@@ -68,17 +76,17 @@ mod tests {
     #[test]
     fn refuses_a_small_machine_and_warns_on_a_busy_one() {
         assert!(
-            judge(4_100_000_000, 4 * GB)
+            judge(8 * GB, 4_100_000_000, 4 * GB)
                 .unwrap_err()
                 .to_string()
                 .contains("8 GB of memory, and this machine has 4.1 GB")
         );
         assert!(
-            judge(16 * GB, 3 * GB)
+            judge(8 * GB, 16 * GB, 3 * GB)
                 .unwrap()
                 .unwrap()
                 .contains("only 3.0 GB are free")
         );
-        assert_eq!(judge(16 * GB, 8 * GB).unwrap(), None);
+        assert_eq!(judge(8 * GB, 16 * GB, 8 * GB).unwrap(), None);
     }
 }

@@ -25,12 +25,9 @@ pub(crate) fn files(sh: &Shell, patterns: &[&str]) -> Result<Vec<String>> {
         .collect())
 }
 
-/// The folder in `target` for Cargo's development profile.
-pub(crate) const DEBUG: &str = "debug";
-
 /// Returns the path of a build result in Cargo's development profile.
 pub(crate) fn built(sh: &Shell, name: &str) -> PathBuf {
-    target_dir(sh).join(DEBUG).join(name)
+    target_dir(sh).join("debug").join(name)
 }
 
 pub(crate) fn target_dir(sh: &Shell) -> PathBuf {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, TcpListener};
 use std::time::Duration;
 
-use sandbox::aws::Object;
+use sandbox::Object;
 use serde_json::{Value as Json, json};
 use terraform_driver::Kind;
 use terraform_driver::workspace::Install;

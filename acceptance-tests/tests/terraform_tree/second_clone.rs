@@ -54,9 +54,10 @@ impl Laptop {
     /// Installs a build with its own checksum, which writes its name to `started`.
     fn install(&self, build: &str) {
         let script = format!(
-            r#"mkdir -p bin target/laptop && ln -sf "$(type -P true)" bin/cargo
-            touch target/laptop/flux-inferadb
-            printf '#!/bin/sh\nprintf {build} >~/started\nexec "$BUILT"' >target/laptop/terraform-provider-inferadb
+            r#"mkdir -p bin target/debug && ln -sf "$(type -P true)" bin/cargo
+            printf '#!/bin/sh\ncp "$3" "$2"' >bin/strip && chmod +x bin/strip
+            touch target/debug/flux-inferadb
+            printf '#!/bin/sh\nprintf {build} >~/started\nexec "$BUILT"' >target/debug/terraform-provider-inferadb
             PATH=~/bin:$PATH CARGO_TARGET_DIR=~/target FROM=source "$REPOSITORY/scripts/install.sh""#
         );
         self.run(&script).unwrap();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ipnet::Ipv4Net;
-use sandbox::aws::Object;
+use sandbox::Object;
 use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
 use terraform_driver::workspace::Install;

@@ -25,7 +25,7 @@ git remote add origin "http://$HOST/product.git"
 programs=~/programs/linux_$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
 for program in flux-inferadb terraform-provider-inferadb; do
   install -D "$(type -P true)" "$programs/$program"
-  install -D "$(type -P true)" ~/target/laptop/$program
+  install -D "$(type -P true)" ~/target/debug/$program
 done
 "$XTASK" release artifact --release ~/published
 export GNUPGHOME=$(mktemp -d)

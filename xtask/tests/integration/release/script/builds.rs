@@ -81,25 +81,28 @@ fn keeps_the_clouds_of_earlier_builds_until_the_user_drops_them() {
             .collect()
     };
 
-    assert_eq!(features("gcp"), ["gcp"]);
+    assert_eq!(features("gcp"), ["digitalocean", "docker", "gcp"]);
     assert_eq!(release.cargo_calls().len(), 1, "only AWS needs a preflight");
     fails(install().env("CLOUDS", "aws,azure"), "not a cloud");
-    assert_eq!(features("docker"), ["docker", "gcp"]);
-    assert_eq!(features("gcp, aws"), ["aws", "docker", "gcp"]);
+    assert_eq!(features("docker"), ["digitalocean", "docker", "gcp"]);
+    assert_eq!(
+        features("gcp, aws"),
+        ["aws", "digitalocean", "docker", "gcp"]
+    );
 
     fs::remove_file(release.fixture.path(EARLIER_CLOUDS)).unwrap();
-    assert_eq!(features("docker"), ["docker"]);
+    assert_eq!(features("docker"), ["digitalocean", "docker"]);
 }
 
 #[test]
 fn checks_the_memory_unless_the_same_profile_has_the_sdk() {
     let target = tempfile::tempdir().unwrap();
     let checks_memory = || {
-        let mut preflight = xtask(repository(), &["preflight", "laptop"]);
+        let mut preflight = xtask(repository(), &["preflight", "release"]);
         let output = preflight.env("CARGO_TARGET_DIR", target.path()).output();
         String::from_utf8_lossy(&output.unwrap().stderr).contains("the AWS SDK")
     };
-    for (compiled, expected) in [("debug/deps", true), ("laptop/deps", false)] {
+    for (compiled, expected) in [("debug/deps", true), ("release/deps", false)] {
         let folder = target.path().join(compiled);
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join("libaws_sdk_ec2-0.rlib"), "").unwrap();
