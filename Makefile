@@ -6,6 +6,10 @@ SHELL := bash
 .PHONY: $(shell grep -oE '^[a-z -]+:' Makefile | tr -d :)
 # Ignore the caller's CLI configuration: the tasks bring their own.
 unexport TF_CLI_CONFIG_FILE
+# With huge pages, rustc's allocator saves about 7% of the CPU time in a VM.
+ifneq ($(wildcard /sys/kernel/mm/transparent_hugepage),)
+export MALLOC_CONF ?= thp:always,metadata_thp:always
+endif
 
 require = $(if $(shell command -v $(1)),,$(error $(1) is missing from PATH. Install $(2)))
 CHECKED_CARGO = $(call require,cargo,Rust: https://rustup.rs)$(call require,cc,a C compiler such as GCC or Clang)cargo
@@ -17,6 +21,9 @@ CHECKED_CLOUD = $(or $(filter aws digitalocean gcp,$(CLOUD)),$(error `$(CLOUD)` 
 PREPARE_AWS = $(XTASK) preflight && $(XTASK) tools python3
 BUILD_FOR_CLOUD = $(if $(filter aws,$(CLOUD)),$(PREPARE_AWS) &&) $(BUILD) --bin terraform-provider-inferadb \
 	--no-default-features --features terraform-provider-inferadb/$(CHECKED_CLOUD)
+MINUTES_aws := 15
+MINUTES_digitalocean := 6
+MINUTES_gcp := 9
 BUILT := $(or $(CARGO_TARGET_DIR),target)/debug
 TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
@@ -27,11 +34,12 @@ RENDER := --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}
 help: ## List these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
 
-install: ## Install the Flux plugin and the provider, from a release if there is one (FROM=source, CLOUDS=docker)
-	@scripts/install.sh
+install: ## Install the Flux plugin and the provider, from a release if there is one (CLOUDS=aws,gcp, OPTIMIZE=1)
+	@$(if $(filter command line,$(origin CLOUD)),CLOUDS="$(CLOUD),$(CLOUDS)") scripts/install.sh
 
-quickstart: linux ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws or gcp)
-	@$(BUILD_FOR_CLOUD) --bin quickstart
+quickstart: linux ## Create, upgrade, repair and destroy a cluster in a simulated cloud (KEEP=1 keeps it, CLOUD=aws or gcp)
+	@echo 'The first build takes about $(MINUTES_$(CHECKED_CLOUD)) minutes on two cores. The quickstart then runs for about a minute.'
+	@$(BUILD_FOR_CLOUD) --bin quickstart $(addprefix --features=quickstart/,$(filter aws gcp,$(CLOUD)))
 	@KEEP='$(KEEP)' $(TOOLS) $(BUILT)/quickstart --cloud $(CLOUD)
 
 sandbox: linux ## Run the simulated clouds until Ctrl-C, for your own Terraform
@@ -39,7 +47,7 @@ sandbox: linux ## Run the simulated clouds until Ctrl-C, for your own Terraform
 	@$(BUILD) --bin terraform-provider-inferadb --bin sandbox
 	@$(TOOLS) $(BUILT)/sandbox
 
-test: linux xtask ## Run the unit tests, the offline checks and the main scenarios through Terraform (TEST=part of a name)
+test: linux xtask ## Run the unit tests, the offline checks and the main scenarios through Terraform (TEST=text, TEST=program/text)
 	@$(XTASK) test $(TEST)
 
 lint: xtask ## Run the linters
@@ -73,7 +81,7 @@ flux-live flux-network flux-observability flux-policies:
 fmt: ## Format Rust and Terraform
 	@$(XTASK) fmt
 
-docs: ## Generate all pages and tables
+docs: ## Generate all pages and tables, and the code of the .proto files
 	@$(XTASK) docs
 
 site: ## Build the documentation as a website with search, in .build/site/html

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use sandbox::ledger::{Call, Plane};
+use sandbox_core::ledger::{Call, Plane};
 use serde_json::Value as Json;
 
 /// Describes calls, and remembers the names of cloud resources for later calls.
@@ -163,7 +163,7 @@ fn name_tag(detail: &Json) -> String {
 mod tests {
     use std::time::Duration;
 
-    use sandbox::ledger::Outcome;
+    use sandbox_core::ledger::Outcome;
     use serde_json::json;
 
     use super::*;

@@ -1,32 +1,38 @@
-//! `make quickstart`: creates, scales and destroys `examples/quickstart` with Terraform or OpenTofu
-//! in the sandbox.
+//! `make quickstart`: creates `examples/quickstart` in the sandbox, kills its upgrade, opens its
+//! firewall, and shows how the provider handles both.
 
 mod cloud;
 mod console;
 mod events;
+mod firewall;
 mod options;
 mod progress;
 mod provider_log;
+mod terraform;
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::process::ExitCode;
 
 use clap::Parser as _;
-use sandbox::{Object, cli_config};
-use terraform_driver::workspace::{Install, LIMIT};
-use terraform_driver::{Outcome, Tool, Workspace};
+use sandbox_core::Object;
+use sandbox_core::ledger::{Ledger, Matcher, Outcome};
+use terraform_driver::workspace::Install;
+use terraform_driver::{Tool, Workspace};
 use test_support::repository;
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
-use crate::cloud::Cloud;
+use crate::cloud::Sandbox;
 use crate::console::Console;
 use crate::options::Options;
-use crate::progress::Progress;
+use crate::terraform::{Result, Terraform};
 
-/// Makes Terraform print the provider's log, which contains what the provider waits for.
-const LOG: &str = "TF_LOG_PROVIDER";
+const NEXT_STEPS: &str = "\
+Install the provider and the Flux plugin, which reuses this build. Then follow the guide:
 
-type Result<T> = std::result::Result<T, Box<dyn Error>>;
+  on your Docker engine   make install              docs/deploy/getting-started.md
+  on DigitalOcean         make install              docs/deploy/cluster-on-digitalocean.md
+  on Google Cloud         make install CLOUDS=gcp   docs/deploy/cluster-on-gcp.md
+  on AWS                  make install CLOUDS=aws   docs/deploy/using-the-modules.md";
 
 #[tokio::main]
 async fn main() -> ExitCode {
@@ -50,25 +56,15 @@ async fn main() -> ExitCode {
 async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     let tool = Tool::any().await?;
     console.text(format!(
-        "{} will create a region with a Kubernetes cluster, scale the cluster, and destroy \
-         everything again.\n{} and the nodes are simulated on this computer: you need no cloud \
-         account.",
+        "\n{} and the provider are real. {} and the Talos nodes are simulated on this computer.",
         tool.name(),
         options.cloud.name()
     ));
 
-    console.heading("Start the sandbox");
-    console.step(match options.cloud {
-        Cloud::Aws => "Starting the sandbox (the first start installs moto)...",
-        Cloud::DigitalOcean | Cloud::Gcp => "Starting the sandbox...",
-    });
+    console.heading("1. Create a network, a cluster and a backup bucket with one apply");
+    console.step("Starting the sandbox...");
     let sandbox = options.cloud.start().await?;
-    console.complete(format!(
-        "Sandbox ready, with network {}",
-        sandbox.vpc_cidr()
-    ));
-
-    let mut workspace = Workspace::new(tool, Install::Mirror, sandbox.env())?;
+    let workspace = Workspace::new(tool, Install::Mirror, sandbox.env())?;
     workspace.copy_from(&repository().join("examples/quickstart"))?;
     let variables = format!(
         "provider_type = {:?}\ncidr_block    = {:?}\n",
@@ -76,41 +72,80 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
         sandbox.vpc_cidr()
     );
     workspace.write("terraform.tfvars", &variables)?;
-    workspace.set(LOG, "INFO");
-    let mut terraform = Terraform {
-        console,
-        progress: Progress::new(console, sandbox.ledger()),
-        workspace,
-    };
-
-    console.heading("Install the provider");
+    let mut terraform = Terraform::new(console, sandbox.ledger(), workspace);
+    terraform.edit(TALOS, PREVIOUS_TALOS).await?;
     terraform.init().await?;
+    terraform.apply().await?;
 
-    console.heading("Create a region, a cluster and a backup bucket");
-    terraform.run(&["apply", "-auto-approve", "-json"]).await?;
-    terraform.outputs().await?;
-
-    console.heading("Check that nothing is left to change");
-    terraform
-        .run(&["plan", "-detailed-exitcode", "-json"])
-        .await?;
-
-    console.heading("Scale the worker pool from 2 to 3 nodes");
-    terraform
-        .run(&["apply", "-auto-approve", "-var=worker_count=3", "-json"])
-        .await?;
-    let created = sandbox.inventory().await?;
-
+    upgrade(console, &mut terraform, sandbox.ledger()).await?;
+    repair_drift(console, &mut terraform, &sandbox).await?;
     if options.keep {
-        return terraform.keep_running().await;
+        terraform.keep_running().await?;
+    } else {
+        destroy(console, &mut terraform, &sandbox).await?;
+        console.text("\nTo explore the simulated cluster, run `make quickstart KEEP=1`.");
     }
+    console.heading("Next: a real cluster");
+    console.text(NEXT_STEPS);
+    Ok(())
+}
 
-    console.heading("Destroy everything");
-    terraform
-        .run(&["destroy", "-auto-approve", "-json"])
-        .await?;
+async fn upgrade(console: &Console, terraform: &mut Terraform<'_>, ledger: &Ledger) -> Result<()> {
+    console.heading("2. Upgrade Talos: the plan lists the nodes that reboot");
+    console.command(format!("sed -i s/{PREVIOUS_TALOS}/{TALOS}/ main.tf"));
+    terraform.edit(PREVIOUS_TALOS, TALOS).await?;
+    terraform.plan().await?;
+
+    console.heading("3. Kill the upgrade halfway");
+    let reboot = Matcher::talos("Reboot");
+    terraform.apply_until(reboot.clone().after(2)).await?;
+    console.step("Killed while the third node reboots. No state was saved.");
+
+    console.heading("4. The next apply finishes it");
+    terraform.plan().await?;
+    terraform.apply().await?;
+    let mut reboots: BTreeMap<String, usize> = BTreeMap::new();
+    for call in ledger.calls() {
+        if reboot.matches(&call) && !matches!(call.outcome, Outcome::Failed(_)) {
+            *reboots.entry(call.service).or_default() += 1;
+        }
+    }
+    if reboots.values().any(|count| *count > 1) {
+        return Err(format!("a node has rebooted more than once: {reboots:?}").into());
+    }
+    console.complete(format!(
+        "Each of the {} nodes has rebooted once.",
+        reboots.len()
+    ));
+    Ok(())
+}
+
+async fn repair_drift(
+    console: &Console,
+    terraform: &mut Terraform<'_>,
+    sandbox: &Sandbox,
+) -> Result<()> {
+    console.heading("5. Somebody opens the firewall: the next plan finds it");
+    firewall::open(sandbox).await?;
+    console.step(format!(
+        "Opened etcd's port {} to 0.0.0.0/0, outside of Terraform.",
+        firewall::PORT
+    ));
+    terraform.plan_in_detail().await?;
+    console.heading("6. The apply closes it again");
+    terraform.apply().await?;
+    terraform.plan_without_changes().await
+}
+
+async fn destroy(
+    console: &Console,
+    terraform: &mut Terraform<'_>,
+    sandbox: &Sandbox,
+) -> Result<()> {
+    console.heading("7. Destroy everything");
+    let created = sandbox.inventory().await?;
+    terraform.destroy().await?;
     let remaining = sandbox.inventory().await?;
-    drop(sandbox);
     if !remaining.is_empty() {
         return Err(format!(
             "{} cloud resources were not deleted: {}",
@@ -124,105 +159,7 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
         created.len(),
         summary(&created)
     ));
-
-    console.heading("Next steps");
-    console.text("  make quickstart KEEP=1   Keep the region running and explore it");
-    console.text("  make sandbox             Run your own configuration in the simulated clouds");
     Ok(())
-}
-
-/// Runs commands in the quickstart's working directory and shows their progress.
-struct Terraform<'a> {
-    console: &'a Console,
-    progress: Progress<'a>,
-    workspace: Workspace,
-}
-
-impl Terraform<'_> {
-    fn program(&self) -> &'static str {
-        self.workspace.tool().kind.program()
-    }
-
-    async fn init(&self) -> Result<()> {
-        self.console.command(format!("{} init", self.program()));
-        let outcome = check(self.workspace.run(&["init", "-no-color"]).await?)?;
-        let installed = outcome
-            .stdout
-            .lines()
-            .find(|line| line.contains("Installed "));
-        self.console.complete(
-            installed
-                .unwrap_or("Installed the provider")
-                .trim_start_matches("- "),
-        );
-        Ok(())
-    }
-
-    async fn run(&mut self, arguments: &[&str]) -> Result<()> {
-        let shown: Vec<&str> = arguments
-            .iter()
-            .copied()
-            .filter(|argument| *argument != "-json")
-            .collect();
-        self.console
-            .command(format!("{} {}", self.program(), shown.join(" ")));
-        let mut run = self.workspace.start(arguments)?;
-        self.progress.follow(&mut run).await;
-        check(run.finish(LIMIT).await?).map(drop)
-    }
-
-    async fn outputs(&self) -> Result<()> {
-        self.console.text("");
-        self.console.command(format!("{} output", self.program()));
-        let outcome = check(self.workspace.run(&["output", "-no-color"]).await?)?;
-        self.console.text(outcome.stdout.trim_end());
-        Ok(())
-    }
-
-    /// Waits for Ctrl-C, after instructions for another terminal.
-    async fn keep_running(mut self) -> Result<()> {
-        self.workspace.unset(LOG);
-        let cluster = self.workspace.output("cluster_id").await?;
-        let provider = cli_config::provider()?;
-        // Later commands must not scale the pool back.
-        self.workspace
-            .write("workers.auto.tfvars", "worker_count = 3\n")?;
-        // It may not be on the `PATH` of the other terminal.
-        let program = self.workspace.tool().program.display();
-        self.console.heading(
-            "The region is running. To explore it, run these commands in another terminal:",
-        );
-        self.console
-            .text(format!("\n  cd {}", self.workspace.path().display()));
-        for (name, value) in self.workspace.exports() {
-            self.console.text(format!("  export {name}='{value}'"));
-        }
-        self.console.text(format!("\n  {program} show"));
-        for (config, command) in [
-            ("kubeconfig", "kubectl --kubeconfig kubeconfig get nodes"),
-            ("talosconfig", "talosctl --talosconfig talosconfig version"),
-        ] {
-            self.console.text(format!(
-                "\n  {} {config} {cluster} --output {config}\n  {command}",
-                provider.display()
-            ));
-        }
-        self.console.text(format!("\n  {program} destroy"));
-        self.console
-            .heading("Press Ctrl-C to stop the sandbox. This deletes everything in it.");
-        tokio::signal::ctrl_c().await?;
-        Ok(())
-    }
-}
-
-/// Returns an error for a failed command. `plan -detailed-exitcode` exits with 2 if there are
-/// changes.
-fn check(outcome: Outcome) -> Result<Outcome> {
-    match outcome.code {
-        Some(0) => Ok(outcome),
-        Some(2) => Err(format!("the plan has changes:\n{}", outcome.report()).into()),
-        _ => Err(outcome.report().into()),
-    }
 }
 
 /// Counts resources by kind: `1 internet gateway, 3 subnets`.

@@ -9,7 +9,7 @@ Environment:
   TF_BIN  Terraform or OpenTofu to run [default: terraform, or tofu if only that is installed]
   KEEP=1  Same as --keep";
 
-/// Create, scale and destroy an InferaDB region with Terraform, in a simulated cloud on this
+/// Create, upgrade, repair and destroy a cluster with Terraform, in a simulated cloud on this
 /// computer
 #[derive(Debug, Parser)]
 #[command(name = "quickstart", after_help = ENVIRONMENT)]
@@ -48,7 +48,7 @@ mod tests {
         ] {
             assert_eq!(
                 Options {
-                    cloud: Cloud::Aws,
+                    cloud: Cloud::DigitalOcean,
                     keep: option
                 }
                 .with_env(variable)

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use sandbox::ledger::{Ledger, Outcome};
+use sandbox_core::ledger::{Ledger, Outcome};
 use serde_json::Value as Json;
 use terraform_driver::Run;
 

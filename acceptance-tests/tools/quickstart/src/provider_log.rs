@@ -17,12 +17,8 @@ pub(crate) fn parse_progress(line: &str) -> Option<String> {
         .next()?
         .trim_end()
         .trim_end_matches(':');
-    // The rest is about further nodes.
-    Some(
-        message
-            .split_once("; ")
-            .map_or_else(|| message.to_owned(), |(first, _)| format!("{first})")),
-    )
+    // The status in parentheses changes too often to read at the speed of the sandbox.
+    message.split(" (").next().map(str::to_owned)
 }
 
 #[cfg(test)]
@@ -30,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn returns_the_first_reason() {
+    fn leaves_out_the_status() {
         let line = "2026-11-24T04:22:00.483Z [INFO]  \
                     provider.terraform-provider-inferadb_v0.1.0: step 6 of 7: 5 nodes: waiting \
                     for etcd (2 of 3 members have joined; no response within 5 s): \
@@ -38,7 +34,7 @@ mod tests {
                     timestamp=2026-11-24T04:22:00.483Z";
         assert_eq!(
             parse_progress(line).unwrap(),
-            "step 6 of 7: 5 nodes: waiting for etcd (2 of 3 members have joined)"
+            "step 6 of 7: 5 nodes: waiting for etcd"
         );
     }
 
