@@ -82,18 +82,12 @@ go:
     checksums: "{file}.sha256"
   conda: { package: "go-nocgo=1.26" }
 
-flux-oracle:
-  go: { module: oracles/flux, package: . }
-
 charts:
   recipe: charts
 
 cilium:
   needs: [helm]
   recipe: cilium
-
-machinery:
-  recipe: machinery
 
 # Installs the packages of conda-forge. Its users often call it through a shell function, and not from PATH.
 micromamba:
@@ -103,6 +97,14 @@ micromamba:
     url: https://github.com/mamba-org/micromamba-releases/releases/download/{version}-0/micromamba-{platform}
     checksums: "{file}.sha256"
     names: { linux_amd64: linux-64, linux_arm64: linux-aarch64, darwin_amd64: osx-64, darwin_arm64: osx-arm64 }
+
+# ── Talos' and Flux' libraries, for all later suites
+
+machinery:
+  recipe: machinery
+
+flux-oracle:
+  go: { module: oracles/flux, package: . }
 
 # ── Linters and generators
 

@@ -19,9 +19,11 @@ jobs:
         include:
           - options: --suite=main,flux-offline
             cache: without-sdks
+          - options: --suite=main,go-oracles,exhaustive # this time, nodes use Talos' library
+            cache: without-sdks
           - options: --suite=flux-schemas,other-tools,flux-alerts
             cache: without-sdks
-          - options: --suite=lint,doc-tests
+          - options: --suite=lint,doc-tests,sdk-units
             cache: all-clouds
           - options: --suite=aws
             cache: all-clouds

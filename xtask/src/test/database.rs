@@ -8,6 +8,7 @@ use crate::cargo::Build;
 
 pub(super) fn run(sh: &Shell, patterns: &[String]) -> Result<()> {
     needs::obtain(sh, "foundationdb")?;
+    Build::WithoutSdks.compile(sh, &["--bins"])?;
     let patterns = if patterns.is_empty() {
         &[String::new()]
     } else {

@@ -1,13 +1,14 @@
 //! `make test`, CI's list and `make test-all`. [`suites`] says what each of them runs.
 
 mod checks;
+mod costs;
 mod database;
 mod journal;
 mod needs;
 mod nextest;
+mod programs;
+mod promises;
 mod runner;
-#[cfg(test)]
-mod security_model;
 mod selection;
 mod services;
 mod suites;
@@ -17,6 +18,8 @@ use toolbox::Toolbox;
 use xshell::Shell;
 
 use self::journal::Journal;
+use self::programs::Program;
+use self::promises::Promises;
 use self::runner::{Inventory, Runner};
 pub(crate) use self::selection::Selection;
 use self::suites::{SUITES, Tier, suite_of};
@@ -28,6 +31,11 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
     if selection.database {
         return database::run(sh, &selection.patterns);
     }
+    let program = selection
+        .program()?
+        .map(|name| Program::find(sh, name))
+        .transpose()?;
+    let promises = Promises::read(sh)?;
     let mut journal = match selection.tier() {
         Some(Tier::All) => Journal::resume(sh)?,
         _ => Journal::default(),
@@ -40,9 +48,12 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
     }
     let mut report = Report::default();
     report.catch_signals()?;
-    let inventory = Runner::new(sh, selection, &mut report, &mut journal).run();
+    let inventory =
+        Runner::new(sh, selection, &promises, &mut report, &mut journal).run(program.as_ref());
     if let Some((tier, inventory)) = selection.tier().zip(inventory) {
-        report.note(coverage(tier, &inventory));
+        let tests = |suite| selection.tests(suite, &inventory.tests, &promises);
+        let included = selection.suites().flat_map(tests).count();
+        report.note(coverage(tier, included, &inventory));
     }
     report.finish()?;
     ensure!(
@@ -57,18 +68,15 @@ pub(crate) fn update_generated_files(sh: &Shell) -> Result<()> {
     sh.set_var("UPDATE_DOCS", "1");
     run(
         sh,
-        &Selection::of(&["main", "other-tools"], "is_up_to_date"),
+        &Selection::of(&["main", "go-oracles", "other-tools"], "is_up_to_date"),
     )
 }
 
-/// Says how many tests a tier and those below it have, and what they leave out.
-fn coverage(tier: Tier, Inventory { build, tests }: &Inventory) -> String {
-    let count = |suite: Option<&str>| tests.iter().filter(|test| suite_of(test) == suite).count();
-    let included = SUITES.iter().filter(|suite| suite.tier <= tier);
-    let included: usize = included.map(|suite| count(Some(suite.name))).sum();
+/// Says how many tests a tier has, and what it leaves out.
+fn coverage(tier: Tier, included: usize, Inventory { build, tests }: &Inventory) -> String {
     let subject = match tier {
         Tier::Test => "`make test` has",
-        Tier::Ci => "`make test` and these suites have",
+        Tier::Ci => "CI has",
         Tier::All => "`make test-all` has",
     };
     let total = match build {
@@ -77,10 +85,12 @@ fn coverage(tier: Tier, Inventory { build, tests }: &Inventory) -> String {
     };
     let mut lines = vec![format!(
         "{subject} {included} of {total} Rust tests. {} run only in `make test-database`.",
-        count(None)
+        tests.iter().filter(|test| suite_of(test).is_none()).count()
     )];
-    if tier < Tier::All {
-        lines.push("`make test-all` adds these suites:".to_owned());
+    match tier {
+        Tier::Test => lines.push("`make test-all` adds these suites:".to_owned()),
+        Tier::Ci => lines.push("`make test-all` adds the rest of these suites:".to_owned()),
+        Tier::All => {}
     }
     for suite in SUITES.iter().filter(|suite| suite.tier > tier) {
         lines.push(format!("  {:<20}{}", suite.name, suite.description));

@@ -10,7 +10,7 @@ use xshell::Shell;
 use crate::flux;
 use crate::workspace::built;
 
-/// The tools that `make test` provides. Every suite has them.
+/// The tools that `make test` provides. Every suite has them, and none of them is compiled.
 pub(super) const BASIC_TOOLS: &[&str] = &[
     "cargo-nextest",
     "terraform",
@@ -19,9 +19,10 @@ pub(super) const BASIC_TOOLS: &[&str] = &[
     "jq",
     "charts",
     "cilium",
-    "machinery",
-    "flux-oracle",
 ];
+
+/// Talos' and Flux' own libraries, which Go compiles. Every later suite has them too.
+pub(super) const ORACLES: &[&str] = &["machinery", "flux-oracle"];
 
 /// The needs that are no tools of `tools.yaml`, with the tools that they include.
 const OTHER_NEEDS: [(&str, &[&str]); 7] = [
@@ -67,20 +68,37 @@ const OTHER_NEEDS: [(&str, &[&str]); 7] = [
     ("schemas", &[]),
 ];
 
+/// Why `make test` leaves a test out, whatever it needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Effort {
+    /// A loop over every kill point, fault or mutation.
+    Exhaustive,
+    /// It takes minutes, or is a rare variant.
+    Slow,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Declaration {
-    pub(super) is_slow: bool,
+    pub(super) effort: Option<Effort>,
     pub(super) needs: BTreeSet<String>,
 }
 
 impl Declaration {
-    /// Parses `slow`, `needs A, B` or `slow, needs A, B`.
+    pub(super) fn is_slow(&self) -> bool {
+        self.effort == Some(Effort::Slow)
+    }
+
+    /// Parses an effort, `needs A, B`, or both, as in `slow, needs A, B`.
     pub(super) fn parse(text: &str, is_tool: impl Fn(&str) -> bool) -> Result<Self> {
-        let (is_slow, list) = match text.split_once("needs ") {
-            None if text == "slow" => (true, None),
-            Some(("slow, ", list)) => (true, Some(list)),
-            Some(("", list)) => (false, Some(list)),
-            _ => bail!("`{text}` is not of the form `slow`, `needs A, B` or `slow, needs A, B`"),
+        let (effort, list) = match text.split_once("needs ") {
+            None if text == "exhaustive" => (Some(Effort::Exhaustive), None),
+            None if text == "slow" => (Some(Effort::Slow), None),
+            Some(("exhaustive, ", list)) => (Some(Effort::Exhaustive), Some(list)),
+            Some(("slow, ", list)) => (Some(Effort::Slow), Some(list)),
+            Some(("", list)) => (None, Some(list)),
+            _ => bail!(
+                "`{text}` is not of the form `slow`, `exhaustive`, `needs A, B` or `slow, needs A, B`"
+            ),
         };
         let others = OTHER_NEEDS.map(|(name, _)| name);
         let mut needs = BTreeSet::new();
@@ -92,7 +110,7 @@ impl Declaration {
             );
             needs.insert(need.to_owned());
         }
-        Ok(Self { is_slow, needs })
+        Ok(Self { effort, needs })
     }
 }
 

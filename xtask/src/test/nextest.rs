@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader};
 use std::num::NonZero;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
@@ -12,13 +12,20 @@ use toolbox::{Toolbox, run_quietly};
 use xshell::{Shell, cmd};
 
 use super::needs::Declaration;
-use crate::cargo::Build;
+use super::programs::Programs;
+
+/// The script that measures each test.
+pub(super) const TIMER: &str = "xtask/scripts/record-cpu-time.sh";
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Test {
     pub(super) package: String,
-    /// The name of the test program.
+    /// The name of the test program in its package.
     pub(super) binary: String,
+    /// The ID of the test program in nextest's output.
+    pub(super) program: String,
+    /// The name of the test program's file.
+    pub(super) file: String,
     /// With its modules.
     pub(super) name: String,
     pub(super) declaration: Declaration,
@@ -62,13 +69,14 @@ struct Event {
     name: Option<String>,
 }
 
-/// Returns all tests of a build.
-pub(super) fn list(sh: &Shell, build: Build) -> Result<Vec<Test>> {
+/// Returns all tests of these programs.
+pub(super) fn list(sh: &Shell, programs: Programs<'_>) -> Result<Vec<Test>> {
     let toolbox = Toolbox::new(sh)?;
     let list = cmd!(sh, "cargo-nextest nextest list --run-ignored=all -T json");
-    let list: List = serde_json::from_str(&run_quietly(list.args(build.options()))?)?;
+    let list: List = serde_json::from_str(&run_quietly(list.args(programs.options()))?)?;
     let mut tests = Vec::new();
-    for binary in list.rust_suites.into_values() {
+    for (program, binary) in list.rust_suites {
+        let file = binary.binary_path.file_name().unwrap_or_default().display();
         let texts = ignore_texts(sh, &binary)?;
         for (name, case) in binary.testcases {
             let mut declaration = Declaration::default();
@@ -81,6 +89,8 @@ pub(super) fn list(sh: &Shell, build: Build) -> Result<Vec<Test>> {
             tests.push(Test {
                 package,
                 binary: binary.binary_name.clone(),
+                program: program.clone(),
+                file: file.to_string(),
                 name,
                 declaration,
             });
@@ -107,35 +117,37 @@ fn ignore_texts(sh: &Shell, binary: &Binary) -> Result<BTreeMap<String, String>>
 }
 
 /// Runs exactly these tests, and calls `on_pass` with the ID of each as soon as it has passed.
+/// [`TIMER`] writes to the file `times`.
 pub(super) fn run(
     sh: &Shell,
-    build: Build,
+    programs: Programs<'_>,
     tests: &[&Test],
     env: &[(String, String)],
+    times: &Path,
     mut on_pass: impl FnMut(&str) -> Result<()>,
 ) -> Result<()> {
     // Most tests wait for other processes half of the time.
     let cores = std::thread::available_parallelism().map_or(2, NonZero::get);
     let threads = (3 * cores).min(16).to_string();
-    let is_slow = tests.iter().any(|test| test.declaration.is_slow);
-    let filters = tests.iter().map(
-        |Test {
-             package,
-             binary,
-             name,
-             ..
-         }| {
-            format!("--filterset=binary(={binary}) & package(={package}) & test(={name})")
-        },
-    );
+    let is_slow = tests.iter().any(|test| test.declaration.is_slow());
+    let filters = tests.iter().map(|test| {
+        format!(
+            "--filterset=binary_id(={}) & test(={})",
+            test.program, test.name
+        )
+    });
+    let timer = serde_json::to_string(&sh.current_dir().join(TIMER))?;
+    let runner = format!("target.'cfg(unix)'.runner=[{timer}]");
     // Programs that a test kills cannot delete their temporary files.
     let temporary = tempfile::tempdir()?;
     let command = cmd!(sh, "cargo-nextest nextest run --cargo-quiet -j {threads}")
         .args(["--run-ignored=all", "--message-format=libtest-json-plus"])
-        .args(build.options())
+        .args(programs.options())
+        .args(["--config", &runner])
         .args(is_slow.then_some("--profile=slow"))
         .args(filters)
         .env("NEXTEST_EXPERIMENTAL_LIBTEST_JSON", "1")
+        .env("INFERADB_TEST_TIMES", times)
         .env("TMPDIR", temporary.path())
         .envs(env.iter().cloned());
     let mut child = Command::from(command).stdout(Stdio::piped()).spawn()?;

@@ -7,24 +7,30 @@ use anyhow::{Result, anyhow};
 use toolbox::Toolbox;
 use xshell::Shell;
 
+use super::costs::Costs;
 use super::journal::Journal;
-use super::needs::{self, BASIC_TOOLS};
+use super::needs::{self, BASIC_TOOLS, ORACLES};
 use super::nextest::{self, Test};
+use super::programs::{Program, Programs};
+use super::promises::Promises;
 use super::selection::Selection;
 use super::services::Services;
-use super::suites::{Content, Suite, suite_of};
+use super::suites::{Content, Suite, Tier, suite_of};
 use crate::cargo::Build;
 use crate::report::Report;
 
-const TARGETS: &[&str] = &["--bins", "--tests", "--examples"];
+/// Has the CPU time of each test of the last run.
+const COSTS_FILE: &str = ".build/test-costs.txt";
 
 pub(super) struct Runner<'a> {
     sh: &'a Shell,
     selection: &'a Selection,
+    promises: &'a Promises,
     report: &'a mut Report,
     journal: &'a mut Journal,
     /// Whether this machine has each need that was asked for so far.
     available: BTreeMap<String, bool>,
+    costs: Costs,
 }
 
 /// The tests of the largest build that a run has compiled.
@@ -34,10 +40,10 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
-    fn of(sh: &Shell, build: Build) -> Result<Self> {
+    fn of(sh: &Shell, programs: Programs<'_>) -> Result<Self> {
         Ok(Self {
-            build,
-            tests: nextest::list(sh, build)?,
+            build: programs.build,
+            tests: nextest::list(sh, programs)?,
         })
     }
 }
@@ -46,33 +52,30 @@ impl<'a> Runner<'a> {
     pub(super) fn new(
         sh: &'a Shell,
         selection: &'a Selection,
+        promises: &'a Promises,
         report: &'a mut Report,
         journal: &'a mut Journal,
     ) -> Self {
         Self {
             sh,
             selection,
+            promises,
             report,
             journal,
             available: BTreeMap::new(),
+            costs: Costs::default(),
         }
     }
 
     /// Returns nothing if a build failed. The report has all results.
-    pub(super) fn run(mut self) -> Option<Inventory> {
+    pub(super) fn run(mut self, only: Option<&Program>) -> Option<Inventory> {
         let Self { sh, selection, .. } = self;
-        let mut inventory = self.report.step("build and tools", || {
-            let tools = provide_in_background(sh, BASIC_TOOLS);
-            Build::WithoutSdks.compile(sh, TARGETS)?;
-            tools
-                .join()
-                .map_err(|_| anyhow!("getting the tools panicked"))??;
-            Inventory::of(sh, Build::WithoutSdks)
-        })?;
+        let programs = |build| Programs { build, only };
+        let mut inventory = self.build_without_sdks(programs(Build::WithoutSdks))?;
 
         let needs = selection
             .suites()
-            .flat_map(|suite| needs_of(suite, &selection.tests(suite, &inventory.tests)));
+            .flat_map(|suite| needs_of(suite, &self.tests(suite, &inventory)));
         // Each suite asks for its tools again, and reports the errors.
         provide_in_background(sh, &needs.flat_map(needs::tools_of).collect::<Vec<_>>());
 
@@ -82,27 +85,78 @@ impl<'a> Runner<'a> {
         for group in suites.chunk_by(|one, next| one.has_rust_tests() && next.has_rust_tests()) {
             let build = group
                 .iter()
-                .map(|suite| suite.build(&selection.tests(suite, &inventory.tests)))
+                .map(|suite| suite.build(&self.tests(suite, &inventory), only.is_some()))
                 .fold(Build::WithoutSdks, Build::max);
             if build > inventory.build {
                 inventory = self.report.step("build with all clouds", || {
-                    build.compile(sh, TARGETS)?;
-                    Inventory::of(sh, build)
+                    programs(build).compile(sh)?;
+                    Inventory::of(sh, programs(build))
                 })?;
             }
             let mut pool = Vec::new();
             for suite in group {
                 match suite.content {
                     Content::RustTests => {
-                        let tests = selection.tests(suite, &inventory.tests);
-                        pool.extend(self.runnable(suite, tests));
+                        pool.extend(self.runnable(suite, self.tests(suite, &inventory)));
                     }
                     Content::Check { needs, run } => self.check(suite.name, needs, run),
                 }
             }
-            self.rust_tests(build, &pool);
+            self.rust_tests(programs(build), &pool);
+        }
+        if selection.tier() > Some(Tier::Test) {
+            let check = || self.promises.check(&inventory.tests);
+            self.report.step("names of the promises' tests", check);
+        }
+        if !self.costs.is_empty() {
+            println!("\n{}{COSTS_FILE} has all tests.", self.costs);
         }
         Some(inventory)
+    }
+
+    fn build_without_sdks(&mut self, programs: Programs<'_>) -> Option<Inventory> {
+        let sh = self.sh;
+        let selection = self.selection;
+        let oracles = if self.has_oracles() { ORACLES } else { &[] };
+        // A single program can do without them, which only its list of tests shows.
+        let early = if programs.only.is_none() {
+            oracles
+        } else {
+            &[]
+        };
+        self.report.step("build and tools", || {
+            let tools = provide_in_background(sh, &[BASIC_TOOLS, early].concat());
+            programs.compile(sh)?;
+            tools
+                .join()
+                .map_err(|_| anyhow!("getting the tools panicked"))??;
+            let inventory = Inventory::of(sh, programs)?;
+            let tests = |suite| selection.tests(suite, &inventory.tests, self.promises);
+            let mut selected = selection.suites().flat_map(tests);
+            if selected.any(|test| !test.declaration.needs.is_empty()) {
+                Toolbox::new(sh)?.provide_all(oracles)?;
+            }
+            Ok(inventory)
+        })
+    }
+
+    fn has_oracles(&self) -> bool {
+        self.selection.suites().any(|suite| suite.tier > Tier::Test)
+    }
+
+    /// Returns the tools that these suites must not use, even if they exist. So `make test` does
+    /// not depend on earlier runs, and CI finds its tests that use Flux' oracle undeclared.
+    fn withheld_tools(&self, suites: &[&str]) -> &'static [&'static str] {
+        match suites {
+            // Simulated nodes then check their configs with Talos' library.
+            ["main"] if self.has_oracles() => &["flux-oracle"],
+            ["main"] => ORACLES,
+            _ => &[],
+        }
+    }
+
+    fn tests<'t>(&self, suite: &Suite, inventory: &'t Inventory) -> Vec<&'t Test> {
+        self.selection.tests(suite, &inventory.tests, self.promises)
     }
 
     /// Gets what is needed, and returns whether that worked.
@@ -134,7 +188,8 @@ impl<'a> Runner<'a> {
     /// Gets what a suite's tests need. Reports and leaves out those that have passed or cannot run.
     fn runnable<'t>(&mut self, suite: &Suite, mut tests: Vec<&'t Test>) -> Vec<&'t Test> {
         let title = |count| title(suite.name, count);
-        if tests.is_empty() && self.selection.patterns.is_empty() {
+        if tests.is_empty() && self.selection.patterns.is_empty() && self.selection.has_whole(suite)
+        {
             self.report.not_run(suite.name, "no test belongs to it");
         }
         let passed = tests.extract_if(.., |test| self.journal.has_passed(&test.id()));
@@ -151,21 +206,26 @@ impl<'a> Runner<'a> {
         tests
     }
 
-    fn rust_tests(&mut self, build: Build, tests: &[&Test]) {
+    fn rust_tests(&mut self, programs: Programs<'_>, tests: &[&Test]) {
         if tests.is_empty() {
             return;
         }
         let mut suites: Vec<&str> = tests.iter().filter_map(|test| suite_of(test)).collect();
         suites.dedup();
+        let sh = self.sh;
+        let withheld = self.withheld_tools(&suites).join(",");
+        let _withheld = sh.push_env("INFERADB_TEST_WITHOUT", withheld);
         self.report
             .step(&title(&suites.join(", "), tests.len()), || {
-                // Compile again, because the other build may have replaced the provider at the same
-                // path.
-                build.compile(self.sh, &["--bins", "--quiet"])?;
-                let services = Services::start(self.sh, &needs_of_tests(tests))?;
-                nextest::run(self.sh, build, tests, &services.env, |id| {
+                programs.compile_subjects(sh)?;
+                let services = Services::start(sh, &needs_of_tests(tests))?;
+                let times = tempfile::NamedTempFile::new()?;
+                let result = nextest::run(sh, programs, tests, &services.env, times.path(), |id| {
                     self.journal.record(id)
-                })
+                });
+                self.costs.add(tests, &sh.read_file(&times)?);
+                sh.write_file(COSTS_FILE, self.costs.lines().collect::<String>())?;
+                result
             });
     }
 }
@@ -211,7 +271,8 @@ mod tests {
         let mut test = Test::default();
         test.declaration.needs.insert("docker".to_owned());
 
-        let mut runner = Runner::new(&sh, &selection, &mut report, &mut journal);
+        let promises = Promises::default();
+        let mut runner = Runner::new(&sh, &selection, &promises, &mut report, &mut journal);
         runner.check("images", &["docker"], |_| panic!("it cannot run"));
         assert!(runner.runnable(&SUITES[0], vec![&test]).is_empty());
         runner.runnable(&SUITES[0], Vec::new());

@@ -1,20 +1,23 @@
 //! The options of `cargo xtask test`, and the tests that they select.
 
+use anyhow::{Result, ensure};
 use clap::builder::PossibleValuesParser;
 
 use super::nextest::Test;
+use super::promises::Promises;
 use super::suites::{SUITES, Suite, Tier, suite_of};
 
 #[derive(clap::Args, Default)]
 pub(crate) struct Selection {
-    /// Run only the Rust tests whose names contain one of these
+    /// Run only the Rust tests whose names contain one of these. `PROGRAM/TEXT` compiles only one
+    /// test program, such as `provider/` or `acceptance/upgrades::`
     pub(super) patterns: Vec<String>,
     /// Run all suites, and resume an unfinished run of the same files
     #[arg(long, group = "suites")]
     all: bool,
-    /// Run the suites that CI adds to `make test`
+    /// Run `make test`, CI's suites, and the tests of the promises
     #[arg(long, group = "suites")]
-    ci: bool,
+    pub(super) ci: bool,
     /// Run the tests on real FoundationDB servers. A pattern is the start of a name, such as
     /// `restore`
     #[arg(long, group = "suites")]
@@ -75,31 +78,63 @@ impl Selection {
         }
     }
 
-    pub(super) fn suites(&self) -> impl Iterator<Item = &'static Suite> {
-        let tier = if self.ci { Tier::Ci } else { Tier::Test };
-        let selected = SUITES.iter().filter(move |suite| {
-            if self.suite.is_empty() {
-                self.all || suite.tier == tier
-            } else {
-                self.suite.iter().any(|name| name == suite.name)
-            }
-        });
-        selected.filter(|suite| self.patterns.is_empty() || suite.has_rust_tests())
+    /// Returns the test program that the patterns name.
+    pub(super) fn program(&self) -> Result<Option<&str>> {
+        let mut programs = self.patterns.iter().map(|pattern| split(pattern).0);
+        let first = programs.next().flatten();
+        ensure!(
+            programs.all(|program| program == first),
+            "the patterns name different test programs. Name the same in each, or none."
+        );
+        Ok(first)
     }
 
-    pub(super) fn tests<'t>(&self, suite: &Suite, all: &'t [Test]) -> Vec<&'t Test> {
+    /// Whether it has the whole suite, and not only the tests of promises.
+    pub(super) fn has_whole(&self, suite: &Suite) -> bool {
+        if self.suite.is_empty() {
+            self.all || suite.tier <= if self.ci { Tier::Ci } else { Tier::Test }
+        } else {
+            self.suite.iter().any(|name| name == suite.name)
+        }
+    }
+
+    pub(super) fn suites(&self) -> impl Iterator<Item = &'static Suite> {
+        SUITES.iter().filter(|suite| {
+            if suite.has_rust_tests() {
+                self.has_whole(suite) || self.ci
+            } else {
+                self.has_whole(suite) && self.patterns.is_empty()
+            }
+        })
+    }
+
+    pub(super) fn tests<'t>(
+        &self,
+        suite: &Suite,
+        all: &'t [Test],
+        promises: &Promises,
+    ) -> Vec<&'t Test> {
         let Shard { index, count } = self.shard.unwrap_or(Shard::WHOLE);
         let matches = |test: &Test| {
             self.patterns
                 .iter()
-                .any(|pattern| test.name.contains(pattern))
+                .any(|pattern| test.name.contains(split(pattern).1))
         };
         all.iter()
             .filter(|test| suite_of(test) == Some(suite.name))
+            .filter(|test| self.has_whole(suite) || promises.include(test))
             .filter(|test| self.patterns.is_empty() || matches(test))
             .skip(index)
             .step_by(count)
             .collect()
+    }
+}
+
+/// Returns the test program of a pattern, and its text.
+fn split(pattern: &str) -> (Option<&str>, &str) {
+    match pattern.rsplit_once('/') {
+        Some((program, text)) => (Some(program), text),
+        None => (None, pattern),
     }
 }
 
@@ -108,11 +143,33 @@ mod tests {
     use clap::Parser;
 
     use super::*;
+    use crate::test::needs::Declaration;
 
     #[derive(Parser)]
     struct Command {
         #[command(flatten)]
         selection: Selection,
+    }
+
+    #[test]
+    fn ci_takes_only_the_tests_of_promises_from_later_suites() {
+        let sh = xshell::Shell::new().unwrap();
+        sh.change_dir(test_support::repository());
+        let promises = Promises::read(&sh).unwrap();
+        let all = ["pods_assume_roles", "variant"].map(|name| Test {
+            name: name.to_owned(),
+            declaration: Declaration::parse("needs aws", |_| true).unwrap(),
+            ..Test::default()
+        });
+        let count = |arguments: &[&str]| {
+            let Command { selection } = Command::parse_from(arguments);
+            let tests = |suite| selection.tests(suite, &all, &promises);
+            selection.suites().flat_map(tests).count()
+        };
+        assert_eq!(count(&["test"]), 0);
+        assert_eq!(count(&["test", "--ci"]), 1);
+        assert_eq!(count(&["test", "--all"]), 2);
+        assert_eq!(count(&["test", "--all", "acceptance/vari"]), 1);
     }
 
     #[test]
@@ -124,7 +181,9 @@ mod tests {
         let names = |shard: &str| -> Option<String> {
             let command =
                 Command::try_parse_from(["test", "--suite=main", "--shard", shard]).ok()?;
-            let tests = command.selection.tests(&SUITES[0], &all);
+            let tests = command
+                .selection
+                .tests(&SUITES[0], &all, &Promises::default());
             Some(tests.iter().map(|test| test.name.as_str()).collect())
         };
         assert_eq!(names("1/2").unwrap(), "ac");

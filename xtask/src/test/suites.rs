@@ -4,7 +4,7 @@ use anyhow::Result;
 use xshell::Shell;
 
 use super::checks;
-use super::needs::BASIC_TOOLS;
+use super::needs::{BASIC_TOOLS, Effort, ORACLES};
 use super::nextest::Test;
 use crate::cargo::Build;
 use crate::lint;
@@ -14,7 +14,7 @@ use crate::lint;
 pub(super) enum Tier {
     /// `make test`
     Test,
-    /// `.ci/run`
+    /// `.ci/run`. It also takes [the tests of promises](super::promises) from the later suites.
     Ci,
     /// `make test-all`
     All,
@@ -81,33 +81,36 @@ pub(super) const SUITES: &[Suite] = &[
         },
     },
     Suite {
+        name: "flux-alerts",
+        tier: Tier::Ci,
+        description: "every alert, with promtool",
+        content: Content::Check {
+            needs: &["flux-observability", "kubectl"],
+            run: checks::alerts,
+        },
+    },
+    Suite {
+        name: "go-oracles",
+        tier: Tier::Ci,
+        description: "comparisons with Go libraries, and flux/ as Flux builds it",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "exhaustive",
+        tier: Tier::Ci,
+        description: "loops over kill points, faults and mutations",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "sdk-units",
+        tier: Tier::Ci,
+        description: "the unit tests of the crates of AWS and Google Cloud",
+        content: Content::RustTests,
+    },
+    Suite {
         name: "other-tools",
         tier: Tier::Ci,
         description: "tests that need schemas, kubectl, GnuPG or similar tools",
-        content: Content::RustTests,
-    },
-    Suite {
-        name: "aws",
-        tier: Tier::Ci,
-        description: "what is specific to AWS",
-        content: Content::RustTests,
-    },
-    Suite {
-        name: "gcp",
-        tier: Tier::Ci,
-        description: "what is specific to Google Cloud",
-        content: Content::RustTests,
-    },
-    Suite {
-        name: "model-traces",
-        tier: Tier::Ci,
-        description: "the model checkers' traces, through the real provider and plugin",
-        content: Content::RustTests,
-    },
-    Suite {
-        name: "docker",
-        tier: Tier::Ci,
-        description: "clusters on a Docker engine",
         content: Content::RustTests,
     },
     Suite {
@@ -117,25 +120,40 @@ pub(super) const SUITES: &[Suite] = &[
         content: Content::RustTests,
     },
     Suite {
+        name: "aws",
+        tier: Tier::All,
+        description: "what is specific to AWS",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "gcp",
+        tier: Tier::All,
+        description: "what is specific to Google Cloud",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "model-traces",
+        tier: Tier::All,
+        description: "the model checkers' traces, through the real provider and plugin",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "docker",
+        tier: Tier::All,
+        description: "clusters on a Docker engine",
+        content: Content::RustTests,
+    },
+    Suite {
         name: "api-server",
-        tier: Tier::Ci,
+        tier: Tier::All,
         description: "flux/, drains and the plugin on a real Kubernetes API server",
         content: Content::RustTests,
     },
     Suite {
         name: "bootstrap",
-        tier: Tier::Ci,
+        tier: Tier::All,
         description: "`bootstrap`, `plan` and `apply` with real Flux",
         content: Content::RustTests,
-    },
-    Suite {
-        name: "flux-alerts",
-        tier: Tier::Ci,
-        description: "every alert, with promtool",
-        content: Content::Check {
-            needs: &["flux-observability", "kubectl"],
-            run: checks::alerts,
-        },
     },
     Suite {
         name: "flux-network",
@@ -204,7 +222,7 @@ pub(super) const SUITES: &[Suite] = &[
 ];
 
 /// The suite for each need, the most expensive need first.
-const SUITE_BY_NEED: [(&str, &str); 8] = [
+const SUITE_BY_NEED: [(&str, &str); 9] = [
     ("cloud-clients", "cloud-clients"),
     ("network-oracle", "flux-network"),
     ("flux-live", "bootstrap"),
@@ -213,26 +231,36 @@ const SUITE_BY_NEED: [(&str, &str); 8] = [
     ("tofu", "opentofu"),
     ("aws", "aws"),
     ("gcp", "gcp"),
+    ("crd-oracle", "go-oracles"),
 ];
 
-/// The crates that only [`Build::Full`] has, with the suite of their tests.
-const SDK_CRATES: [(&str, &str); 2] = [("clouds-aws", "aws"), ("clouds-gcp", "gcp")];
+/// The crates that only [`Build::Full`] has.
+const SDK_CRATES: [&str; 2] = ["clouds-aws", "clouds-gcp"];
+
+/// The suites that have tests of [`SDK_CRATES`].
+const SDK_SUITES: [&str; 4] = ["aws", "gcp", "sdk-units", "slow"];
 
 /// Returns the name of a test's suite. Only the tests of `make test-database` have none.
 pub(super) fn suite_of(test: &Test) -> Option<&'static str> {
-    let by_crate = SDK_CRATES.iter().find(|(name, _)| *name == test.package);
     let by_need = SUITE_BY_NEED.iter().find(|(need, _)| test.needs(need));
-    let is_basic = |need: &String| BASIC_TOOLS.contains(&need.as_str());
+    let needs = test.declaration.needs.iter().map(String::as_str);
+    let further: Vec<&str> = needs.filter(|need| !BASIC_TOOLS.contains(need)).collect();
     if test.needs("foundationdb") {
         None
     } else if test.name.contains("model_traces::") {
         Some("model-traces")
-    } else if test.declaration.is_slow {
+    } else if test.declaration.is_slow() {
         Some("slow")
-    } else if let Some((_, suite)) = by_crate.or(by_need) {
+    } else if let Some((_, suite)) = by_need {
         Some(suite)
-    } else if test.declaration.needs.iter().all(is_basic) {
+    } else if SDK_CRATES.contains(&test.package.as_str()) {
+        Some("sdk-units")
+    } else if test.declaration.effort == Some(Effort::Exhaustive) {
+        Some("exhaustive")
+    } else if further.is_empty() {
         Some("main")
+    } else if further.iter().all(|need| ORACLES.contains(need)) {
+        Some("go-oracles")
     } else {
         Some("other-tools")
     }
@@ -243,11 +271,12 @@ impl Suite {
         matches!(self.content, Content::RustTests)
     }
 
-    /// Returns the smallest build for this suite. `tests` are those of [`Build::WithoutSdks`].
-    pub(super) fn build(&self, tests: &[&Test]) -> Build {
-        let has_sdk_crate = SDK_CRATES.iter().any(|(_, suite)| *suite == self.name);
+    /// Returns the smallest build for this suite. Unless `tests` is complete, it lacks those of
+    /// [`SDK_CRATES`].
+    pub(super) fn build(&self, tests: &[&Test], is_complete: bool) -> Build {
+        let lacks_tests = !is_complete && SDK_SUITES.contains(&self.name);
         let needs_sdk = |test: &&Test| test.needs("aws") || test.needs("gcp");
-        if has_sdk_crate || self.name == "slow" || tests.iter().any(needs_sdk) {
+        if lacks_tests || tests.iter().any(needs_sdk) {
             Build::Full
         } else {
             Build::WithoutSdks
@@ -266,6 +295,8 @@ mod tests {
     fn the_most_expensive_need_decides_the_suite() {
         for (text, suite) in [
             ("needs terraform, helm", Some("main")),
+            ("needs helm, flux-oracle", Some("go-oracles")),
+            ("exhaustive, needs helm", Some("exhaustive")),
             ("needs terraform, gpg", Some("other-tools")),
             ("needs terraform, gcp", Some("gcp")),
             ("needs aws, flux-live", Some("bootstrap")),
@@ -286,11 +317,16 @@ mod tests {
 
     #[test]
     fn every_suite_that_gets_tests_exists() {
-        let by_table = SUITE_BY_NEED
-            .iter()
-            .chain(&SDK_CRATES)
-            .map(|(_, suite)| *suite);
-        let assigned = by_table.chain(["main", "model-traces", "other-tools", "slow"]);
+        let by_table = SUITE_BY_NEED.iter().map(|(_, suite)| *suite);
+        let assigned = by_table.chain([
+            "exhaustive",
+            "go-oracles",
+            "main",
+            "model-traces",
+            "other-tools",
+            "sdk-units",
+            "slow",
+        ]);
         let existing = SUITES.iter().filter(|suite| suite.has_rust_tests());
         assert_eq!(
             assigned.collect::<BTreeSet<_>>(),
@@ -299,19 +335,24 @@ mod tests {
     }
 
     #[test]
-    fn the_workflows_run_every_suite_of_their_tiers() {
-        for (workflow, tiers) in [
-            ("validate", Tier::Test..=Tier::Ci),
-            ("nightly", Tier::All..=Tier::All),
-        ] {
+    fn the_workflows_run_every_suite() {
+        let suites_of = |workflow: &str| -> BTreeSet<String> {
             let path = format!(".github/workflows/{workflow}.yaml");
-            let text = std::fs::read_to_string(test_support::repository().join(&path)).unwrap();
+            let text = std::fs::read_to_string(test_support::repository().join(path)).unwrap();
             let lists = text
                 .lines()
                 .filter_map(|line| line.split_once("--suite=")?.1.split(' ').next());
-            let listed: BTreeSet<&str> = lists.flat_map(|list| list.split(',')).collect();
-            let suites = SUITES.iter().filter(|suite| tiers.contains(&suite.tier));
-            assert_eq!(listed, suites.map(|suite| suite.name).collect(), "{path}");
-        }
+            lists
+                .flat_map(|list| list.split(','))
+                .map(str::to_owned)
+                .collect()
+        };
+        let up_to = |tier: Tier| -> BTreeSet<String> {
+            let suites = SUITES.iter().filter(|suite| suite.tier <= tier);
+            suites.map(|suite| suite.name.to_owned()).collect()
+        };
+        let validate = suites_of("validate");
+        assert!(validate.is_superset(&up_to(Tier::Ci)), "{validate:?}");
+        assert_eq!(&validate ^ &suites_of("nightly"), up_to(Tier::All));
     }
 }

@@ -6,7 +6,7 @@ use test_support::{built, clouds, repository};
 use crate::task::xtask;
 
 #[test]
-#[ignore = "needs schemas, kustomize, helm, charts"]
+#[ignore = "slow, needs schemas, kustomize, helm, charts"]
 fn passes_with_schemas_that_it_downloads_to_an_empty_folder() {
     let cache = tempfile::tempdir().unwrap();
     let schemas = tempfile::tempdir().unwrap();

@@ -58,7 +58,7 @@ fn check(settings: &Json) -> Output {
 }
 
 #[test]
-#[ignore = "needs jq"]
+#[ignore = "exhaustive, needs jq"]
 fn each_weakened_setting_on_github_is_reported() {
     let output = check(&documented());
     assert!(output.status.success(), "{output:?}");

@@ -133,6 +133,7 @@ fn all_versions(versions: &Json) -> Vec<(&str, String, &str)> {
 /// Each component gets a version that no other has. If a place belonged to two, the second would
 /// not find its old version there.
 #[test]
+#[ignore = "exhaustive"]
 fn each_component_changes_its_own_places_and_together_they_change_all_pins() {
     let mut checkout = Checkout::new();
     let before = versions(&checkout);

@@ -296,7 +296,7 @@ impl Trial {
     }
 }
 
-#[acceptance(every_cloud)]
+#[acceptance(every_cloud, exhaustive)]
 async fn a_sample_of_mutations_is_repaired(kind: Kind) {
     let mut trial = Trial::start(kind).await;
     let round = trial.rounds(Treatment::Repaired).remove(0);

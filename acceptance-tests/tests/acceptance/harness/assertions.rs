@@ -71,9 +71,12 @@ pub(crate) async fn credentials_with(
 }
 
 /// Asserts that Talos' own library accepts the configs of all nodes without warnings. Real nodes
-/// check that themselves.
+/// check that themselves. `make test` has no library, and leaves this to CI.
 pub(crate) fn valid_configs(world: &World) {
     let Some(nodes) = world.nodes() else { return };
+    if test_support::is_withheld("machinery") {
+        return;
+    }
     let mut library = Machinery::newest();
     let configs = nodes.configs();
     assert!(!configs.is_empty());

@@ -236,7 +236,7 @@ async fn resumes_an_update_after_the_provider_was_killed(kind: Kind) {
     resumes_an_update_after_a_kill(kind).await;
 }
 
-#[acceptance(docker, slow)]
+#[acceptance(docker)]
 async fn resumes_an_update_on_docker_after_the_provider_was_killed(kind: Kind) {
     resumes_an_update_after_a_kill(kind).await;
 }

@@ -20,6 +20,7 @@ use self::scenario::{SIMULATED, Scenario};
 /// | `aws`, `digitalocean`, `docker`, `gcp` | The scenario is about this cloud. |
 /// | `every_cloud` | Each cloud does it in its own way, so it runs on each capable simulated cloud. |
 /// | `opentofu` | OpenTofu can differ. Adds `NAME::CLOUD::opentofu` on the cheapest of the clouds. |
+/// | `exhaustive` | It loops over kill points or mutations, so `make test` leaves it out. |
 /// | `slow` | Only `make test-all` runs it. |
 /// | `needs = "kubectl, jq"` | Further needs. |
 #[proc_macro_attribute]

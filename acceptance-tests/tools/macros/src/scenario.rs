@@ -56,7 +56,8 @@ pub(crate) struct Scenario {
     clouds: Option<Vec<Cloud>>,
     capabilities: Vec<&'static str>,
     needs: Vec<String>,
-    slow: bool,
+    /// `exhaustive` or `slow`.
+    effort: Option<String>,
     pub(crate) opentofu: bool,
 }
 
@@ -68,7 +69,7 @@ impl Scenario {
             return Ok(());
         }
         match name.as_str() {
-            "slow" => self.slow = true,
+            "exhaustive" | "slow" => self.effort = Some(name),
             "opentofu" => self.opentofu = true,
             "needs" => self.needs.push(option.value()?.parse::<LitStr>()?.value()),
             _ => {
@@ -94,13 +95,16 @@ impl Scenario {
         }
     }
 
-    /// Returns the text of `#[ignore]`. Simulated nodes check their configs with `machinery`.
+    /// Returns the text of `#[ignore]`.
     pub(crate) fn declaration(&self, cloud: &Cloud, program: &str) -> String {
-        let mut needs = vec![program, "machinery"];
+        let mut needs = vec![program];
         needs.extend(cloud.need);
         needs.extend(self.needs.iter().map(String::as_str));
-        let tier = if self.slow { "slow, " } else { "" };
-        format!("{tier}needs {}", needs.join(", "))
+        let needs = format!("needs {}", needs.join(", "));
+        match &self.effort {
+            Some(effort) => format!("{effort}, {needs}"),
+            None => needs,
+        }
     }
 }
 

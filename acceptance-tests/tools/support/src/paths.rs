@@ -10,9 +10,19 @@ pub fn repository() -> &'static Path {
         .unwrap()
 }
 
+/// Whether the test runner keeps a tool from this test. `make test` compiles no Go.
+pub fn is_withheld(tool: &str) -> bool {
+    let names = std::env::var("INFERADB_TEST_WITHOUT").unwrap_or_default();
+    names.split(',').any(|name| name == tool)
+}
+
 /// Returns a file or folder that `cargo xtask tools NAME` puts at `path` in `.build`, or in the
 /// folder that `$INFERADB_TEST_TOOLS` names.
 pub fn tool(name: &str, path: &str) -> PathBuf {
+    assert!(
+        !is_withheld(name),
+        "`make test` has no {name}. Add it to the needs in the test's `#[ignore]`."
+    );
     let path = repository()
         .join(std::env::var_os("INFERADB_TEST_TOOLS").unwrap_or_else(|| ".build".into()))
         .join(path);

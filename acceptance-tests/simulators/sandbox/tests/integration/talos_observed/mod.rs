@@ -22,6 +22,7 @@ use replay::Replay;
 use crate::talos_client::Credentials;
 
 #[test]
+#[ignore = "needs machinery"]
 fn simulated_nodes_answer_like_real_ones_of_each_recorded_version() {
     for recordings in Recordings::all() {
         println!("Talos {}", recordings.version);

@@ -90,7 +90,7 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
 }
 
 #[test]
-#[ignore = "needs kustomize, charts"]
+#[ignore = "exhaustive, needs kustomize, charts"]
 fn reports_each_fault_at_its_location() {
     assert!(faults().len() >= 40, "{} faults", faults().len());
     // The fleet is compared with the version of cert-manager's chart that is available.

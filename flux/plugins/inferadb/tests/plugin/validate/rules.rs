@@ -6,7 +6,7 @@ use super::fixture::{APPS, INFRA, KUSTOMIZATION, ROOT, line_of, repo};
 use super::validate;
 
 #[test]
-#[ignore = "needs kustomize"]
+#[ignore = "exhaustive, needs kustomize"]
 fn reports_each_mistake_at_its_line() {
     // Replaces a text in a file, and expects a finding of the rule at the line with the last text.
     let all = "clusters/one/all.yaml";

@@ -52,6 +52,7 @@ fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
 }
 
 #[test]
+#[ignore = "exhaustive"]
 fn the_roles_reach_git_after_a_kill_at_any_object_of_flux() {
     let world = World::replicating(2);
     // Each cluster has three objects to pin and to release.

@@ -12,7 +12,7 @@ use crate::repo::Repo;
 use generate::{Effect, VALUE};
 
 #[test]
-#[ignore = "needs kustomize"]
+#[ignore = "exhaustive, needs kustomize"]
 fn accounts_for_each_file_of_a_fleet() {
     let seed = seed(1);
     let mut random = Random::new(seed);
