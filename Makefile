@@ -35,7 +35,7 @@ help: ## List these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
 
 install: ## Install the Flux plugin and the provider, from a release if there is one (CLOUDS=aws,gcp, OPTIMIZE=1)
-	@$(if $(filter command line,$(origin CLOUD)),CLOUDS="$(CLOUD),$(CLOUDS)") scripts/install.sh
+	@$(if $(filter command line,$(origin CLOUD)),CLOUDS="$(CLOUD) $(CLOUDS)") scripts/install.sh
 
 quickstart: linux ## Create, upgrade, repair and destroy a cluster in a simulated cloud (KEEP=1 keeps it, CLOUD=aws or gcp)
 	@echo 'The first build takes about $(MINUTES_$(CHECKED_CLOUD)) minutes on two cores. The quickstart then runs for about a minute.'

@@ -95,6 +95,25 @@ fn keeps_the_clouds_of_earlier_builds_until_the_user_drops_them() {
 }
 
 #[test]
+#[ignore = "needs gpg"]
+fn make_passes_the_clouds_on_also_with_the_name_of_the_quickstart() {
+    let release = Release::serve();
+    let (script, _) = build_new_commit(&release, "https://example.com/a/b.git");
+    for (option, cloud) in [
+        (None, "docker"),
+        (Some("CLOUD=gcp"), "gcp"),
+        (Some("CLOUDS=aws"), "aws"),
+    ] {
+        let variables = script.get_envs().filter_map(|(name, it)| Some((name, it?)));
+        let mut make = Command::new("make");
+        make.current_dir(repository()).env_clear().envs(variables);
+        succeeds(make.arg("install").args(option));
+        let build = release.cargo_calls().pop().unwrap();
+        assert!(build.contains(&format!("{PROVIDER}/{cloud}")), "{build}");
+    }
+}
+
+#[test]
 fn checks_the_memory_unless_the_same_profile_has_the_sdk() {
     let target = tempfile::tempdir().unwrap();
     let checks_memory = || {
