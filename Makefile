@@ -22,8 +22,8 @@ PREPARE_AWS = $(XTASK) preflight && $(XTASK) tools python3
 BUILD_FOR_CLOUD = $(if $(filter aws,$(CLOUD)),$(PREPARE_AWS) &&) $(BUILD) --bin terraform-provider-inferadb \
 	--no-default-features --features terraform-provider-inferadb/$(CHECKED_CLOUD)
 MINUTES_aws := 15
-MINUTES_digitalocean := 6
-MINUTES_gcp := 9
+MINUTES_digitalocean := 5
+MINUTES_gcp := 8
 BUILT := $(or $(CARGO_TARGET_DIR),target)/debug
 TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
