@@ -136,6 +136,8 @@ async fn a_node_reports_the_upgrade_while_its_installer_runs() {
         Some(1),
     );
     assert_eq!(cluster.upgrade(&installer("v1.13.9")).await.code, "OK");
+    let has_started = async || cluster.ledger.count(&Matcher::node("install")) == 1;
+    cluster.wait_until("the installer", has_started).await;
     cluster.is(10, "stage: upgrading").await;
 }
 
