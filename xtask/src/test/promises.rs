@@ -44,8 +44,7 @@ impl Promises {
 
 fn selects(name: &str, test: &Test) -> bool {
     format!("::{}::", test.name).contains(&format!("::{name}::"))
-        && !test.declaration.is_slow()
-        && suite_of(test).is_some()
+        && suite_of(test).is_some_and(|suite| suite != "slow")
 }
 
 /// Returns the names in the last column of the table of footholds.
