@@ -51,8 +51,7 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
     let inventory =
         Runner::new(sh, selection, &promises, &mut report, &mut journal).run(program.as_ref());
     if let Some((tier, inventory)) = selection.tier().zip(inventory) {
-        let tests = |suite| selection.tests(suite, &inventory.tests, &promises);
-        let included = selection.suites().flat_map(tests).count();
+        let included = selection.all_tests(&inventory.tests, &promises).len();
         report.note(coverage(tier, included, &inventory));
     }
     report.finish()?;

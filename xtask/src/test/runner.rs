@@ -131,9 +131,11 @@ impl<'a> Runner<'a> {
                 .join()
                 .map_err(|_| anyhow!("getting the tools panicked"))??;
             let inventory = Inventory::of(sh, programs)?;
-            let tests = |suite| selection.tests(suite, &inventory.tests, self.promises);
-            let mut selected = selection.suites().flat_map(tests);
-            if selected.any(|test| !test.declaration.needs.is_empty()) {
+            let selected = selection.all_tests(&inventory.tests, self.promises);
+            if selected
+                .iter()
+                .any(|test| !test.declaration.needs.is_empty())
+            {
                 Toolbox::new(sh)?.provide_all(oracles)?;
             }
             Ok(inventory)

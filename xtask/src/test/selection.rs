@@ -17,7 +17,7 @@ pub(crate) struct Selection {
     all: bool,
     /// Run `make test`, CI's suites, and the tests of the promises
     #[arg(long, group = "suites")]
-    pub(super) ci: bool,
+    ci: bool,
     /// Run the tests on real FoundationDB servers. A pattern is the start of a name, such as
     /// `restore`
     #[arg(long, group = "suites")]
@@ -108,6 +108,13 @@ impl Selection {
         })
     }
 
+    /// Returns the selected tests of all suites.
+    pub(super) fn all_tests<'t>(&self, all: &'t [Test], promises: &Promises) -> Vec<&'t Test> {
+        self.suites()
+            .flat_map(|suite| self.tests(suite, all, promises))
+            .collect()
+    }
+
     pub(super) fn tests<'t>(
         &self,
         suite: &Suite,
@@ -163,8 +170,7 @@ mod tests {
         });
         let count = |arguments: &[&str]| {
             let Command { selection } = Command::parse_from(arguments);
-            let tests = |suite| selection.tests(suite, &all, &promises);
-            selection.suites().flat_map(tests).count()
+            selection.all_tests(&all, &promises).len()
         };
         assert_eq!(count(&["test"]), 0);
         assert_eq!(count(&["test", "--ci"]), 1);
