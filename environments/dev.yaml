@@ -31,7 +31,7 @@ talos_version: v1.14.1
 # Kubernetes version.
 kubernetes_version: 1.36.8
 
-# Regions by name. The first has the secrets that the others copy, so add new ones at the end.
+# Regions by name.
 regions:
   local:
     cloud: docker

@@ -16,7 +16,7 @@ account: "123456789012"
 # URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443.
 git_url: https://github.com/inferadb/deploy.git
 
-# AWS regions with a bucket for Terraform states, besides those of `regions`. The first has the account's state, so keep it.
+# AWS regions with a bucket for Terraform states, besides those of `regions`. The first has the account's state and the secrets.
 state_regions: [us-east-1, us-west-2]
 
 # Domain that you delegate to this environment.
@@ -70,7 +70,7 @@ talos_version: v1.14.1
 # Kubernetes version.
 kubernetes_version: 1.36.8
 
-# Regions by name. The first has the secrets that the others copy, so add new ones at the end.
+# Regions by name.
 regions:
   nyc1:
     cloud: aws

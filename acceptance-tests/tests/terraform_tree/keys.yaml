@@ -27,7 +27,6 @@ cases:
     backup.lock_mode: [compliance, inferadb_fdb_backup/lock_mode]
     backup.noncurrent_days: [45, inferadb_fdb_backup/noncurrent_days]
     backup.replica_account_id: ["345678901234", inferadb_fdb_backup/replica/account_id]
-    backup.retention_days: [365, inferadb_fdb_backup/retention_days]
     backup.timeouts: [{ create: 1h, read: 2h, update: 3h, delete: 4h }, inferadb_fdb_backup/timeouts]
     bucket_prefix: [acme, inferadb_fdb_backup/name]
     cluster_prefix: [stage, inferadb_cluster/name]

@@ -49,6 +49,8 @@ impl TreeCopy {
     pub(crate) fn edit(&self, name: &str, edit: impl FnOnce(&mut Draft)) {
         let mut draft = Draft::open(&self.path(), name).unwrap().unwrap();
         edit(&mut draft);
+        // No cluster runs from the copy.
+        draft.start_over_everywhere();
         draft.save(&self.path()).unwrap();
         for path in terraform::files(&self.environment(name)).keys() {
             if path.ends_with("/backend.tf") {
@@ -85,8 +87,8 @@ impl Tree {
         let mut values = json!({ "account": "123456789012" });
         // Terraform connects from loopback, not through the subnet routers.
         let loopback = json!(["127.0.0.0/8"]);
+        values["admin_cidrs"] = loopback.clone();
         if environment.profile().is_full() {
-            values["admin_cidrs"] = loopback;
             values["public_endpoint"] = json!(false);
             values["bucket_prefix"] = json!("inferadb");
         } else {

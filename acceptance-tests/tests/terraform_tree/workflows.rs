@@ -160,18 +160,28 @@ fn the_plugin_accepts_every_command() {
 #[ignore = "needs terraform"]
 fn unreviewed_code_gets_no_credentials() {
     let (tree, files) = generate_all("github");
-    let workflow: Json = serde_saphyr::from_str(&files[WORKFLOW]).unwrap();
+    let with_digitalocean: Json = serde_saphyr::from_str(&files[WORKFLOW]).unwrap();
+    assert_eq!(
+        with_digitalocean["jobs"]["validate"]["runs-on"],
+        "ubuntu-24.04"
+    );
+    // Its key for Spaces can write.
+    for (name, job) in with_digitalocean["jobs"].as_object().unwrap() {
+        let is_merged = ["apply", "drift"].contains(&name.as_str());
+        assert_eq!(job.to_string().contains("secrets."), is_merged, "{name}");
+    }
+    let text = &files[&WORKFLOW.replace("staging", "production")];
+    let workflow: Json = serde_saphyr::from_str(text).unwrap();
     let jobs = &workflow["jobs"];
     assert_eq!(workflow["permissions"], json!({ "contents": "read" }));
-    assert_eq!(jobs["validate"]["runs-on"], "ubuntu-24.04");
     for word in ["secrets.", "permissions", "environment"] {
         assert!(!jobs["validate"].to_string().contains(word), "{word}");
     }
     let guard = jobs["plan"]["steps"][0]["run"].as_str().unwrap();
     for (name, environment, role) in [
-        ("plan", "staging-plan", "plan"),
-        ("apply", "staging", "apply"),
-        ("drift", "staging", "apply"),
+        ("plan", "production-plan", "plan"),
+        ("apply", "production", "apply"),
+        ("drift", "production", "apply"),
     ] {
         let job = &jobs[name];
         assert_eq!(job["environment"], environment);
@@ -191,6 +201,27 @@ fn unreviewed_code_gets_no_credentials() {
     }
 }
 
+/// On GitLab, every job with a token can assume every role.
+#[test]
+#[ignore = "needs terraform"]
+fn on_gitlab_only_the_code_of_main_gets_a_token() {
+    let files = generate_all("gitlab").1;
+    let jobs: Json = serde_saphyr::from_str(&files[".gitlab/ci/inferadb-staging.yaml"]).unwrap();
+    let mut privileged = jobs.as_object().unwrap().clone();
+    privileged.retain(|_, job| job["extends"] == ".inferadb-staging:cloud");
+    assert!(privileged.contains_key("apply:staging"));
+    for (name, job) in privileged {
+        let lines = job["script"].as_array().unwrap().iter();
+        for fetch in lines.filter(|line| line.to_string().contains("git fetch")) {
+            assert_eq!(fetch, "git fetch origin main", "{name}");
+        }
+        assert!(
+            !job["rules"].to_string().contains("merge_request"),
+            "{name}"
+        );
+    }
+}
+
 #[test]
 #[ignore = "needs terraform"]
 fn jobs_with_credentials_refuse_a_runner_that_others_have_used() {
@@ -202,7 +233,7 @@ fn jobs_with_credentials_refuse_a_runner_that_others_have_used() {
         let privileged = jobs.filter(|job| job["environment"].is_string());
         guards.extend(privileged.map(|job| job["steps"][1]["run"].clone()));
     }
-    assert!(guards.len() > 6 && guards.iter().all(|guard| *guard == guards[0]));
+    assert!(guards.len() > 5 && guards.iter().all(|guard| *guard == guards[0]));
     let guard = guards[0].as_str().unwrap();
     let passes = |setup: &str, guard: &str| {
         let script = format!("RUNNER_TEMP=~/runner/_work/_temp\n{setup}\n{guard}");

@@ -7,6 +7,7 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
+    inferadb.com/dns-address: "10.205.0.10"
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:

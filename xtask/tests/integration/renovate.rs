@@ -208,6 +208,8 @@ fn proposes_releases_for_production_and_dev() {
             .collect();
         let expected = [
             "environments/dev.yaml",
+            "environments/production.applied/nyc1.yaml",
+            "environments/production.applied/sfo1.yaml",
             "environments/production.yaml",
             "flux/clusters/dev-local/cluster-settings.yaml",
             "flux/clusters/prod-nyc1/cluster-settings.yaml",

@@ -45,6 +45,7 @@ fn init_derives_the_settings_that_the_tests_use() {
             let key = format!("regions.{}.{key}", setting(cluster, "REGION"));
             draft.set(&key, value).unwrap();
         }
+        draft.start_over_everywhere();
         let files = draft.environment().unwrap().generated_files().unwrap();
         let file = files.iter().find(|file| file.path == path).unwrap();
         assert_eq!(file.content.split_once("\n\n").unwrap().1, expected);

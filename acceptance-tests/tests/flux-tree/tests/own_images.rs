@@ -28,6 +28,7 @@ fn build(cluster: &str, more: &[(&str, Json)]) -> Vec<Json> {
     for (key, value) in [("image_repository", json!(REPOSITORY))].iter().chain(more) {
         draft.set(key, value.clone()).unwrap();
     }
+    draft.start_over_everywhere();
     for file in draft.environment().unwrap().generated_files().unwrap() {
         file.write(copy.path()).unwrap();
     }

@@ -131,6 +131,7 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
         if size == "small" {
             draft.set_size(Size::Small).unwrap();
         }
+        draft.start_over_everywhere();
         let environment = draft.environment().unwrap();
         let files = environment.generated_files().unwrap();
         let file = |end: &str| {

@@ -36,7 +36,7 @@ async fn a_plan_changes_nothing_and_a_second_clone_applies_it() {
         "count: 1 → 2",
         "general-1",
         "maxReplicas: 7",
-        "more than on origin/main",
+        "more than what is deployed",
     ] {
         assert!(shown.contains(expected), "{expected}: {shown}");
     }
@@ -59,7 +59,17 @@ async fn a_plan_changes_nothing_and_a_second_clone_applies_it() {
         "cd terraform/environments/qa/fra1 && terraform init && terraform plan -detailed-exitcode";
     laptop.run(plain).await.succeeds();
     fs::write(laptop.path("../plan.json"), report).unwrap();
-    let applied = laptop.follow(&section(GUIDE, "Apply it"), smoke).await;
+    let commands = section(GUIDE, "Apply it");
+    let (merge, apply) = commands.split_at(2);
+    laptop.follow(merge, "").await;
+    let unchanged = "git diff --exit-code HEAD~1 -- flux";
+    laptop.run(unchanged).await.succeeds();
+    let status = laptop.run("flux inferadb status qa").await.succeeds();
+    assert!(
+        status.contains("replicas.engine.max: 1 → 7 is merged"),
+        "{status}"
+    );
+    let applied = laptop.follow(apply, smoke).await;
     assert_eq!(applied.matches("passes the smoke test").count(), 2);
     let grown = laptop.instances().await;
     assert!(grown.is_superset(&instances) && grown.len() == instances.len() + 1);

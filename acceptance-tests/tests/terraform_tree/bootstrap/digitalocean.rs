@@ -53,7 +53,7 @@ impl Laptop {
     /// Returns the options of `init` that have no default.
     fn answers(&self) -> String {
         format!(
-            "--image-repository {}/example --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8",
+            "--image-repository {}/example --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8 --admin-cidrs 127.0.0.0/8",
             self.host
         )
     }
@@ -213,7 +213,7 @@ async fn staging(kind: Kind, options: &str) -> (Laptop, Resolver, String) {
     ];
     let init = format!(
         "flux inferadb init staging --cloud digitalocean --domain staging.example.com \
-         --admin-cidrs 127.0.0.0/8 --secret-recipients {} {} {} {options}",
+         --secret-recipients {} {} {} {options}",
         people.join(","),
         laptop.answers(),
         laptop.network("nyc1", 0)

@@ -111,7 +111,8 @@ async fn the_trial_of_the_guide_needs_no_aws() {
     };
     let script = format!(
         "GOOGLE_PROJECT={PROJECT}; {init} --image-repository {}/example \
-         --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8 --email ops@example.com {}",
+         --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8 --admin-cidrs 127.0.0.0/8 \
+         --email ops@example.com {}",
         laptop.host,
         laptop.network("nyc1", 0)
     );

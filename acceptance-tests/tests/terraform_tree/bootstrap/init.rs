@@ -36,9 +36,9 @@ async fn generates_everything_from_one_file() {
     ► Locking the providers of terraform/accounts/production
     ► Locking the providers of terraform/environments/production/nyc1
       wrote environments/production.yaml
-      wrote environments/production.applied.yaml
       wrote environments/production.roles.yaml
       wrote environments/production.schema.json
+      wrote environments/production.applied/nyc1.yaml
       wrote flux/clusters/prod-nyc1/cluster-settings.yaml
       wrote flux/clusters/prod-nyc1/flux-system/flux-instance.yaml
       wrote flux/clusters/prod-nyc1/kustomization.yaml
@@ -135,7 +135,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
     let mut errors = String::new();
     for arguments in [
         "trial".to_owned(),
-        format!("trial {values} --domain example.com"),
+        format!("trial {values} --admin-cidrs 203.0.113.7/32 --domain example.com"),
         format!("trial {values} --git-url https://me:planted@example.com/deploy.git"),
         format!("trial {values} --image-tag ledger=v1"),
         format!("staging {values} --domain example.com --no-tailscale"),
@@ -238,7 +238,7 @@ async fn enter_keeps_each_tag_and_opens_nothing() {
     let laptop = Laptop::without_terraform().await;
     let init = "flux inferadb init trial --account 123456789012 --git-url https://example.com/a.git \
                 --image-repository ghcr.io/example --email ops@example.com \
-                --allowed-client-cidrs 0.0.0.0/0";
+                --admin-cidrs 203.0.113.7/32 --allowed-client-cidrs 0.0.0.0/0";
     for (approval, code) in [("", 2), ("y", 0)] {
         assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
         let mut session = laptop.spawn_on_terminal(init).await;

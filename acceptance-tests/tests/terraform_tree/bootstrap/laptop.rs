@@ -239,9 +239,15 @@ impl Laptop {
              --email ops@example.com",
             self.host
         );
+        let is_trial = environment == "trial" || options.contains("--profile trial");
+        let admins = if is_trial {
+            "--admin-cidrs 127.0.0.0/8"
+        } else {
+            ""
+        };
         let output = self
             .run(&format!(
-                "flux inferadb init {environment} {values} {options}"
+                "flux inferadb init {environment} {values} {admins} {options}"
             ))
             .await
             .succeeds();

@@ -116,6 +116,7 @@ async fn answer_init(laptop: &Laptop, command: &str) -> String {
         ),
         ("allowed to reach", "127.0.0.0/8"),
         ("such as ops@example.com:", "ops@example.com"),
+        ("Kubernetes and Talos APIs", "127.0.0.0/8"),
         ("/engine [", TAG),
         ("/control [", TAG),
         ("/dashboard [", TAG),

@@ -1,19 +1,27 @@
 //! An environment, its regions, and where their files are.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use clouds::ProviderType;
 use inferadb_fleet::repository::tree::Tree;
+use serde::Deserialize as _;
+use serde_json::Value as Json;
 
 use crate::error::{EnvironmentError, Result};
 use crate::records::Records;
 use crate::settings::{self, Home, Profile, Redundancy, Region, Release, Settings};
+use crate::yaml_edit;
 
 /// An environment whose file is complete and valid.
 #[derive(Clone, Debug)]
 pub struct Environment {
     name: String,
     settings: Settings,
+    /// The same as they are in the file, without defaults.
+    pub(crate) values: Json,
+    /// The regions that have left the file, and still have their files.
+    leaving: Vec<Region>,
     pub(crate) records: Records,
     /// The repository.
     pub(crate) tree: Tree,
@@ -46,11 +54,33 @@ impl Environment {
     pub fn from_text(tree: &Tree, name: &str, text: &str) -> Result<Self> {
         settings::check_name(name).map_err(EnvironmentError::Usage)?;
         let settings = settings::parse(name, &file_of(name), text)?;
+        let values = yaml_edit::parse(&file_of(name), text)?.to_json();
+        let records = Records::read(tree, name, &settings, &values)?;
+        let leaving = records.applied.iter().filter_map(|(region, record)| {
+            let has_left = values["regions"][region].is_null();
+            let entry = Region::deserialize(&record.values["regions"][region]).ok();
+            Some(Region {
+                name: region.clone(),
+                release: record.release(region),
+                ..entry.filter(|_| has_left)?
+            })
+        });
         Ok(Self {
             name: name.to_owned(),
-            records: Records::read(tree, name, &settings)?,
+            leaving: leaving.collect(),
+            records,
             settings,
+            values,
             tree: tree.clone(),
+        })
+    }
+
+    /// Returns the same environment with other values, or their problem.
+    pub(crate) fn with_values(&self, values: &Json) -> Result<Self, String> {
+        Ok(Self {
+            settings: settings::parse_values(&self.name, values)?,
+            values: values.clone(),
+            ..self.clone()
         })
     }
 
@@ -96,7 +126,7 @@ impl Environment {
         file_of(&self.name)
     }
 
-    /// Returns all regions in the order of the file. The first is never that of a drill.
+    /// Returns all regions in the order of the file.
     pub fn regions(&self) -> &[Region] {
         &self.settings.regions
     }
@@ -106,6 +136,12 @@ impl Environment {
         self.regions().iter().filter(|region| !region.drill)
     }
 
+    /// Returns the names of their clusters, sorted, so that the order of the file changes nothing.
+    pub(crate) fn permanent_clusters(&self) -> BTreeSet<String> {
+        let regions = self.permanent_regions();
+        regions.map(|region| self.cluster_name(region)).collect()
+    }
+
     /// Returns the part of the monthly budget for this number of regions, in US dollars.
     pub(crate) fn monthly_budget(&self, regions: usize) -> Option<usize> {
         let total = usize::try_from(self.settings().costs.as_ref()?.monthly_limit).ok()?;
@@ -113,9 +149,9 @@ impl Environment {
         Some((total * regions).div_ceil(all.max(1)))
     }
 
-    /// Returns a region by its name.
+    /// Returns a region by its name. It can have left the file since the last `apply`.
     pub fn region(&self, name: &str) -> Result<&Region> {
-        let regions = || self.regions().iter();
+        let regions = || self.regions().iter().chain(&self.leaving);
         regions().find(|region| region.name == name).ok_or_else(|| {
             let names: Vec<&str> = regions().map(|region| region.name.as_str()).collect();
             EnvironmentError::Usage(format!(
@@ -165,11 +201,10 @@ impl Environment {
     }
 
     /// Returns the release that a region's cluster follows. Only `apply` changes it.
-    pub fn applied_release<'a>(&'a self, region: &'a Region) -> &'a Release {
-        self.records
-            .applied
-            .get(&region.name)
-            .unwrap_or_else(|| self.release(region))
+    pub fn applied_release(&self, region: &Region) -> Release {
+        let record = self.records.applied.get(&region.name);
+        let applied = record.and_then(|record| record.release(&region.name));
+        applied.unwrap_or_else(|| self.release(region).clone())
     }
 
     /// Returns the name of the region whose database accepts writes. Only `failover` changes it.

@@ -1,4 +1,5 @@
 //! All files that follow from an environment's file, and the changes that commands make to them.
+//! A cluster's folder follows the record of its region instead, so a merge does not change it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -9,7 +10,7 @@ use serde_json::{Value as Json, json};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::{self, GeneratedFile, header, source_of};
-use crate::records::{applied_file, roles_file};
+use crate::records::{applied_file, applied_folder, roles_file};
 use crate::settings::{Region, Release, schema};
 use crate::{ci, flux, starter_files, terraform, yaml_edit};
 
@@ -18,51 +19,28 @@ impl Environment {
     pub fn generated_files(&self) -> Result<Vec<GeneratedFile>> {
         let name = self.name();
         let mut texts = terraform::files(self);
-        texts.extend(flux::recipients_file(self));
+        texts.extend(flux::secrets_placeholder(self));
         texts.extend(
             ci::files(self)
                 .into_iter()
                 .filter(|(path, _)| !starter_files::is_shared(path)),
         );
-        for region in self
-            .regions()
-            .iter()
-            .filter(|region| !self.awaits_apply(region))
-        {
-            texts.extend(flux::files(self, region)?);
+        for region in self.regions() {
+            if !self.has_other_release(&region.name) {
+                let deployed = self.as_deployed_in(&region.name)?;
+                texts.extend(flux::files(&deployed, deployed.region(&region.name)?)?);
+            }
         }
         let schema_file = format!("environments/{}", self.settings().release.schema_file(name));
         let mut files = vec![
-            self.file_with(applied_file(name), self.records.applied_text()),
             self.file_with(roles_file(name), self.records.roles.text()),
             self.file_with(schema_file, format!("{:#}\n", schema())),
         ];
+        for (region, record) in &self.records.applied {
+            files.push(self.file_with(applied_file(name, region), record.text()));
+        }
         files.extend(self.with_headers(texts)?);
         Ok(files)
-    }
-
-    /// Returns whether a cluster still follows another release. Its folder then stays as it is, or
-    /// a merge would give the old release the settings of the new one.
-    fn awaits_apply(&self, region: &Region) -> bool {
-        self.applied_release(region) != self.release(region)
-    }
-
-    /// Returns a warning for each cluster whose folder waits for `apply`.
-    pub fn pending_warnings(&self) -> Vec<String> {
-        let warning = |region| {
-            format!(
-                "{} still follows release {}, so its files are neither updated nor checked. Changes \
-                 reach it with `flux inferadb apply {}`, or after an `upgrade` back to that release",
-                self.cluster_name(region),
-                self.applied_release(region),
-                self.name()
-            )
-        };
-        self.regions()
-            .iter()
-            .filter(|region| self.awaits_apply(region))
-            .map(warning)
-            .collect()
     }
 
     /// Returns the files that were generated once, but no longer are.
@@ -71,15 +49,22 @@ impl Environment {
     }
 
     pub(crate) fn obsolete_besides(&self, files: &[GeneratedFile]) -> Vec<String> {
+        let kept = self.folders_awaiting_apply();
         let is_kept = |path: &str| {
-            let is_in_folder = |region| Path::new(path).starts_with(self.cluster_folder(region));
             files.iter().any(|file| file.path == path)
-                || self
-                    .regions()
+                || kept
                     .iter()
-                    .any(|region| self.awaits_apply(region) && is_in_folder(region))
+                    .any(|folder| Path::new(path).starts_with(folder))
         };
-        let mut obsolete = Vec::new();
+        let records = self.tree.files_below(&applied_folder(self.name()));
+        let is_obsolete = |path: &&str| {
+            Path::new(path).extension().is_some_and(|it| it == "yaml") && !is_kept(path)
+        };
+        let mut obsolete: Vec<String> = records
+            .into_iter()
+            .filter(is_obsolete)
+            .map(str::to_owned)
+            .collect();
         for (path, source) in generated_file::with_header(&self.tree) {
             if source == self.name() && !is_kept(path) {
                 let lock = path
@@ -102,11 +87,11 @@ impl Environment {
 
     /// Brings the generated files up to date, and returns the paths that it wrote or deleted.
     pub fn write(&self, root: &Path) -> Result<Vec<String>> {
-        self.check_fixed_keys()?;
+        self.check_changes()?;
         self.write_with(root, Vec::new())
     }
 
-    /// Also writes further files, and lets all keys change. Nothing is written if generating fails.
+    /// Also writes further files, and refuses no change. Nothing is written if generating fails.
     pub(crate) fn write_with(
         &self,
         root: &Path,
@@ -132,15 +117,23 @@ impl Environment {
             .collect())
     }
 
-    /// Returns the files that move a region's cluster to the release that it should run.
-    pub fn with_applied(&self, region: &Region) -> Result<Vec<GeneratedFile>> {
-        let mut records = self.records.clone();
-        if let Some(applied) = records.applied.get_mut(&region.name) {
-            applied.clone_from(self.release(region));
+    /// Returns the folders that stay as they are until `apply`. Only the plugin of a release can
+    /// generate the folder for it, and a region that has left the file needs its root to be
+    /// destroyed.
+    fn folders_awaiting_apply(&self) -> Vec<String> {
+        let name = self.name();
+        let prefix = self.settings().cluster_prefix.as_deref().unwrap_or(name);
+        let mut folders = Vec::new();
+        for region in self.records.applied.keys() {
+            let has_left = self.values["regions"][region].is_null();
+            if has_left || self.has_other_release(region) {
+                folders.push(format!("flux/clusters/{prefix}-{region}"));
+            }
+            if has_left {
+                folders.push(format!("terraform/environments/{name}/{region}"));
+            }
         }
-        let mut files = vec![self.file_with(applied_file(self.name()), records.applied_text())];
-        files.extend(self.with_headers(flux::files(self, region)?)?);
-        Ok(files)
+        folders
     }
 
     /// Returns the environment's own file with another release for one region, or for all.

@@ -2,20 +2,21 @@
 //! its other files are generated from that.
 //!
 //! `settings` is the file, and `draft` writes its first version. `generate` collects the output of
-//! `terraform`, `flux` and `ci`. `records` has what `failover` and `apply` decide. `cost` estimates
-//! the monthly bill, and `rules` extends `validate`.
+//! `terraform`, `flux` and `ci`. `records` has what `failover` and `apply` decide, and `changes`
+//! leads from there to the file. `cost` estimates the monthly bill, and `rules` extends `validate`.
 
 mod buckets;
+mod changes;
 pub mod ci;
 mod cost;
 mod draft;
 mod environment;
 mod error;
-mod fixed_keys;
 mod flux;
 mod generate;
 mod generated_file;
 mod images;
+mod pending;
 mod prices;
 mod records;
 mod releases;
@@ -27,12 +28,15 @@ pub mod terraform;
 mod yaml_edit;
 
 pub use buckets::{Bucket, TELEMETRY};
+pub use changes::{KeyChange, Overlap, Stage, Step};
 pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewRegion, Size};
 pub use environment::Environment;
 pub use error::EnvironmentError;
+pub use flux::{DNS_ADDRESS, GCP_PROJECT, SECRETS_REGION};
 pub use generated_file::GeneratedFile;
 pub use images::{Image, SERVICES};
+pub use pending::merged_changes;
 pub use prices::Prices;
 pub use rules::{GUARDED_SETTINGS, RULES};
 pub use settings::{Home, PinnedRelease, Profile, Region, Release, Settings};

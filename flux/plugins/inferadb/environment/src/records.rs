@@ -1,23 +1,27 @@
 //! What commands have decided about an environment. It is apart from the user's file, so that no
-//! edit or revert of that file changes a database role or a running release.
+//! edit or revert of that file changes a database role or a running cluster.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use inferadb_fleet::repository::tree::Tree;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
+use crate::changes::Record;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::source_of;
-use crate::settings::{Region, Release, Settings};
+use crate::settings::{Region, Settings};
 use crate::yaml_edit;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Records {
     pub(crate) roles: Roles,
-    /// The release of each permanent region's cluster.
-    pub(crate) applied: BTreeMap<String, Release>,
+    /// The address of the active region's DNS Service. An older record may lack that region.
+    pub(crate) active_dns: Ipv4Addr,
+    /// What each permanent region on a cloud has deployed, including those that left the file.
+    pub(crate) applied: BTreeMap<String, Record>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -43,71 +47,113 @@ impl Roles {
 }
 
 impl Records {
-    /// Reads both files. In a new environment, the first region is active. A new region starts
-    /// with the release that it should run.
-    pub(crate) fn read(tree: &Tree, name: &str, settings: &Settings) -> Result<Self> {
+    /// Reads the files. In a new environment, the first permanent region is active. A new region
+    /// starts with the values of the file.
+    pub(crate) fn read(
+        tree: &Tree,
+        name: &str,
+        settings: &Settings,
+        values: &Json,
+    ) -> Result<Self> {
         let has_cluster = |region: &Region| {
             let folder = format!("flux/clusters/{}", settings.cluster_name(name, region));
             tree.text(&format!("{folder}/cluster-settings.yaml"))
                 .is_ok_and(|text| source_of(&text) == Some(name))
         };
-        let is_new = !settings.regions.iter().any(has_cluster);
-        let mut names = settings.regions.iter().map(|region| &region.name);
+        let permanent = || settings.regions.iter().filter(|region| !region.drill);
+        let mut applied = read_applied(tree, name, values)?;
+        let is_new = applied.is_empty() && !settings.regions.iter().any(has_cluster);
         let roles = read(tree, &roles_file(name), is_new)?.unwrap_or_else(|| Roles {
-            active_region: names.clone().next().cloned().unwrap_or_default(),
+            active_region: permanent()
+                .next()
+                .map(|it| it.name.clone())
+                .unwrap_or_default(),
             held_images: Vec::new(),
         });
-        if !names.any(|region| *region == roles.active_region) {
+        let Some(active) = permanent().find(|region| region.name == roles.active_region) else {
             return Err(EnvironmentError::Usage(format!(
-                "`{}` is the active region of {name}, but is not in `regions`. Restore it, and run \
-                 `flux inferadb failover` first. If it has no cluster, change `{}`.",
+                "`{}` is the active region of {name}, but is not a permanent one in `regions`. \
+                 Restore it, and run `flux inferadb failover` first. If it has no cluster, change \
+                 `{}`.",
                 roles.active_region,
                 roles_file(name)
             )));
+        };
+        // Dev runs the working tree, and a drill starts with the file as it is then.
+        for region in permanent().filter(|_| settings.profile.is_on_cloud()) {
+            if has_cluster(region) && !applied.contains_key(&region.name) {
+                return Err(EnvironmentError::Usage(format!(
+                    "`{}` does not exist. Restore it from Git's history. If the region was that of \
+                     a drill, set `drill` again: it cannot change.",
+                    applied_file(name, &region.name)
+                )));
+            }
+            let record = applied.entry(region.name.clone());
+            record.or_insert_with(|| Record::new(values));
         }
-        let recorded: BTreeMap<String, Release> =
-            read(tree, &applied_file(name), is_new)?.unwrap_or_default();
-        let mut applied = BTreeMap::new();
-        for region in settings.regions.iter().filter(|region| !region.drill) {
-            let release = recorded.get(&region.name).or(region.release.as_ref());
-            applied.insert(
-                region.name.clone(),
-                release.unwrap_or(&settings.release).clone(),
-            );
-        }
-        Ok(Self { roles, applied })
+        Ok(Self {
+            active_dns: active.dns_address(),
+            roles,
+            applied,
+        })
     }
+}
 
-    pub(crate) fn applied_text(&self) -> String {
-        let mut text =
-            "# The release that each cluster follows. Only `flux inferadb apply` changes it.\n"
-                .to_owned();
-        for (region, release) in &self.applied {
-            text += &yaml_edit::entry(region, &json!(release), 0);
+/// Reads the records of all regions, with the image tags of the file's `values`.
+pub(crate) fn read_applied(
+    tree: &Tree,
+    name: &str,
+    values: &Json,
+) -> Result<BTreeMap<String, Record>> {
+    let folder = applied_folder(name);
+    let mut records = BTreeMap::new();
+    for file in tree.files_below(&folder) {
+        let Some(region) = file[folder.len() + 1..].strip_suffix(".yaml") else {
+            continue;
+        };
+        let content = read(tree, file, false)?.unwrap_or_default();
+        let mut record = Record::from_file(content).map_err(|why| invalid(file, &why))?;
+        if !record.values["regions"][region].is_object() || record.release(region).is_none() {
+            return Err(invalid(
+                file,
+                &format!("it lacks `{region}` or its release"),
+            ));
         }
-        text
+        record.follow_tags(values, region);
+        records.insert(region.to_owned(), record);
     }
+    Ok(records)
 }
 
 pub(crate) fn roles_file(environment: &str) -> String {
     format!("environments/{environment}.roles.yaml")
 }
 
-pub(crate) fn applied_file(environment: &str) -> String {
-    format!("environments/{environment}.applied.yaml")
+pub(crate) fn applied_folder(environment: &str) -> String {
+    format!("environments/{environment}.applied")
+}
+
+pub(crate) fn applied_file(environment: &str, region: &str) -> String {
+    format!("{}/{region}.yaml", applied_folder(environment))
 }
 
 /// Reads a record. Once clusters exist, a missing file is an error, because a default could undo a
 /// failover or skip `apply`.
 fn read<T: DeserializeOwned>(tree: &Tree, file: &str, may_be_missing: bool) -> Result<Option<T>> {
-    let unusable = |why: &str| {
-        EnvironmentError::Usage(format!("`{file}` {why}. Restore it from Git's history."))
-    };
     match (tree.has_file(file), may_be_missing) {
         (false, true) => Ok(None),
-        (false, false) => Err(unusable("does not exist")),
+        (false, false) => Err(EnvironmentError::Usage(format!(
+            "`{file}` does not exist. Restore it from Git's history."
+        ))),
         (true, _) => T::deserialize(yaml_edit::parse(file, &tree.text(file)?)?.to_json())
             .map(Some)
-            .map_err(|error| unusable(&format!("is invalid: {error}"))),
+            .map_err(|error| invalid(file, &error.to_string())),
     }
+}
+
+pub(crate) fn invalid(file: &str, why: &str) -> EnvironmentError {
+    EnvironmentError::Usage(format!(
+        "`{file}` is invalid: {}. Restore it from Git's history.",
+        why.trim_end_matches('.')
+    ))
 }

@@ -1,42 +1,37 @@
-//! What a failover changes in Git. It needs no release, and only one key of the user's file, so
-//! that neither an outage nor a typo can block it.
+//! What a failover changes in Git. It reads only the clusters' settings, so that neither an outage
+//! nor a typo can block it, and it deploys nothing that awaits `apply`.
 
 use std::path::Path;
 
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 
-use crate::environment::{Environment, file_of};
+use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
+use crate::flux::{self, DNS_ADDRESS};
 use crate::generated_file::GeneratedFile;
 use crate::records::{Roles, roles_file};
-use crate::settings::dns_address;
-use crate::{flux, yaml_edit};
 
 impl Environment {
     /// Returns the files that make a region the active one, and all others standbys.
     pub fn with_active_region(root: &Path, name: &str, region: &str) -> Result<Vec<GeneratedFile>> {
         let tree = Tree::from_folder(root)?;
-        let file = file_of(name);
-        let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
-        let services = values["regions"][region]["service_cidr"]
-            .as_str()
-            .and_then(|block| block.parse().ok());
         let clusters = flux::existing_settings(&tree, name)?;
-        let active = clusters
-            .iter()
-            .find(|(_, settings)| settings["REGION"] == region);
-        let (Some(services), Some((_, active))) = (services, active) else {
+        let active = clusters.iter().find_map(|(_, object)| {
+            let dns = object["metadata"]["annotations"][DNS_ADDRESS].as_str()?;
+            (object["data"]["REGION"] == region).then_some((&object["data"], dns))
+        });
+        let Some((active, dns)) = active else {
             return Err(EnvironmentError::Usage(format!(
-                "`{region}` needs a `service_cidr` in `{file}`, and a folder in `flux/clusters`. \
-                 Restore them."
+                "`{region}` has no complete settings in `flux/clusters`. Restore its folder."
             )));
         };
         // The images come from the cluster's settings. The user's file can have newer tags, which
         // no standby has verified yet.
         let held = active["HELD_IMAGES"].as_str().unwrap_or_default();
         let mut files = Vec::new();
-        for (path, settings) in &clusters {
+        for (path, object) in &clusters {
+            let settings = &object["data"];
             let (role, held) = if settings["REGION"] == region {
                 ("active", held.to_owned())
             } else {
@@ -44,7 +39,7 @@ impl Environment {
             };
             let values = [
                 ("DATABASE_ROLE", json!(role)),
-                ("ACTIVE_REGION_DNS", json!(dns_address(services))),
+                ("ACTIVE_REGION_DNS", json!(dns)),
                 ("HELD_IMAGES", json!(held)),
             ];
             let text = flux::replace_settings(path, &tree.text(path)?, &values)?;

@@ -58,6 +58,11 @@ impl<'a> DnsRecord<'a> {
         })
     }
 
+    /// Returns the record with another name in the same zone.
+    pub(crate) fn named(self, name: &'a str) -> Self {
+        Self { name, ..self }
+    }
+
     pub(crate) fn fqdn(&self) -> String {
         format!("{}.{}", self.name, self.zone)
     }

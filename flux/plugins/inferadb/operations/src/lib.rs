@@ -5,8 +5,8 @@
 //! (`provider`), and then uses their API (`kubernetes`). kubectl's current context is never used.
 //! Results go to standard output (`output`), and progress to standard error (`progress`). `init`,
 //! `bootstrap`, `plan`, `apply`, `upgrade` and `destroy` work on a whole environment (`deployment`),
-//! with `terraform`, `git` and the installed `releases`. `preview` is the report of a plan.
-//! `procedures` fails over and restores the `database`. `log` writes the transcript.
+//! with `terraform`, `git` and the installed `releases`. `preview` is the report of a plan, and
+//! `phases` creates what a cluster needs. `procedures` fails over and restores the `database`. `log` writes the transcript.
 
 mod certificates;
 mod cli;
@@ -21,6 +21,7 @@ pub mod inventory;
 pub mod kubernetes;
 mod log;
 pub mod output;
+mod phases;
 mod preview;
 mod procedures;
 pub mod process;

@@ -82,6 +82,12 @@ fn missing(name: &str) -> Error {
     Error::new(format!("the release {name} is not installed")).next(next)
 }
 
+/// Fails if the programs of an environment's release are not on this machine.
+pub(crate) fn check_installed(root: &Path, environment: &str) -> Result<()> {
+    let release = Release::of_environment(root, environment)?;
+    release.map_or(Ok(()), |release| other_folder(&release).map(drop))
+}
+
 /// Replaces this process with the plugin of an environment's release, unless this is that plugin.
 pub(crate) fn hand_over(root: &Path, environment: &str) -> Result<()> {
     // The command itself reports a file that is missing or invalid.

@@ -129,6 +129,10 @@ fn github(
     };
     let mut workflow = vec![include_str!("templates/github.yaml.tmpl")];
     let mut triggers = "";
+    // A plan on DigitalOcean needs the provider's key for Spaces, which can write all buckets.
+    if ci.deploy && !environment.uses_cloud(ProviderType::DigitalOcean) {
+        workflow.push(include_str!("templates/github-plan.yaml.tmpl"));
+    }
     if ci.deploy {
         workflow.push(include_str!("templates/github-deploy.yaml.tmpl"));
         triggers = include_str!("templates/github-triggers.yaml.tmpl");

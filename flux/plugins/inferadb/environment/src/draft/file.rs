@@ -11,6 +11,7 @@ use super::profiles::{self, Size};
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
+use crate::records::applied_folder;
 use crate::settings::{self, Profile, Release, schema};
 use crate::yaml_edit;
 
@@ -22,6 +23,8 @@ pub struct Draft {
     pub(super) values: Json,
     /// The text of an existing file. It is edited, so that the user's comments stay.
     text: Option<String>,
+    /// The regions whose records do not count.
+    undeployed: Vec<String>,
 }
 
 impl Draft {
@@ -40,6 +43,7 @@ impl Draft {
             tree: Tree::from_folder(root)?,
             values,
             text: None,
+            undeployed: Vec::new(),
         })
     }
 
@@ -64,6 +68,7 @@ impl Draft {
             tree,
             values,
             text: Some(text),
+            undeployed: Vec::new(),
         }))
     }
 
@@ -146,19 +151,39 @@ impl Draft {
 
     /// Checks all values, and returns the environment that they describe.
     pub fn environment(&self) -> Result<Environment> {
-        Environment::from_text(&self.tree, &self.name, &self.text()).map_err(|error| match error {
+        let read = Environment::from_text(&self.tree, &self.name, &self.text());
+        let mut environment = read.map_err(|error| match error {
             // The line number refers to a text that is not saved, so it would mislead the user.
             EnvironmentError::Invalid { message, .. } if !self.is_saved() => {
                 EnvironmentError::Usage(message)
             }
             error => error,
-        })
+        })?;
+        for region in &self.undeployed {
+            environment.start_over(region);
+        }
+        Ok(environment)
     }
 
-    /// Writes the file and all that follow from it. Returns the paths that it wrote or deleted.
+    /// Writes the file and all that follow from it. Returns the paths that it wrote or deleted. It
+    /// refuses no change: see [`Environment::check_changes`].
     pub fn save(&self, root: &Path) -> Result<Vec<String>> {
         let file = GeneratedFile::new(&self.tree, file_of(&self.name), self.text());
         self.environment()?.write_with(root, vec![file])
+    }
+
+    /// Declares that a region has no cluster, so that all its files follow the draft at once.
+    pub fn start_over(&mut self, region: &str) {
+        self.undeployed.push(region.to_owned());
+    }
+
+    /// Declares that no region has a cluster.
+    pub fn start_over_everywhere(&mut self) {
+        let records = self.tree.files_below(&applied_folder(&self.name));
+        let names = records
+            .iter()
+            .filter_map(|path| Path::new(path).file_stem()?.to_str());
+        self.undeployed = names.map(str::to_owned).collect();
     }
 
     /// Returns the text of the file.

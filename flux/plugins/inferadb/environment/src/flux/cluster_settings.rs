@@ -8,6 +8,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::sources::registry_address;
 use crate::buckets::Bucket;
+use crate::changes::Overlap;
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::with_header;
@@ -15,6 +16,14 @@ use crate::settings::{Home, Profile, Region, Settings};
 use crate::yaml_edit;
 
 pub(super) const FILE: &str = "cluster-settings.yaml";
+
+/// The annotation with the address of the cluster's DNS Service. Commands read the annotations
+/// instead of the environment's file, which can have a typo or a pending change.
+pub const DNS_ADDRESS: &str = "inferadb.com/dns-address";
+/// The annotation with the project on Google Cloud, if the environment has one.
+pub const GCP_PROJECT: &str = "inferadb.com/gcp-project";
+/// The annotation with the home's region in which secrets are written, if it has a secret store.
+pub const SECRETS_REGION: &str = "inferadb.com/secrets-region";
 
 const START: &str = "\
 apiVersion: v1
@@ -24,7 +33,8 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-  labels:
+";
+const AFTER_ANNOTATIONS: &str = "  labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
 ";
@@ -37,11 +47,11 @@ const NO_SIGNER: &str = "nobody";
 /// Keys with their values. Null becomes an empty string, and a list becomes JSON.
 type Values = Vec<(&'static str, Json)>;
 
-pub(crate) fn settings_text(environment: &Environment, region: &Region) -> Result<String> {
+pub(super) fn settings_text(environment: &Environment, region: &Region) -> String {
     let settings = environment.settings();
     let values = [
         vec![("CLUSTER_NAME", json!(environment.cluster_name(region)))],
-        role(environment, region)?,
+        role(environment, region),
         platform(environment, region),
         home(environment, region),
         etcd_snapshots(settings),
@@ -49,19 +59,27 @@ pub(crate) fn settings_text(environment: &Environment, region: &Region) -> Resul
         images(settings),
         services(settings),
         database(environment, region),
-        own_apps(settings),
+        own_apps(settings, &environment.overlap(&region.name)),
     ];
     let lines = values.iter().flatten().map(|(key, value)| line(key, value));
-    Ok(START.to_owned() + &lines.collect::<String>())
+    let annotations = [
+        (DNS_ADDRESS, json!(region.dns_address())),
+        (GCP_PROJECT, json!(settings.gcp_project)),
+        (SECRETS_REGION, json!(settings.state_regions.first())),
+    ];
+    let annotations = annotations.iter().filter(|(_, value)| !value.is_null());
+    let mut text = START.to_owned();
+    text.extend(annotations.map(|(key, value)| format!("  {}", line(key, value))));
+    text + AFTER_ANNOTATIONS + &lines.collect::<String>()
 }
 
-/// Returns the path and the data of the settings that an environment's clusters have now.
+/// Returns the path and the ConfigMap of the settings that an environment's clusters have now.
 pub(crate) fn existing_settings(tree: &Tree, environment: &str) -> Result<Vec<(String, Json)>> {
     let mut clusters = Vec::new();
     for (path, owner) in with_header(tree) {
         if owner == environment && path.ends_with(FILE) {
             let file = yaml_edit::parse(path, &tree.text(path)?)?.to_json();
-            clusters.push((path.to_owned(), file["data"].clone()));
+            clusters.push((path.to_owned(), file));
         }
     }
     Ok(clusters)
@@ -100,21 +118,20 @@ fn line(key: &str, value: &Json) -> String {
     format!("  {key}: {}\n", json!(as_text(value)))
 }
 
-fn role(environment: &Environment, region: &Region) -> Result<Values> {
-    let active = environment.region(environment.active_region())?;
-    let role = if active.name == region.name {
+fn role(environment: &Environment, region: &Region) -> Values {
+    let role = if environment.active_region() == region.name {
         "active"
     } else {
         "standby"
     };
-    Ok(vec![
+    vec![
         ("DATABASE_ROLE", json!(role)),
-        ("ACTIVE_REGION_DNS", json!(active.dns_address())),
+        ("ACTIVE_REGION_DNS", json!(environment.records.active_dns)),
         (
             "HELD_IMAGES",
             json!(environment.held_images(region).join(",")),
         ),
-    ])
+    ]
 }
 
 fn platform(environment: &Environment, region: &Region) -> Values {
@@ -130,9 +147,8 @@ fn platform(environment: &Environment, region: &Region) -> Values {
     } else {
         json!([region.cidr_block, region.pod_cidr])
     };
-    let clusters = environment
-        .permanent_regions()
-        .map(|region| json!({"cluster": environment.cluster_name(region)}));
+    let clusters = environment.permanent_clusters();
+    let clusters = clusters.iter().map(|name| json!({"cluster": name}));
     let (repository, revision) = match environment.release(region).pinned() {
         Some(release) => (
             release.git.trim_end_matches(".git"),
@@ -342,12 +358,15 @@ fn database(environment: &Environment, region: &Region) -> Values {
     ]
 }
 
-fn own_apps(settings: &Settings) -> Values {
+fn own_apps(settings: &Settings, overlap: &Overlap) -> Values {
+    let own = settings.apps.iter().flat_map(|apps| &apps.registries);
+    // The version that serves keeps its image until a canary of the new one has passed.
+    let registries = own.chain(&overlap.image_repository);
+    let prefixes = registries.map(|path| format!("{path}/"));
     let Some(apps) = &settings.apps else {
-        return vec![("APP_REGISTRIES", json!([]))];
+        return vec![("APP_REGISTRIES", prefixes.collect())];
     };
     let namespaces = || apps.namespaces.iter().map(String::as_str);
-    let prefixes = apps.registries.iter().map(|path| format!("{path}/"));
     let inputs = namespaces().map(|name| json!({"namespace": name}));
     let with_routes = std::iter::once("inferadb").chain(namespaces());
     vec![

@@ -7,6 +7,7 @@ use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml::{self, Kind, Node};
 use serde_json::{Value as Json, json};
 
+use super::public_names;
 use super::sources::kind_of;
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
@@ -178,6 +179,12 @@ fn object_patches(
     if settings.inferadb {
         layers.extend(INFERADB);
     }
+    for (layer, patch) in public_names::patches(
+        &environment.overlap(&region.name).dns_record,
+        settings.inferadb,
+    ) {
+        patches.entry(layer).or_default().push(patch);
+    }
     let folder = format!("patches/{}", environment.name());
     for file in environment.tree.files_below(&folder) {
         let name = &file[folder.len() + 1..];
@@ -220,8 +227,7 @@ fn is_for_talos(path: &str) -> bool {
 /// Points Thanos to the Services of flux/infrastructure/production/configs/regions.yaml. A variable
 /// cannot expand to several arguments.
 fn thanos_endpoints(environment: &Environment) -> Json {
-    let endpoints = environment.permanent_regions().map(|region| {
-        let cluster = environment.cluster_name(region);
+    let endpoints = environment.permanent_clusters().into_iter().map(|cluster| {
         let argument = format!("--endpoint=thanos-{cluster}.monitoring.svc.cluster.local:10901");
         add("/spec/template/spec/containers/0/args/-", &json!(argument))
     });

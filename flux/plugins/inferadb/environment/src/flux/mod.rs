@@ -5,6 +5,7 @@
 
 mod cluster_settings;
 mod layers;
+mod public_names;
 mod secrets;
 mod sources;
 
@@ -14,8 +15,10 @@ use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::settings::Region;
 
-pub(crate) use cluster_settings::{existing_settings, replace_settings, settings_text};
-pub(crate) use secrets::recipients_file;
+use cluster_settings::settings_text;
+pub use cluster_settings::{DNS_ADDRESS, GCP_PROJECT, SECRETS_REGION};
+pub(crate) use cluster_settings::{existing_settings, replace_settings};
+pub(crate) use secrets::secrets_placeholder;
 
 /// Returns the texts of a cluster's files by their paths.
 pub(crate) fn files(
@@ -32,7 +35,7 @@ pub(crate) fn files(
         )));
     }
     let mut files = vec![
-        (cluster_settings::FILE, settings_text(environment, region)?),
+        (cluster_settings::FILE, settings_text(environment, region)),
         (
             "flux-system/flux-instance.yaml",
             sources::instance(environment, region, &tree)?,

@@ -16,13 +16,12 @@ impl Environment {
 }
 
 /// Returns the path and the text of a file that lets the folder exist before the first secret.
-pub(crate) fn recipients_file(environment: &Environment) -> Option<(String, String)> {
+pub(crate) fn secrets_placeholder(environment: &Environment) -> Option<(String, String)> {
     let text = yaml::emit(&json!({
         "apiVersion": "v1",
         "kind": "ConfigMap",
-        "metadata": {"name": "recipients", "namespace": "secret-store"},
-        "data": {"people": environment.settings().secret_recipients.join(",")},
+        "metadata": {"name": "placeholder", "namespace": "secret-store"},
     }));
     let folder = environment.secrets_folder()?;
-    Some((format!("{folder}/recipients.yml"), text))
+    Some((format!("{folder}/placeholder.yml"), text))
 }

@@ -121,6 +121,7 @@ fn problems(tree: &Tree, name: &str) -> Result<Vec<(Location, String)>> {
             .collect());
     }
     let environment = Environment::from_tree(tree, name)?;
+    environment.check_changes()?;
     for warning in environment.pending_warnings() {
         print_warning(&warning);
     }

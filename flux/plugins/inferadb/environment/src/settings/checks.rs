@@ -8,6 +8,7 @@ use super::cloud::CiTool;
 use super::environment::Settings;
 use super::home::Home;
 use super::home_checks;
+use super::nodes::WorkerPool;
 use super::problem::{Checked, Problem, require};
 use super::profile::Profile;
 use super::region::{Failover, Region, check_region_name};
@@ -68,7 +69,7 @@ pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
         ("digitalocean_team", uses(ProviderType::DigitalOcean)),
         (
             "admin_cidrs",
-            uses(ProviderType::DigitalOcean) && file["profile"] != "trial",
+            uses(ProviderType::DigitalOcean) || file["profile"] == "trial",
         ),
         ("secret_recipients", true),
         ("state_regions", true),
@@ -186,12 +187,10 @@ fn check_storage(name: &str, settings: &Settings) -> Checked {
              least `restorable_days`.",
         )?;
         require(
-            backup
-                .retention_days
-                .is_none_or(|days| days > backup.restorable_days),
-            &["backup", "retention_days"],
-            "the bucket would delete backups that are still needed. Raise `retention_days` above \
-             `restorable_days`.",
+            u64::from(backup.snapshot_seconds) <= u64::from(backup.restorable_days) * 86_400,
+            &["backup", "snapshot_seconds"],
+            "a backup can only be restored after its first snapshot. Lower `snapshot_seconds` to at \
+             most the time of `restorable_days`.",
         )?;
     }
     if let (Some(snapshots), Some(prefix)) = (&settings.etcd_snapshots, settings.bucket_prefix()) {
@@ -268,6 +267,12 @@ fn check_placement(name: &str, settings: &Settings, region: &Region) -> Checked 
     )
 }
 
+/// Returns the taints that keep pods off a pool.
+fn repelling(pool: &WorkerPool) -> impl Iterator<Item = &String> {
+    let taints = pool.taints.iter().flatten();
+    taints.filter(|taint| !taint.ends_with(":PreferNoSchedule"))
+}
+
 fn check_pools(settings: &Settings, region: &Region) -> Checked {
     for (name, pool) in &region.worker_pools {
         let path = ["regions", &region.name, "worker_pools", name];
@@ -276,12 +281,28 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
             &path,
             format!("the pool `{name}` needs one size. Set either `count` or `autoscaling`."),
         )?;
+        require(
+            region.cloud.descriptor().capabilities.groups.is_supported()
+                || (pool.spot.is_none() && pool.autoscaling.is_none()),
+            &path,
+            format!(
+                "`spot` and `autoscaling` are not supported on `{}`. Remove them, and set `count`.",
+                region.cloud
+            ),
+        )?;
         let is_range = pool
             .autoscaling
             .as_ref()
             .is_none_or(|range| range.min <= range.max);
         require(is_range, &path, "`min` exceeds `max`. Raise `max`.")?;
     }
+    let admits_pods = |pool: &WorkerPool| pool.spot.is_none() && repelling(pool).next().is_none();
+    require(
+        region.worker_pools.values().any(admits_pods),
+        &["regions", &region.name, "worker_pools"],
+        "the platform's pods tolerate no taint, and have no nodes. Add a pool without `taints` and \
+         `spot`.",
+    )?;
     let path = ["regions", &region.name, "worker_pools", "database"];
     if let Some(pool) = region.worker_pools.get("database") {
         require(
@@ -303,6 +324,10 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
             &path,
             format!("other pods could run beside the database. Add the taint `{DATABASE_TAINT}`."),
         )?;
+        if let Some(taint) = repelling(pool).find(|taint| *taint != DATABASE_TAINT) {
+            let message = format!("FoundationDB's pods do not tolerate `{taint}`. Remove it.");
+            return Err(Problem::new(&path, message));
+        }
     } else {
         require(
             !settings.inferadb || !settings.profile.is_full(),
@@ -341,9 +366,9 @@ fn check_roles(settings: &Settings) -> Checked {
         ),
     )?;
     require(
-        regions.first().is_some_and(|region| !region.drill),
+        regions.iter().any(|region| !region.drill),
         &["regions"],
-        "a drill would delete the first region, which has the secrets. Put another region first.",
+        "all regions exist only during a drill. Add a permanent one.",
     )?;
     if settings.home().is_some_and(Home::rewrites_dns) {
         return Ok(());

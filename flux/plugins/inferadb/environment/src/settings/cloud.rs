@@ -1,30 +1,38 @@
 //! What an environment has besides its clusters: CI, a budget and buckets.
 
+use inferadb_environment_macros::keys;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::change::{Change, Way};
 use super::formats;
 use super::options::Timeouts;
 use super::scope::Scope;
 
 /// The generated workflows.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Ci {
     /// Where the workflows run.
+    #[change(Free)]
     pub provider: CiProvider,
     /// Program that plans and applies.
+    #[change(Free)]
     pub tool: CiTool,
     /// Whether CI gets IAM roles, and jobs that plan and apply. Protect the repository first, or
     /// every branch can assume them. Defaults to `false`.
     #[serde(default)]
+    #[change(Free)]
     pub deploy: bool,
     /// Label or tag of a runner that reaches the clusters' APIs. Defaults to a hosted runner.
     #[schemars(pattern("^[A-Za-z0-9][A-Za-z0-9._-]*$"), example = &"tailnet")]
+    #[change(Free)]
     pub runner: Option<String>,
     /// Whether to create the OIDC provider in IAM. An account can have only one for each issuer.
     /// Defaults to `true`.
     #[serde(default = "enabled")]
+    #[change(Free)]
     pub create_oidc_provider: bool,
 }
 
@@ -69,56 +77,66 @@ impl CiTool {
 }
 
 /// A budget.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Costs {
     /// Monthly budget in US dollars.
     #[schemars(range(min = 1))]
+    #[change(Free)]
     pub monthly_limit: u32,
     /// Email addresses that are only notified when the budget is exceeded.
     #[serde(default)]
     #[schemars(inner(pattern(formats::EMAIL)), example = ["oncall@example.com"])]
     #[schemars(extend("x-scope" = [Scope::HomeAws]))]
+    #[change(Free)]
     pub urgent_emails: Vec<String>,
 }
 
 /// The backups of the database. It serializes as the variable `backup` of `regional-stack`.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Backup {
     /// Days for which every point in time can be restored.
     #[serde(skip_serializing)]
     #[schemars(range(min = 1), example = 14)]
+    #[change(Free)]
     pub restorable_days: u32,
     /// Seconds between two full snapshots.
     #[serde(skip_serializing)]
     #[schemars(range(min = 1), example = 43200)]
+    #[change(Free)]
     pub snapshot_seconds: u32,
     /// Days for which the bucket keeps deleted objects. At least `restorable_days`.
+    #[change(Free)]
     pub noncurrent_days: u32,
     /// Mode of S3 Object Lock. See the module `fdb-backup`.
     #[schemars(extend("enum" = ["compliance", "governance"]))]
     #[schemars(extend("x-scope" = [Scope::HomeAws]))]
+    #[change(Free)]
     pub lock_mode: Option<String>,
     /// Days after which objects move to the archive. Defaults to never.
     #[schemars(example = 90)]
     #[schemars(extend("x-scope" = [Scope::HomeAwsOrGcp]))]
+    #[change(Free)]
     pub archive_after_days: Option<u32>,
-    /// Days after which the bucket deletes objects. More than `restorable_days`. Defaults to never.
-    #[schemars(example = 365)]
-    pub retention_days: Option<u32>,
     /// Days after which incomplete uploads are deleted. Defaults to 7.
+    #[change(Free)]
     pub abort_incomplete_days: Option<u32>,
     /// Whether backups are copied to each region's `backup_replica_region`. Defaults to `true`.
     #[serde(default = "enabled")]
     #[schemars(extend("x-scope" = [Scope::HomeAwsOrGcp]))]
+    #[change(NeverIn(Scope::HomeGcp, Way::NewEnvironment))]
     pub replicate: bool,
     /// Second AWS account, for the copies.
     #[schemars(pattern(formats::ACCOUNT), example = &"345678901234")]
     #[schemars(extend("x-scope" = [Scope::HomeAws]))]
+    #[change(Free)]
     pub replica_account_id: Option<String>,
     /// Timeouts of the operations on a backup store.
     #[schemars(extend("x-scope" = [Scope::HomeAwsOrGcp]))]
+    #[change(Free)]
     pub timeouts: Option<Timeouts>,
 }
 
@@ -145,17 +163,21 @@ pub struct EtcdSnapshots {
 }
 
 /// How long buckets keep telemetry.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct RetentionDays {
     /// Days for logs.
     #[schemars(range(min = 1))]
+    #[change(Free)]
     pub logs: u32,
     /// Days for traces.
     #[schemars(range(min = 1))]
+    #[change(Free)]
     pub traces: u32,
     /// Days for metrics. At least 90, because Thanos keeps five-minute samples that long.
     #[schemars(range(min = 90))]
+    #[change(Free)]
     pub metrics: u32,
 }
 

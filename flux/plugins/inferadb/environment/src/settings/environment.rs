@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use inferadb_environment_macros::keys;
 use ipnet::Ipv4Net;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::change::{Change, Order, Way};
 use super::cloud::{Backup, Ci, Costs, EtcdSnapshots, RetentionDays, enabled};
 use super::formats;
 use super::home::Home;
@@ -18,79 +20,96 @@ use super::scope::Scope;
 use super::workload::{Apps, Database, ImageTags, Redundancy, Replicas};
 
 /// An environment of InferaDB.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Settings {
     /// What the environment is for. Choose it before `bootstrap`.
+    #[change(Never(Way::NewEnvironment))]
     pub profile: Profile,
     /// Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes
     /// it. `local` uses the files of this repository.
+    #[change(Free)]
     pub release: Release,
-    /// Start of the clusters' names. Defaults to the environment's name. A change replaces the
-    /// clusters.
+    /// Start of the clusters' names. Defaults to the environment's name.
     #[schemars(pattern(formats::NAME), length(max = 19), example = &"prod")]
+    #[change(Never(Way::NewEnvironment))]
     pub cluster_prefix: Option<String>,
     /// Cloud that has the states, secrets, DNS zone and buckets. Choose it before `bootstrap`.
     /// Defaults to the cloud that all regions share, or else `aws`.
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Never(Way::NewEnvironment))]
     pub home: Option<Home>,
     /// ID of the AWS account.
     #[schemars(pattern(formats::ACCOUNT), example = &"123456789012")]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
+    #[change(Never(Way::NewEnvironment))]
     pub account: Option<String>,
     /// Whether other environments may use the same account. Defaults to `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
+    #[change(Free)]
     pub shared_account: bool,
     /// URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22
     /// or 443.
     #[schemars(pattern(formats::GIT_URL))]
     #[schemars(example = &"https://github.com/example/deploy.git")]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Ordered(Order::Source))]
     pub git_url: Option<String>,
     /// Workflows that validate, plan and apply. Defaults to none.
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Free)]
     pub ci: Option<Ci>,
     /// The home's regions with a bucket for Terraform states, besides those of `regions`. The
-    /// first has the account's state, so keep it.
+    /// first has the account's state, and the secrets that the other regions copy.
     #[serde(default)]
     #[schemars(length(min = 1), example = ["eu-west-1"])]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAwsOrGcp]))]
+    #[change(Upwards(Way::Keep))]
     pub state_regions: Vec<String>,
     /// Whether OpenTofu encrypts states and plans. Terraform cannot read them then. Defaults to
     /// `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
+    #[change(Upwards(Way::Keep))]
     pub state_encryption: bool,
     /// Domain that you delegate to this environment.
     #[schemars(pattern(formats::DOMAIN), example = &"staging.example.com")]
     #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[change(Never(Way::NewEnvironment))]
     pub domain: Option<String>,
     /// Name of the API's DNS record, relative to `domain`. Defaults to `api`.
     #[serde(default = "default_dns_record")]
     #[schemars(pattern(formats::NAME), example = &"authz")]
     #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[change(Ordered(Order::PublicName))]
     pub dns_record: String,
     /// Name servers of subdomains in other accounts, by domain.
     #[serde(default)]
     #[schemars(extend("propertyNames" = {"pattern": formats::DOMAIN}))]
     #[schemars(extend("additionalProperties" = name_servers()))]
     #[schemars(extend("x-scope" = [Scope::Full, Scope::HomeAwsOrGcp]))]
+    #[change(Free)]
     pub delegations: BTreeMap<String, Vec<String>>,
     /// Email address for budget alerts.
     #[schemars(pattern(formats::EMAIL), example = &"ops@example.com")]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAwsOrGcp]))]
+    #[change(Free)]
     pub email: Option<String>,
     /// Address that is alerted when the bucket of an OIDC issuer on AWS is opened for writes.
     #[schemars(pattern(formats::EMAIL), example = &"security@example.com")]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
+    #[change(Free)]
     pub security_email: Option<String>,
     /// Budget of all regions together.
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Free)]
     pub costs: Option<Costs>,
     /// Whether the budget can see costs. Set it some hours after `bootstrap`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
+    #[change(Free)]
     pub activate_cost_tag: bool,
     /// CIDR blocks allowed to reach InferaDB and your apps.
     #[serde(default)]
@@ -99,6 +118,7 @@ pub struct Settings {
     #[schemars(length(min = 1))]
     #[schemars(example = ["203.0.113.7/32"])]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Free)]
     pub allowed_client_cidrs: Vec<Ipv4Net>,
     /// CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet.
     #[serde(default)]
@@ -107,41 +127,50 @@ pub struct Settings {
     #[schemars(length(min = 1))]
     #[schemars(example = ["203.0.113.7/32"])]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Free)]
     pub admin_cidrs: Vec<Ipv4Net>,
     /// Whether `admin_cidrs` also gives the APIs of private regions public addresses. Defaults to
     /// `true`.
     #[serde(default = "enabled")]
     #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[change(Never(Way::KeepEndpoint))]
     pub public_endpoint: bool,
     /// Whether each private region has subnet routers. Defaults to `true`.
     #[serde(default = "enabled")]
     #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[change(Ordered(Order::Secrets))]
     pub tailscale: bool,
     /// Identity provider with which people log in to Kubernetes. Defaults to none.
+    #[change(Free)]
     pub oidc: Option<Oidc>,
     /// ARN of the policy that limits all IAM roles. Defaults to the one in terraform/accounts.
     #[schemars(pattern("^arn:[a-z-]+:iam::[0-9]{12}:policy/[A-Za-z0-9+=,.@_/-]+$"))]
     #[schemars(example = &"arn:aws:iam::123456789012:policy/example")]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
+    #[change(Free)]
     pub permissions_boundary: Option<String>,
     /// ID of the project for regions on Google Cloud.
     #[schemars(pattern("^[a-z][a-z0-9-]{4,28}[a-z0-9]$"))]
     #[schemars(example = &"example-staging")]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(NeverIn(Scope::Gcp, Way::NewEnvironment))]
     pub gcp_project: Option<String>,
     /// Number of that project.
     #[schemars(pattern("^[1-9][0-9]{5,12}$"), example = &"123456789012")]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeGcp]))]
+    #[change(Never(Way::NewEnvironment))]
     pub gcp_project_number: Option<String>,
     /// Billing account of that project, for its budget.
     #[schemars(pattern("^[0-9A-F]{6}(-[0-9A-F]{6}){2}$"))]
     #[schemars(example = &"01A2B3-C4D5E6-F70819")]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Free)]
     pub gcp_billing_account: Option<String>,
     /// UUID of the team for regions on DigitalOcean.
     #[schemars(pattern("^[0-9a-f-]{32,40}$"))]
     #[schemars(example = &"5df3e300-4a17-4e24-8b7c-20ca6c9fc25b")]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(NeverIn(Scope::DigitalOcean, Way::NewEnvironment))]
     pub digitalocean_team: Option<String>,
     /// Public age keys of the people who can decrypt the secrets. Staging and production need two.
     #[serde(default)]
@@ -149,70 +178,89 @@ pub struct Settings {
     #[schemars(example = ["age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"])]
     #[schemars(extend("uniqueItems" = true))]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeDigitalOcean]))]
+    #[change(Ordered(Order::Recipients))]
     pub secret_recipients: Vec<String>,
     /// Registry and path of your images.
     #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example")]
+    #[change(Ordered(Order::Repository))]
     pub image_repository: String,
     /// Whether the images need the credentials in the secret `registry`. Defaults to `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
+    #[change(Ordered(Order::Secrets))]
     pub private_registry: bool,
     /// Identity that signs the images with cosign.
     #[schemars(pattern(formats::SIGNER))]
     #[schemars(example = &"https://github.com/example/deploy/.github/workflows/sign-image.yaml@refs/heads/main")]
+    #[change(Ordered(Order::Signatures))]
     pub image_signer: Option<String>,
     /// OIDC issuer of the signer, unless that is a workflow on GitHub.
     #[schemars(pattern(formats::URL), example = &"https://gitlab.com")]
+    #[change(Ordered(Order::Signatures))]
     pub image_signer_issuer: Option<String>,
     /// Whether clusters refuse unsigned images. Defaults to `true` in the profile `production`.
+    #[change(Ordered(Order::Signatures))]
     pub require_signatures: Option<bool>,
     /// Whether the clusters run InferaDB and its database. Choose it before `bootstrap`. Defaults
     /// to `true`.
     #[serde(default = "enabled")]
+    #[change(Never(Way::NewEnvironment))]
     pub inferadb: bool,
     /// Tags of InferaDB's images. The profile `staging` uses them until it finds a build.
     #[schemars(extend("x-scope" = [Scope::InferaDb]))]
+    #[change(AtMerge)]
     pub image_tags: Option<ImageTags>,
     /// Number of pods of each service.
     #[schemars(extend("x-scope" = [Scope::InferaDb]))]
+    #[change(Free)]
     pub replicas: Option<Replicas>,
     /// FoundationDB.
     #[schemars(extend("x-scope" = [Scope::InferaDb]))]
+    #[change(Free)]
     pub database: Option<Database>,
     /// Backups of the database.
     #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb]))]
+    #[change(Free)]
     pub backup: Option<Backup>,
     /// Your own apps, which Flux applies from `apps/ENVIRONMENT`. Defaults to none.
+    #[change(Free)]
     pub apps: Option<Apps>,
     /// Prefix of bucket names. Defaults to `idb-` and the ID of the account, or its start.
     #[schemars(pattern("^[a-z0-9]([a-z0-9-]{0,14}[a-z0-9])?$"), example = &"example")]
     #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[change(Never(Way::NewEnvironment))]
     pub bucket_prefix: Option<String>,
     /// Existing bucket for the clusters' secrets and for snapshots of etcd. Defaults to none.
     #[schemars(extend("x-scope" = [Scope::Full, Scope::HomeAws]))]
+    #[change(Ordered(Order::Snapshots))]
     pub etcd_snapshots: Option<EtcdSnapshots>,
     /// Days after which buckets delete logs, traces and metrics.
     #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[change(Free)]
     pub observability_retention_days: Option<RetentionDays>,
     /// Whether Terraform refuses to destroy or replace clusters and backup stores. Defaults to
     /// `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[change(Free)]
     pub deletion_protection: bool,
     /// Talos version. A change upgrades one node at a time.
     #[schemars(pattern(formats::TALOS_VERSION), example = &"v1.14.0")]
+    #[change(Upwards(Way::NewRegion))]
     pub talos_version: String,
     /// Kubernetes version.
     #[schemars(pattern(formats::VERSION), example = &"1.36.0")]
+    #[change(Upwards(Way::NewRegion))]
     pub kubernetes_version: String,
     /// The keys that go to the module `regional-stack` of each region unchanged.
     #[serde(flatten)]
     pub options: SharedOptions,
-    /// Regions by name. The first has the secrets that the others copy, so add new ones at the end.
+    /// Regions by name. In a new environment, the first is the active one.
     #[serde(deserialize_with = "region::in_order")]
     #[schemars(with = "BTreeMap<String, Region>")]
     #[schemars(extend("minProperties" = 1))]
     #[schemars(extend("propertyNames" = {"pattern": formats::NAME, "maxLength": 16}))]
+    #[change(Ordered(Order::Regions))]
     pub regions: Vec<Region>,
 }
 
@@ -286,10 +334,15 @@ impl Settings {
             && self.backup.as_ref().is_some_and(|backup| backup.replicate)
     }
 
-    /// Returns the prefix of bucket names. They are global, so the default contains the account.
+    /// Returns the prefix of bucket names.
     pub fn bucket_prefix(&self) -> Option<String> {
-        let default = || Some(format!("idb-{}", self.account_label()?));
-        self.bucket_prefix.clone().or_else(default)
+        let own = self.bucket_prefix.clone();
+        own.or_else(|| self.default_bucket_prefix())
+    }
+
+    /// Names of buckets are global, so the default contains the account.
+    pub(crate) fn default_bucket_prefix(&self) -> Option<String> {
+        Some(format!("idb-{}", self.account_label()?))
     }
 
     /// Returns whether the clusters refuse images without a signature of `image_signer`.

@@ -2,7 +2,9 @@
 //!
 //! Start with [`Settings`] and [`Region`]. The comments and attributes of their fields are the JSON
 //! Schema. `parse` checks a file against that schema, and then against the rules in `checks`.
+//! Each key also declares how it may [`Change`].
 
+mod change;
 mod checks;
 mod cloud;
 mod environment;
@@ -21,6 +23,7 @@ mod schema;
 mod scope;
 mod workload;
 
+pub use change::{Change, Order, Way};
 pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
 pub use environment::Settings;
 pub use home::Home;
@@ -33,8 +36,10 @@ pub use profile::Profile;
 pub use region::{Failover, Region};
 pub use release::{PinnedRelease, Release};
 pub use schema::schema;
+pub use scope::Scope;
 pub use workload::{Apps, Database, ImageTags, Redundancy, ReplicaRange, Replicas};
 
 pub(crate) use checks::{check_name, missing_keys, overlap};
-pub(crate) use parse::{check_value, parse};
-pub(crate) use region::{check_region_name, dns_address};
+pub(crate) use parse::{check_value, parse, parse_values};
+pub(crate) use region::check_region_name;
+pub(crate) use schema::schema_at;

@@ -35,6 +35,11 @@ pub(crate) fn parse(name: &str, file: &str, text: &str) -> Result<Settings> {
         .map_err(|problem| invalid(line_of(&document, &problem.path), problem.message))
 }
 
+/// Returns the settings in values that have no lines of their own, or the problem with the next step.
+pub(crate) fn parse_values(name: &str, values: &Json) -> Result<Settings, String> {
+    read(name, values).map_err(|problem| problem.message)
+}
+
 fn read(name: &str, file: &Json) -> Result<Settings, Problem> {
     check_at(&[], file)?;
     check_scopes(file)?;
@@ -161,7 +166,10 @@ fn advice(path: &[&str]) -> String {
     let list = |items: &[Json]| {
         items
             .iter()
-            .filter_map(Json::as_str)
+            .map(|item| {
+                item.as_str()
+                    .map_or_else(|| item.to_string(), str::to_owned)
+            })
             .collect::<Vec<_>>()
             .join(", ")
     };

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use clouds::ProviderType;
+use inferadb_environment_macros::keys;
 use ipnet::Ipv4Net;
 use schemars::JsonSchema;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value as Json};
 
+use super::change::{Change, Way};
 use super::formats;
 use super::nodes::{ControlPlane, WorkerPool};
 use super::options::RegionOptions;
@@ -17,6 +19,7 @@ use super::release::Release;
 use super::scope::Scope;
 
 /// A network with one cluster.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Region {
@@ -27,75 +30,96 @@ pub struct Region {
     #[serde(deserialize_with = "cloud")]
     #[schemars(with = "String")]
     #[schemars(extend("enum" = cloud_names()))]
+    #[change(Never(Way::NewRegion))]
     pub cloud: ProviderType,
     /// The cloud's name of the region.
     #[schemars(pattern(formats::NAME), example = &"eu-central-1")]
+    #[change(Never(Way::NewRegion))]
     pub region: String,
     /// Availability zones: three, or one in a trial and on a cloud without zones.
     #[schemars(inner(pattern(formats::NAME)))]
     #[schemars(extend("uniqueItems" = true))]
+    #[change(Never(Way::NewRegion))]
     pub zones: Vec<String>,
     /// Nearby AWS region for the state, secrets and buckets of a region on another cloud.
     #[schemars(pattern(formats::NAME), example = &"eu-west-3")]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::OutsideAws, Scope::HomeAws]))]
+    #[change(Never(Way::NewRegion))]
     pub aws_region: Option<String>,
     /// Another region of the home's cloud, for the copy of the backups.
     #[schemars(pattern(formats::NAME), example = &"eu-north-1")]
     #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb, Scope::HomeAwsOrGcp]))]
+    #[change(NeverIn(Scope::HomeGcp, Way::NewRegion))]
     pub backup_replica_region: Option<String>,
     /// Another region with Spaces, for the backups.
     #[schemars(pattern(formats::NAME), example = &"ams3")]
     #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb, Scope::HomeDigitalOcean]))]
+    #[change(Never(Way::NewRegion))]
     pub backup_region: Option<String>,
     /// CIDR block of the network. No two blocks of an environment may overlap.
     #[schemars(with = "String", pattern(formats::CIDR), example = &"10.91.0.0/16")]
+    #[change(Never(Way::NewRegion))]
     pub cidr_block: Ipv4Net,
     /// CIDR block for pods.
     #[schemars(with = "String", pattern(formats::CIDR), example = &"10.92.0.0/16")]
+    #[change(Never(Way::NewRegion))]
     pub pod_cidr: Ipv4Net,
     /// CIDR block for services.
     #[schemars(with = "String", pattern(formats::CIDR), example = &"10.93.0.0/16")]
+    #[change(Never(Way::NewRegion))]
     pub service_cidr: Ipv4Net,
     /// Role of the region's DNS record: `PRIMARY` in one region, and `SECONDARY` in the others. It
     /// stays the same after a failover.
     #[schemars(extend("x-scope" = [Scope::Full, Scope::Permanent, Scope::HomeAwsOrGcp]))]
+    #[change(Free)]
     pub failover: Option<Failover>,
     /// Whether the region exists only during `flux inferadb drill`, which deletes it with its data.
     /// Defaults to `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb, Scope::HomeAws]))]
+    #[change(Never(Way::NewRegion))]
     pub drill: bool,
     /// Whether a destroy also deletes volumes, backups, logs, traces and metrics. Defaults to
     /// `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Full, Scope::Permanent]))]
+    #[change(Free)]
     pub force_destroy: bool,
     /// Whether all zones share one NAT gateway. It costs less, but fails with its zone. Defaults to
     /// `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Full, Scope::Aws]))]
+    #[change(Free)]
     pub single_nat_gateway: bool,
     /// Release of this region. Defaults to that of the environment.
+    #[change(Free)]
     pub release: Option<Release>,
     /// Talos version of this region. Defaults to that of the environment.
     #[schemars(pattern(formats::TALOS_VERSION), example = &"v1.14.0")]
+    #[change(Upwards(Way::NewRegion))]
     pub talos_version: Option<String>,
     /// Kubernetes version of this region. Defaults to that of the environment.
     #[schemars(pattern(formats::VERSION), example = &"1.36.0")]
+    #[change(Upwards(Way::NewRegion))]
     pub kubernetes_version: Option<String>,
     /// `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Defaults to
     /// `since-v1.14`.
     #[schemars(extend("enum" = ["until-v1.13", "since-v1.14"]))]
+    #[schemars(extend("default" = "since-v1.14"))]
+    #[change(Never(Way::NewRegion))]
     pub talos_patches: Option<String>,
     /// Image of the load balancers. Defaults to the provider's choice.
     #[schemars(extend("x-scope" = [Scope::Docker]))]
+    #[change(Free)]
     pub load_balancer_image: Option<String>,
     /// Control-plane nodes.
+    #[change(Free)]
     pub control_plane: ControlPlane,
     /// Worker pools by name. `database` is reserved for FoundationDB, and `stateless` is for pods
     /// that tolerate Spot Instances.
     #[schemars(extend("minProperties" = 1))]
     #[schemars(extend("propertyNames" = {"pattern": formats::NAME}))]
+    #[change(Free)]
     pub worker_pools: BTreeMap<String, WorkerPool>,
     /// The keys that go to the module `regional-stack` unchanged.
     #[serde(flatten)]
@@ -134,7 +158,9 @@ impl Region {
 
     /// Returns the address of its DNS Service.
     pub fn dns_address(&self) -> Ipv4Addr {
-        dns_address(self.service_cidr)
+        // Talos gives it the tenth address.
+        let first = self.service_cidr.network().to_bits();
+        Ipv4Addr::from_bits(first.saturating_add(10))
     }
 
     /// Returns the number of nodes that run FoundationDB.
@@ -153,11 +179,6 @@ impl Region {
             ("service_cidr", self.service_cidr),
         ]
     }
-}
-
-/// Talos gives the DNS Service the tenth address.
-pub(crate) fn dns_address(services: Ipv4Net) -> Ipv4Addr {
-    Ipv4Addr::from_bits(services.network().to_bits().saturating_add(10))
 }
 
 fn cloud_names() -> Vec<&'static str> {

@@ -24,7 +24,7 @@ pub fn schema() -> &'static Json {
 
 /// Returns the schema of the value at a path of keys, or null for an unknown key. An item of a list
 /// of strings has the schema of the list, which has the description.
-pub(super) fn schema_at(path: &[&str]) -> &'static Json {
+pub(crate) fn schema_at(path: &[&str]) -> &'static Json {
     path.iter().fold(schema(), |schema, key| {
         if schema["items"]["type"] == "object" {
             &schema["items"]
@@ -44,7 +44,10 @@ fn simplify(schema: &mut Schema) {
         return;
     };
     schema.shift_remove("format");
-    schema.shift_remove("default");
+    let is_empty = |value: &Json| [json!(null), json!([]), json!({})].contains(value);
+    if schema.get("default").is_some_and(is_empty) {
+        schema.shift_remove("default");
+    }
     // An optional enum.
     if let Some(options) = schema.shift_remove("anyOf") {
         for (keyword, value) in options[0].as_object().into_iter().flatten() {

@@ -1,13 +1,16 @@
 //! Where a key has an effect. Elsewhere it is an error, so that no value is silently ignored.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::home::Home;
 
 /// A condition in the keyword `x-scope` of the schema. Its name completes "only has an effect".
-#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-pub(super) enum Scope {
+#[expect(missing_docs, reason = "the name in the schema describes each")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub enum Scope {
     #[serde(rename = "in the profiles trial, staging and production")]
     Cloud,
     #[serde(rename = "in the profiles staging and production")]
@@ -37,7 +40,7 @@ pub(super) enum Scope {
 }
 
 impl Scope {
-    fn includes(self, file: &Json, region: &Json) -> bool {
+    pub(crate) fn includes(self, file: &Json, region: &Json) -> bool {
         match self {
             Self::Cloud => file["profile"] != "dev",
             Self::Full => file["profile"] == "staging" || file["profile"] == "production",
@@ -53,6 +56,12 @@ impl Scope {
             Self::DigitalOcean => region["cloud"] == "digitalocean",
             Self::Docker => region["cloud"] == "docker",
         }
+    }
+}
+
+impl fmt::Display for Scope {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
     }
 }
 

@@ -1,8 +1,10 @@
 //! What runs in the clusters: InferaDB, its database, and the user's apps.
 
+use inferadb_environment_macros::keys;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::change::{Change, Way};
 use super::formats;
 
 /// The namespaces of the GitOps tree, besides those that start with `kube-`.
@@ -34,54 +36,68 @@ pub(super) const PLATFORM_NAMESPACES: &[&str] = &[
 ];
 
 /// The tag of each service.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct ImageTags {
     /// Tag of the image `engine`.
     #[schemars(pattern(formats::IMAGE_TAG), example = &"v2.0.0")]
+    #[change(AtMerge)]
     pub engine: String,
     /// Tag of the image `control`.
     #[schemars(pattern(formats::IMAGE_TAG), example = &"v2.0.0")]
+    #[change(AtMerge)]
     pub control: String,
     /// Tag of the image `dashboard`.
     #[schemars(pattern(formats::IMAGE_TAG), example = &"v2.0.0")]
+    #[change(AtMerge)]
     pub dashboard: String,
 }
 
 /// The pods of each service.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Replicas {
     /// Pods of the engine.
+    #[change(Free)]
     pub engine: ReplicaRange,
     /// Pods of control.
+    #[change(Free)]
     pub control: ReplicaRange,
     /// Pods of the dashboard.
     #[schemars(range(min = 1))]
+    #[change(Free)]
     pub dashboard: u32,
 }
 
 /// The limits of a HorizontalPodAutoscaler.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct ReplicaRange {
     /// Minimum number of pods.
     #[schemars(range(min = 1))]
+    #[change(Free)]
     pub min: u32,
     /// Maximum number of pods.
     #[schemars(range(min = 1))]
+    #[change(Free)]
     pub max: u32,
 }
 
 /// The FoundationDB cluster of each region.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Database {
     /// Redundancy mode. In a region without zones, `three_data_hall` means `triple`. Choose it
     /// before `bootstrap`.
+    #[change(Never(Way::NewEnvironment))]
     pub redundancy: Redundancy,
     /// Size of the volume of each process.
     #[schemars(pattern("^[1-9][0-9]{0,4}Gi$"), example = &"128Gi")]
+    #[change(Upwards(Way::NewEnvironment))]
     pub volume_size: String,
 }
 
@@ -112,6 +128,7 @@ impl Redundancy {
 }
 
 /// What the platform allows the user's apps.
+#[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Apps {
@@ -121,10 +138,12 @@ pub struct Apps {
     #[schemars(inner(pattern(formats::NAME), length(max = 48)))]
     #[schemars(example = ["shop"])]
     #[schemars(extend("uniqueItems" = true))]
+    #[change(Free)]
     pub namespaces: Vec<String>,
     /// Registries with a path whose images may run, besides `image_repository`.
     #[serde(default)]
     #[schemars(inner(pattern(formats::IMAGE_REPOSITORY)))]
     #[schemars(example = ["ghcr.io/stefanprodan"])]
+    #[change(Free)]
     pub registries: Vec<String>,
 }

@@ -80,7 +80,8 @@ impl Backend {
             "use_lockfile": true,
             "use_path_style": true,
         }));
-        Body::new().block(r#"backend "s3""#, s3)
+        let comment = "# Without the plugin, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to your key for Spaces.";
+        Body::new().block(&format!("{comment}\nbackend \"s3\""), s3)
     }
 
     /// Returns the backend for Cloud Storage. It locks without any option, and always names the

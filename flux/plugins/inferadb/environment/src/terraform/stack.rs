@@ -81,18 +81,14 @@ fn network(environment: &Environment, region: &Region) -> Json {
     match environment.profile() {
         Profile::Dev => json!({}),
         Profile::Trial => {
-            let admins = match settings.admin_cidrs.as_slice() {
-                [] => &settings.allowed_client_cidrs,
-                blocks => blocks,
-            };
             // No health check of Route 53 has to reach the ingress, so its security group can be
             // as strict as the gateway.
             json!({
                 "topology": "public",
                 "ingress_proxy_protocol": true,
                 "ingress_allowed_cidrs": settings.allowed_client_cidrs,
-                "kubernetes_api_allowed_cidrs": admins,
-                "talos_api_allowed_cidrs": admins,
+                "kubernetes_api_allowed_cidrs": settings.admin_cidrs,
+                "talos_api_allowed_cidrs": settings.admin_cidrs,
             })
         }
         Profile::Staging | Profile::Production => {

@@ -16,7 +16,7 @@ use inferadb_terminal::{Status, output, process};
 
 use crate::checks::Rule;
 use crate::cli::Command;
-pub use diff::GuardedSetting;
+pub use diff::{Comment, GuardedSetting};
 pub use doctor::ExtraChecks;
 pub use fleet_builder::find_repository;
 

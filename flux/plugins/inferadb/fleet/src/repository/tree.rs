@@ -163,7 +163,7 @@ impl Tree {
     }
 
     /// Returns the files of a commit below a folder (empty for all).
-    pub(crate) fn from_commit(repository: &Path, commit: &str, folder: &str) -> Result<Self> {
+    pub fn from_commit(repository: &Path, commit: &str, folder: &str) -> Result<Self> {
         let git::Commit { files, links } = git::read_commit(repository, commit, folder)?;
         let mut tree = Tree::from_memory(files);
         for (path, target) in links {

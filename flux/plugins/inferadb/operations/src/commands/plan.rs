@@ -1,25 +1,30 @@
 //! `flux inferadb plan`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
+use inferadb_environment::Environment;
+use inferadb_fleet::Comment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print;
+use inferadb_terminal::output::{print, print_error};
 
-use crate::deployment::{Deployment, Plans, Purpose};
-use crate::git::Branch;
+use crate::deployment::{Deployment, Plans, Purpose, open_generated};
+use crate::git::{BRANCH, Branch, Checkout};
 use crate::inventory::RepositoryArgs;
-use crate::preview::{self, Format};
+use crate::preview::{self, Format, Request};
+use crate::process::blocking;
 
 /// Show what the working tree would change in an environment.
 ///
-/// Reports Terraform's changes with the steps for nodes, Flux' objects, and the monthly cost. It
-/// works on any branch, changes nothing, and takes no lock on a state. Terraform runs the branch's
-/// code with your credentials, so only plan branches that you trust.
+/// Compares with what is deployed, so it also shows what is merged but not applied. It reports the
+/// changed keys, Terraform's changes with the steps for nodes, Flux' objects, and the monthly cost.
+/// It works on any branch, changes nothing, and takes no lock on a state. Terraform runs the
+/// branch's code with your credentials, so only plan branches that you trust, or use `--offline`.
 ///
-/// Exit codes: 0 for success, 1 if there are changes and `--exit-code` is set, 2 if something was
-/// not compared or the command fails, 3 if it cannot reach a server.
+/// Exit codes: 0 for success, 1 if a changed object is predicted to fail, or if there are changes
+/// and `--exit-code` is set, 2 if the command fails, or if objects were not compared without
+/// `--offline`, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Preview a change
@@ -27,6 +32,9 @@ use crate::preview::{self, Format};
 
   # Write a comment for a pull request, and keep the plan for `apply`
   flux inferadb plan production --output markdown --out plan.json
+
+  # Review a branch without credentials
+  flux inferadb plan production --offline --download
 
   # Check for drift
   flux inferadb plan production --exit-code")]
@@ -37,6 +45,9 @@ pub struct PlanArgs {
     /// Region to plan [default: all, and the account]
     #[arg(value_name = "REGION")]
     region: Option<String>,
+    /// Leave out Terraform, so that no credentials are needed
+    #[arg(long)]
+    offline: bool,
     #[command(flatten)]
     report: ReportArgs,
     #[command(flatten)]
@@ -49,9 +60,16 @@ pub(super) struct ReportArgs {
     /// Revision to compare objects and costs with [default: the branch that the clusters sync]
     #[arg(long, value_name = "REVISION")]
     base: Option<String>,
+    /// Download the charts and schemas that the comparison of objects lacks
+    #[arg(long)]
+    download: bool,
     /// Output format
     #[arg(long, short, value_enum, default_value_t)]
+    #[arg(default_value_if("comment", "true", "markdown"))]
     output: Format,
+    /// Also keep the report in one comment on the job's pull request, as `diff --comment` does
+    #[arg(long)]
+    comment: bool,
     /// Also write the report as JSON, for `apply --plan`. It contains no secrets
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -61,8 +79,43 @@ pub(super) struct ReportArgs {
 }
 
 pub(crate) async fn run(args: &PlanArgs) -> Result<Status> {
-    let deployment = Deployment::open(args.repository.root()?, &args.environment).await?;
-    show(&deployment, args.region.as_deref(), &args.report).await
+    let result = Box::pin(plan(args)).await;
+    // The report of an earlier commit no longer holds.
+    if result.is_err() && args.report.comment {
+        let name = &args.environment;
+        let text = format!("## No plan for {name}\n\n:x: The log of the job says why.\n");
+        if let Err(error) = comment(name, text, true).await {
+            print_error(&error.to_string());
+        }
+    }
+    result
+}
+
+/// A text that is not `is_news` only replaces an existing comment.
+async fn comment(environment: &str, text: String, is_news: bool) -> Result<()> {
+    let name = format!("plan-{environment}");
+    blocking(move || {
+        let updated = Comment::of_job(&name).and_then(|it| it.update(&text, is_news));
+        updated.map_err(|error| Error::new(error.to_string()))
+    })
+    .await
+}
+
+async fn plan(args: &PlanArgs) -> Result<Status> {
+    let root = args.repository.root()?;
+    let region = args.region.as_deref();
+    if !args.offline {
+        let deployment = Deployment::open(root, &args.environment).await?;
+        return show(&deployment, region, &args.report).await;
+    }
+    let (folder, name) = (root.clone(), args.environment.clone());
+    let environment = blocking(move || open_generated(&folder, &name)).await?;
+    environment.check_changes()?;
+    if let Some(region) = region {
+        environment.region(region)?;
+    }
+    let base = base(&root, &environment, &args.report).await?;
+    report(&root, &environment, region, None, &base, &args.report).await
 }
 
 pub(super) async fn show(
@@ -70,18 +123,12 @@ pub(super) async fn show(
     region: Option<&str>,
     args: &ReportArgs,
 ) -> Result<Status> {
+    let Deployment {
+        fleet, environment, ..
+    } = deployment;
+    environment.check_changes()?;
     let clusters = deployment.standbys_first(region)?;
-    let checkout = deployment.checkout();
-    let base = match &args.base {
-        Some(base) => base.clone(),
-        None if deployment.is_on_docker() => "HEAD".to_owned(),
-        None => {
-            Branch::fetch_head(checkout.root, checkout.branch)
-                .await
-                .map_err(|error| error.next("To compare with a local revision, pass `--base`."))?;
-            format!("origin/{}", checkout.branch)
-        }
-    };
+    let base = base(&fleet.root, environment, args).await?;
     deployment.check_credentials(&clusters).await?;
     let purpose = if args.exit_code {
         Purpose::CheckDrift
@@ -89,14 +136,45 @@ pub(super) async fn show(
         Purpose::Show
     };
     let plans = Box::pin(Plans::new(deployment, region.is_none(), &clusters, purpose)).await?;
-    let mut preview = Box::pin(preview::gather(
-        deployment,
-        &plans,
-        Some(&base),
-        args.output,
-    ))
-    .await?;
-    if !checkout.includes(&base).await {
+    report(&fleet.root, environment, region, Some(&plans), &base, args).await
+}
+
+async fn base(root: &Path, environment: &Environment, args: &ReportArgs) -> Result<String> {
+    match &args.base {
+        Some(base) => Ok(base.clone()),
+        None if !environment.profile().is_on_cloud() => Ok("HEAD".to_owned()),
+        None => {
+            Branch::fetch_head(root, BRANCH)
+                .await
+                .map_err(|error| error.next("To compare with a local revision, pass `--base`."))?;
+            Ok(format!("origin/{BRANCH}"))
+        }
+    }
+}
+
+async fn report(
+    root: &Path,
+    environment: &Environment,
+    region: Option<&str>,
+    plans: Option<&Plans<'_>>,
+    base: &str,
+    args: &ReportArgs,
+) -> Result<Status> {
+    let request = Request {
+        root,
+        environment,
+        region,
+        plans,
+        base: Some(base),
+        format: args.output,
+        downloads: args.download,
+    };
+    let mut preview = Box::pin(preview::gather(&request)).await?;
+    let checkout = Checkout {
+        root,
+        branch: BRANCH,
+    };
+    if !checkout.includes(base).await {
         preview.notes.push(format!(
             "{base} has commits that this checkout lacks, so the plan undoes them. Merge it first."
         ));
@@ -107,7 +185,15 @@ pub(super) async fn show(
             .map_err(|error| Error::file("write", file, error))?;
     }
     print(&preview::render(&preview, args.output)?);
-    Ok(if !preview.is_complete() {
+    if args.comment {
+        let is_news = preview.has_changes() || preview.fails() || !preview.is_complete();
+        let text = preview::render(&preview, Format::Markdown)?;
+        comment(environment.name(), text, is_news).await?;
+    }
+    // An offline report always lists what it has not compared.
+    Ok(if preview.fails() {
+        Status::Findings
+    } else if !preview.is_complete() && !preview.is_offline {
         Status::Failure
     } else if args.exit_code && preview.has_changes() {
         Status::Findings

@@ -9,8 +9,8 @@ use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_message;
 
 use super::plan::{self, ReportArgs};
-use crate::deployment::{Deployment, advance_release, write_changed};
-use crate::inventory::{Fleet, RepositoryArgs};
+use crate::deployment::{Deployment, write_changed};
+use crate::inventory::RepositoryArgs;
 use crate::process::blocking;
 use crate::progress::Step;
 use crate::releases;
@@ -81,12 +81,6 @@ fn write_files(root: &Path, name: &str, to: &str, region: Option<&str>) -> Resul
     // The other plugin runs this command again, and finds the key already set.
     releases::hand_over(root, name)?;
 
-    // `apply` does not work on Docker, so those clusters move to the release here.
-    if !environment.profile().is_on_cloud() {
-        for cluster in Fleet::read(root.to_owned())?.environment(name)? {
-            advance_release(cluster)(root)?;
-        }
-    }
     Environment::open(root, name)?.write(root)?;
     Ok(())
 }

@@ -2,10 +2,8 @@
 
 use std::path::Path;
 
-use inferadb_environment::{Environment, GeneratedFile};
+use inferadb_environment::{Environment, GeneratedFile, Step};
 use inferadb_terminal::error::Result;
-
-use crate::inventory::Cluster;
 
 /// Writes the files that differ, and returns their paths.
 pub(crate) fn write_changed(
@@ -19,23 +17,20 @@ pub(crate) fn write_changed(
         .collect()
 }
 
-/// Returns the edit that moves a cluster to the release of its region.
-pub(crate) fn advance_release(
-    cluster: &Cluster,
+/// Returns the edit that records steps of `apply`, and gives Flux their result.
+pub(crate) fn take_steps(
+    environment: &str,
+    steps: &[Step],
+    only: Option<&str>,
 ) -> impl FnOnce(&Path) -> Result<Vec<String>> + Send + use<> {
-    let Cluster {
-        environment: name,
-        region,
-        ..
-    } = cluster.clone();
+    let name = environment.to_owned();
+    let steps = steps.to_vec();
+    let only = only.map(str::to_owned);
     move |root| {
-        let environment = Environment::open(root, &name)?;
-        let mut paths = write_changed(
-            root,
-            environment.with_applied(environment.region(&region)?)?,
-        )?;
-        // This deletes the files that only the earlier release had.
-        paths.extend(Environment::open(root, &name)?.write(root)?);
-        Ok(paths)
+        let mut environment = Environment::open(root, &name)?;
+        for step in &steps {
+            environment.take(step, only.as_deref());
+        }
+        Ok(environment.write(root)?)
     }
 }

@@ -10,11 +10,9 @@ mod plans;
 mod roots;
 mod workspace;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use inferadb_environment::{
-    Environment, EnvironmentError, Region, Release, SHARED_FILES, Settings,
-};
+use inferadb_environment::{Environment, EnvironmentError, Region, SHARED_FILES, Settings};
 use inferadb_terminal::error::{Error, Result};
 
 use crate::git::{BRANCH, Branch, Checkout, check_origin};
@@ -22,7 +20,7 @@ use crate::inventory::{Cluster, Fleet};
 use crate::process::blocking;
 use crate::provider::Provider;
 use crate::terraform::Tool;
-pub(crate) use files::{advance_release, write_changed};
+pub(crate) use files::{take_steps, write_changed};
 pub(crate) use home::{HomePlan, Leftovers};
 pub(crate) use plans::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
 use workspace::Workspace;
@@ -36,11 +34,17 @@ pub(crate) struct Deployment {
     pub(crate) workspace: Workspace,
 }
 
-/// Reads only an environment's files, for commands that must work without Terraform.
-pub(crate) async fn open_environment(fleet: &Fleet, name: &str) -> Result<Environment> {
-    let root = fleet.root.clone();
-    let name = name.to_owned();
-    blocking(move || Ok(Environment::open(&root, &name)?)).await
+/// Reads an environment. Fails unless its generated files are up to date.
+pub(crate) fn open_generated(root: &Path, name: &str) -> Result<Environment> {
+    let environment = Environment::open(root, name)?;
+    if let Some(stale) = environment.stale_paths()?.first() {
+        return Err(
+            Error::new(format!("`{stale}` does not match `{}`", environment.file())).next(format!(
+                "Run `flux inferadb init {name}`, and commit the result."
+            )),
+        );
+    }
+    Ok(environment)
 }
 
 impl Deployment {
@@ -49,16 +53,7 @@ impl Deployment {
     pub(crate) async fn open(root: PathBuf, name: &str) -> Result<Self> {
         let name = name.to_owned();
         let (fleet, environment, workspace) = blocking(move || {
-            let environment = Environment::open(&root, &name)?;
-            if let Some(stale) = environment.stale_paths()?.first() {
-                return Err(Error::new(format!(
-                    "`{stale}` does not match `{}`",
-                    environment.file()
-                ))
-                .next(format!(
-                    "Run `flux inferadb init {name}`, and commit the result."
-                )));
-            }
+            let environment = open_generated(&root, &name)?;
             let workspace = Workspace::lock(&root, &name)?;
             Ok((Fleet::read(root)?, environment, workspace))
         })
@@ -131,7 +126,7 @@ impl Deployment {
             return Ok(vec![cluster]);
         }
         let mut clusters = self.clusters()?;
-        clusters.sort_by_key(|cluster| !cluster.is_standby());
+        clusters.sort_by_key(|cluster| (!cluster.is_standby(), cluster.region.as_str()));
         Ok(clusters)
     }
 
@@ -154,17 +149,6 @@ impl Deployment {
 
     pub(crate) fn region(&self, cluster: &Cluster) -> Result<&Region> {
         Ok(self.environment.region(&cluster.region)?)
-    }
-
-    /// Returns the release that a cluster runs and the one that it should run, if they differ.
-    pub(crate) fn pending_release(
-        &self,
-        cluster: &Cluster,
-    ) -> Result<Option<(&Release, &Release)>> {
-        let region = self.region(cluster)?;
-        let applied = self.environment.applied_release(region);
-        let wanted = self.environment.release(region);
-        Ok((applied != wanted).then_some((applied, wanted)))
     }
 
     pub(crate) fn checkout(&self) -> Checkout<'_> {

@@ -104,6 +104,29 @@ impl Checkout<'_> {
             .collect())
     }
 
+    /// Gets a commit of `origin` that the checkout lacks. It moves no reference, so that several
+    /// can run at once.
+    pub(crate) async fn download(self, commit: &str) -> Result<()> {
+        if self.succeeds("cat-file", &["-e", commit]).await {
+            return Ok(());
+        }
+        let options = [
+            "--quiet",
+            "--no-tags",
+            "--no-write-fetch-head",
+            "origin",
+            commit,
+        ];
+        output(self.git("fetch").args(options)).await.map(drop)
+    }
+
+    /// Whether a file is known to be in no commit of any branch.
+    pub(crate) async fn has_never_committed(self, file: &str) -> bool {
+        let options = ["--all", "--max-count=1", "--format=%H", "--", file];
+        let commit = output(self.git("log").args(options)).await;
+        commit.is_ok_and(|commit| commit.is_empty())
+    }
+
     pub(crate) async fn head(self) -> Result<String> {
         output(self.git("rev-parse").args(["--verify", "HEAD"])).await
     }

@@ -28,9 +28,9 @@ pub(crate) async fn check_origin(root: &Path, synced: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::new(format!(
-        "the remote `origin` is not {synced}, which the clusters sync"
+        "the remote `origin` is not {synced}, the `git_url` of the environment"
     ))
-    .next("Run the command in a clone of that repository."))
+    .next("Run the command in a clone of that repository, or correct `git_url`."))
 }
 
 /// Converts the URL of a remote to one for Flux, without credentials.

@@ -9,9 +9,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum as _};
 use clouds::{CloudRegion, ProviderType};
-use inferadb_environment::{Environment, Home, Profile};
+use inferadb_environment::{GCP_PROJECT, Home, Profile};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
+use serde_json::{Value as Json, json};
 
 pub use access::{AccessArgs, KubeconfigContext};
 pub use role::Role;
@@ -74,6 +75,7 @@ pub struct Cluster {
     /// The credentials from `--kubeconfig`, which replace those from the cloud.
     pub kubeconfig: Option<KubeconfigContext>,
     settings: BTreeMap<String, String>,
+    annotations: BTreeMap<String, String>,
 }
 
 impl Fleet {
@@ -93,7 +95,7 @@ impl Fleet {
         for entry in std::fs::read_dir(&folder).map_err(unreadable)? {
             let folder = entry.map_err(unreadable)?.path();
             if folder.join(SETTINGS).exists() {
-                clusters.push(Cluster::read(&root, folder)?);
+                clusters.push(Cluster::read(folder)?);
             }
         }
         clusters.sort_by(|a, b| a.name.cmp(&b.name));
@@ -206,26 +208,22 @@ fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a String>) 
     }
 }
 
-/// Returns `None` for an invalid file, which must not stop a failover. The provider then uses
-/// `GOOGLE_PROJECT`, or asks for that variable.
-fn gcp_project(root: &Path, environment: &str) -> Option<String> {
-    Environment::open(root, environment)
-        .ok()?
-        .settings()
-        .gcp_project
-        .clone()
-}
-
 impl Cluster {
-    fn read(root: &Path, folder: PathBuf) -> Result<Self> {
+    fn read(folder: PathBuf) -> Result<Self> {
+        #[derive(Deserialize)]
+        struct Metadata {
+            #[serde(default)]
+            annotations: BTreeMap<String, String>,
+        }
         #[derive(Deserialize)]
         struct ConfigMap {
+            metadata: Metadata,
             data: BTreeMap<String, String>,
         }
         let path = folder.join(SETTINGS);
         let text =
             std::fs::read_to_string(&path).map_err(|error| Error::file("read", &path, error))?;
-        let ConfigMap { data } =
+        let ConfigMap { metadata, data } =
             serde_saphyr::from_str(&text).map_err(|error| Error::file("read", &path, error))?;
         // These values become arguments of programs and names of files.
         let name = |key: &str| {
@@ -263,11 +261,12 @@ impl Cluster {
             provider_region: name("PROVIDER_REGION")?,
             home,
             home_region: home.map(|_| name("BUCKET_REGION")).transpose()?,
-            gcp_project: if provider_type == ProviderType::Gcp {
-                gcp_project(root, &name("ENVIRONMENT")?)
-            } else {
-                None
-            },
+            gcp_project: metadata
+                .annotations
+                .get(GCP_PROJECT)
+                .filter(|_| provider_type == ProviderType::Gcp)
+                .cloned(),
+            annotations: metadata.annotations,
             provider_type,
             folder,
             role,
@@ -323,6 +322,23 @@ impl Cluster {
     /// Whether it runs InferaDB and its database, and not only the user's own apps.
     pub fn has_inferadb(&self) -> bool {
         self.setting("INFERADB") != Some("false")
+    }
+
+    /// Whether it refers to a cluster as a permanent one of its environment.
+    pub(crate) fn knows(&self, other: &Self) -> bool {
+        let entry = json!({ "cluster": other.name });
+        let clusters = self
+            .setting("FLEET_CLUSTERS")
+            .map(serde_json::from_str::<Vec<Json>>);
+        // If the list cannot be read, no region counts as absent.
+        clusters
+            .and_then(std::result::Result::ok)
+            .is_none_or(|list| list.contains(&entry))
+    }
+
+    /// Returns a fact about it that only commands need.
+    pub(crate) fn annotation(&self, key: &str) -> Option<&str> {
+        self.annotations.get(key).map(String::as_str)
     }
 
     /// Returns a setting, unless it is missing or empty.

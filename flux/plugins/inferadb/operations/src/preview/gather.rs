@@ -1,131 +1,174 @@
 //! Builds a report from Terraform's plans, and from the repository before and after the change.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
-use inferadb_environment::Environment;
+use inferadb_environment::{Environment, Region, Step};
 use inferadb_terminal::error::Result;
 use sha2::{Digest as _, Sha256};
 
-use super::objects;
-use super::report::{Cost, Format, Preview, RegionChanges, ReleaseChange};
+use super::report::{Cost, Format, NodeChange, Preview, RegionChanges};
 use super::resources::RootChanges;
 use super::text::budget_warning;
-use crate::deployment::{Deployment, Plans, advance_release};
+use super::{notes, objects};
+use crate::deployment::{Plans, take_steps};
 use crate::git::Draft;
-use crate::inventory::Fleet;
+use crate::process::blocking;
 
-/// Reports the plans. With a `base`, it also compares Flux' objects and the cost with that
-/// revision.
-pub(crate) async fn gather(
-    deployment: &Deployment,
-    plans: &Plans<'_>,
-    base: Option<&str>,
-    format: Format,
-) -> Result<Preview> {
-    let root = &deployment.fleet.root;
+/// What a report is about.
+pub(crate) struct Request<'a> {
+    pub(crate) root: &'a Path,
+    pub(crate) environment: &'a Environment,
+    /// `None` for all regions.
+    pub(crate) region: Option<&'a str>,
+    /// `None` for a report without credentials.
+    pub(crate) plans: Option<&'a Plans<'a>>,
+    /// The revision that the clusters sync. Without it, the report is only about Terraform.
+    pub(crate) base: Option<&'a str>,
+    pub(crate) format: Format,
+    /// Whether `diff` downloads the charts and schemas that it lacks.
+    pub(crate) downloads: bool,
+}
+
+pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
+    let &Request {
+        root, environment, ..
+    } = request;
+    let name = environment.name();
     let after = Draft::of_working_tree(root).await?;
+    let mut regions: Vec<&Region> = environment.permanent_regions().collect();
+    regions.retain(|region| request.region.is_none_or(|only| only == region.name));
+    regions.sort_by_key(|region| (region.name == environment.active_region(), &region.name));
     let mut preview = Preview {
-        environment: deployment.name().to_owned(),
-        base: base.unwrap_or_default().to_owned(),
-        inputs: inputs_digest(&after, deployment.name()).await?,
-        account: RootChanges::of_account(plans),
-        regions: Vec::new(),
+        environment: name.to_owned(),
+        base: request.base.unwrap_or_default().to_owned(),
+        is_offline: request.plans.is_none(),
+        at_merge: Vec::new(),
+        inputs: inputs_digest(&after, environment).await?,
+        account: request.plans.and_then(RootChanges::of_account),
+        regions: regions.iter().map(|it| changes_of(request, it)).collect(),
         flux: None,
         monthly_cost: None,
         notes: Vec::new(),
     };
-    for (cluster, plan) in &plans.regions {
-        let release = deployment
-            .pending_release(cluster)?
-            .filter(|_| base.is_some());
-        if release.is_some() {
-            after.edit(advance_release(cluster)).await?;
-        }
-        preview.regions.push(RegionChanges {
-            cluster: cluster.name.clone(),
-            is_standby: cluster.is_standby(),
-            terraform: plan.plan().map(RootChanges::of),
-            release: release.map(|(from, to)| ReleaseChange {
-                from: from.to_string(),
-                to: to.to_string(),
-            }),
-        });
-    }
-    let Some(base) = base else {
+    let Some(base) = request.base else {
         return Ok(preview);
     };
 
     let before = Draft::of_commit(root, base).await?;
-    let mut clusters = removed_clusters(deployment, &before).await?;
-    preview.notes.extend(clusters.iter().map(|cluster| {
-        format!(
-            "{cluster} leaves the repository, which deletes none of its resources. First run \
-             `flux inferadb destroy` with its region, on {base}."
-        )
-    }));
+    let desired = environment.clone();
+    preview.at_merge = before
+        .read(move |tree| Ok(desired.changes_at_merge(tree)?))
+        .await?;
+    preview.notes = notes::of(environment, &preview);
+    // The objects of a removed region go with its cluster, not through Flux.
+    let mut steps = environment.steps(request.region);
+    steps.retain(|step| !matches!(step, Step::Forget(_)));
+    after.edit(take_steps(name, &steps, request.region)).await?;
     if before.list(&[]).await? != after.list(&[]).await? {
-        clusters.extend(preview.regions.iter().map(|region| region.cluster.clone()));
+        let clusters: BTreeSet<_> = preview.regions.iter().map(|it| &it.cluster).collect();
         let commit = after.commit("Plan", &[]).await?;
-        preview.flux = Some(objects::compare(root, [base, &commit], &clusters, format).await?);
+        let (format, downloads) = (request.format, request.downloads);
+        let changes = objects::compare(root, [base, &commit], &clusters, format, downloads).await?;
+        preview.flux = Some(changes);
     }
-    if !deployment.is_on_docker() {
-        add_cost(deployment, &before, &mut preview).await?;
+    if environment.profile().is_on_cloud() {
+        add_sizes(environment, &regions, &before, &mut preview).await?;
     }
     Ok(preview)
 }
 
-/// Identifies the files from which a plan follows. It leaves out what `apply` itself commits.
-pub(crate) async fn inputs_digest(files: &Draft, environment: &str) -> Result<String> {
-    let paths = [
-        format!("environments/{environment}.yaml"),
-        format!("environments/{environment}.roles.yaml"),
-        format!("patches/{environment}"),
-        format!("terraform/accounts/{environment}"),
-        format!("terraform/environments/{environment}"),
+fn changes_of(request: &Request<'_>, region: &Region) -> RegionChanges {
+    let environment = request.environment;
+    let mut plans = request.plans.iter().flat_map(|plans| &plans.regions);
+    let plan = plans.find(|(cluster, _)| cluster.region == region.name);
+    let reaches_flux = request.base.is_some();
+    RegionChanges {
+        cluster: environment.cluster_name(region),
+        is_standby: region.name != environment.active_region(),
+        terraform: plan.and_then(|(_, plan)| plan.plan()).map(RootChanges::of),
+        keys: environment.changes(&region.name),
+        has_commit: reaches_flux && environment.is_pending(&region.name),
+        nodes: None,
+    }
+}
+
+/// Identifies the files from which a plan follows. It leaves out what `apply` itself commits, which
+/// includes the deletion of a removed region's root.
+pub(crate) async fn inputs_digest(files: &Draft, environment: &Environment) -> Result<String> {
+    let name = environment.name();
+    let regions = environment.regions().iter();
+    let mut paths: Vec<String> = regions.map(|it| environment.region_folder(it)).collect();
+    paths.extend([
+        environment.file(),
+        format!("environments/{name}.roles.yaml"),
+        format!("patches/{name}"),
+        format!("terraform/accounts/{name}"),
         "terraform/modules".to_owned(),
         "terraform/talos".to_owned(),
         ":!*.lock.hcl".to_owned(),
         ":!*.md".to_owned(),
-    ];
+    ]);
     Ok(hex::encode(Sha256::digest(files.list(&paths).await?)))
 }
 
-async fn removed_clusters(deployment: &Deployment, before: &Draft) -> Result<BTreeSet<String>> {
-    if before.list(&["flux/clusters".to_owned()]).await?.is_empty() {
-        return Ok(BTreeSet::new());
-    }
-    let fleet = before.read(|tree| Fleet::read(tree.to_owned())).await?;
-    let removed = fleet.clusters.into_iter().filter(|cluster| {
-        cluster.environment == deployment.name() && deployment.cluster(&cluster.region).is_err()
+/// Adds the nodes and the cost, compared with what is deployed.
+async fn add_sizes(
+    environment: &Environment,
+    regions: &[&Region],
+    before: &Draft,
+    preview: &mut Preview,
+) -> Result<()> {
+    let name = environment.name().to_owned();
+    let is_new = before.list(&[environment.file()]).await?.is_empty();
+    let deployed = before.read(move |tree| {
+        let deployed = Environment::open(tree, &name)?.as_deployed()?;
+        Ok((deployed.estimate()?.total(), deployed.regions().to_vec()))
     });
-    Ok(removed.map(|cluster| cluster.name).collect())
-}
-
-async fn add_cost(deployment: &Deployment, before: &Draft, preview: &mut Preview) -> Result<()> {
-    let name = deployment.name().to_owned();
-    let earlier = before
-        .read(move |tree| Ok(Environment::open(tree, &name)?.estimate()?.total()))
-        .await;
-    if let Err(error) = &earlier {
-        preview.notes.push(format!(
-            "The cost on {} is not known: {error}",
-            preview.base
-        ));
+    let (cost, deployed) = match deployed.await {
+        Ok((cost, regions)) => (Some(cost), Some(regions)),
+        Err(_) if is_new => (None, Some(Vec::new())),
+        Err(error) => {
+            let note = format!("The deployed nodes and their cost are not known: {error}");
+            preview.notes.push(note);
+            (None, None)
+        }
+    };
+    if let Some(deployed) = deployed {
+        for (region, changes) in regions.iter().zip(&mut preview.regions) {
+            let old = deployed.iter().find(|old| old.name == region.name);
+            let (before, after) = (old.map_or([0, 0], nodes_of), nodes_of(region));
+            changes.nodes = (before != after).then_some(NodeChange { before, after });
+        }
     }
-    let estimate = deployment.read(Environment::estimate).await?;
+    let desired = environment.clone();
+    let estimate = blocking(move || Ok(desired.estimate()?)).await?;
     let after = estimate.total();
-    let limit = deployment.monthly_limit();
-    preview
-        .notes
-        .extend(limit.and_then(|limit| budget_warning(deployment.name(), after, limit)));
+    let costs = environment.settings().costs.as_ref();
+    let warning =
+        costs.and_then(|it| budget_warning(environment.name(), after, it.monthly_limit.into()));
+    preview.notes.extend(warning);
     for name in &estimate.unpriced {
         preview.notes.push(format!(
             "The cost excludes the nodes of type {name}, which has no known price."
         ));
     }
     preview.monthly_cost = Some(Cost {
-        before: earlier.ok(),
+        before: cost,
         after,
     });
     Ok(())
+}
+
+fn nodes_of(region: &Region) -> [u64; 2] {
+    let mut nodes = [u64::from(region.control_plane.count); 2];
+    for pool in region.worker_pools.values() {
+        let fixed = [pool.count.unwrap_or_default(); 2];
+        let [min, max] = pool
+            .autoscaling
+            .as_ref()
+            .map_or(fixed, |it| [it.min, it.max]);
+        nodes = [nodes[0] + u64::from(min), nodes[1] + u64::from(max)];
+    }
+    nodes
 }

@@ -1,13 +1,15 @@
-//! What a change would do to an environment: to its `resources`, its `objects` and its cost.
-//! `gather` builds the `report`, and `text` shows it.
+//! What a change would do to an environment: to its keys, `resources`, `objects` and cost.
+//! `gather` builds the `report` with its `notes`, and `text` shows it.
 
 mod gather;
+mod notes;
 mod objects;
 mod report;
 mod resources;
 mod text;
 
-pub(crate) use gather::{gather, inputs_digest};
+pub(crate) use gather::{Request, gather, inputs_digest};
+pub(crate) use notes::{exposure, lost_access, removals};
 pub(crate) use report::{Format, Preview, RegionChanges};
 pub(crate) use resources::{RootChanges, check_rollouts};
 pub(crate) use text::{budget_warning, render};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
 
 use super::report::{Format, ObjectChanges};
 use crate::process::{Line, Program};
@@ -16,8 +16,9 @@ const TIMEOUT: Duration = Duration::from_mins(15);
 pub(super) async fn compare(
     root: &Path,
     revisions: [&str; 2],
-    clusters: &BTreeSet<String>,
+    clusters: &BTreeSet<&String>,
     format: Format,
+    downloads: bool,
 ) -> Result<ObjectChanges> {
     let step = Step::start("Comparing Flux' objects");
     let plugin = std::env::current_exe()
@@ -27,16 +28,19 @@ pub(super) async fn compare(
             .args(["diff", "--output", output, "--repo"])
             .arg(root)
             .args(clusters.iter().map(|name| format!("--cluster={name}")))
+            .args(downloads.then_some("--download"))
             .args(revisions)
             .timeout(TIMEOUT)
     };
     let (json, failure) = read(diff("json")).await?;
     let mut changes: ObjectChanges = serde_json::from_str(&json)
         .map_err(|error| Error::new(format!("`diff` printed an invalid report: {error}")))?;
-    if let Some(failure) = failure {
-        step.print(&format!("! {failure}"));
+    match failure {
+        Some(failure) if failure.kind() == ErrorKind::Exit(1) => changes.fails = true,
+        Some(failure) => step.print(&format!("! {failure}")),
+        None => {}
     }
-    if changes.changed {
+    if changes.changed || changes.fails {
         changes.rendered = match format {
             Format::Text => read(diff("terminal")).await?.0,
             Format::Markdown => read(diff("markdown")).await?.0,

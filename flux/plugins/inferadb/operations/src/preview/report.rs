@@ -2,6 +2,7 @@
 //! saved plans, it contains no secrets.
 
 use clap::ValueEnum;
+use inferadb_environment::KeyChange;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
@@ -19,8 +20,12 @@ pub(crate) enum Format {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Preview {
     pub(crate) environment: String,
-    /// The revision that objects and costs are compared with.
+    /// The revision whose deployed objects and costs it is compared with.
     pub(crate) base: String,
+    /// Whether Terraform did not run, so that no resource was compared.
+    pub(crate) is_offline: bool,
+    /// The keys that take effect without `apply`.
+    pub(crate) at_merge: Vec<KeyChange>,
     /// The digest of the files that the plan follows from.
     pub(crate) inputs: String,
     /// `None` if the plan leaves the account out.
@@ -38,15 +43,20 @@ pub(crate) struct Preview {
 pub(crate) struct RegionChanges {
     pub(crate) cluster: String,
     pub(crate) is_standby: bool,
-    /// `None` if Terraform cannot plan before the DNS zone exists.
+    /// `None` offline, or if Terraform cannot plan before the DNS zone exists.
     pub(crate) terraform: Option<RootChanges>,
-    pub(crate) release: Option<ReleaseChange>,
+    /// The keys in which the region differs from the file.
+    pub(crate) keys: Vec<KeyChange>,
+    /// Whether Flux gets a commit. It also does for the rest of an interrupted change.
+    pub(crate) has_commit: bool,
+    pub(crate) nodes: Option<NodeChange>,
 }
 
-#[derive(PartialEq, Serialize, Deserialize)]
-pub(crate) struct ReleaseChange {
-    pub(crate) from: String,
-    pub(crate) to: String,
+/// The fewest and the most nodes of a region, which differ with autoscaling.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct NodeChange {
+    pub(crate) before: [u64; 2],
+    pub(crate) after: [u64; 2],
 }
 
 /// The output of `diff`.
@@ -54,6 +64,9 @@ pub(crate) struct ReleaseChange {
 pub(crate) struct ObjectChanges {
     pub(crate) changed: bool,
     pub(crate) complete: bool,
+    /// Whether `diff` predicts a failure.
+    #[serde(default)]
+    pub(crate) fails: bool,
     clusters: Vec<Json>,
     #[serde(flatten)]
     rest: serde_json::Map<String, Json>,
@@ -65,20 +78,38 @@ pub(crate) struct ObjectChanges {
 /// US dollars at list prices.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Cost {
-    /// `None` if the base has no estimate.
+    /// `None` if nothing is deployed, or if it has no estimate.
     pub(crate) before: Option<f64>,
     pub(crate) after: f64,
 }
 
 impl Preview {
     pub(crate) fn has_changes(&self) -> bool {
+        let has_changes = |region: &RegionChanges| {
+            if self.is_offline {
+                region.has_commit
+            } else {
+                region.has_changes()
+            }
+        };
         self.account.iter().any(|account| !account.is_empty())
-            || self.regions.iter().any(RegionChanges::has_changes)
+            || !self.at_merge.is_empty()
+            || self.regions.iter().any(has_changes)
             || self.flux.as_ref().is_some_and(|flux| flux.changed)
     }
 
     pub(crate) fn is_complete(&self) -> bool {
         self.flux.as_ref().is_none_or(|flux| flux.complete)
+    }
+
+    /// Returns the keys that change in any region, each once.
+    pub(crate) fn keys(&self) -> Vec<&KeyChange> {
+        distinct(self.regions.iter().flat_map(|region| &region.keys))
+    }
+
+    /// Whether the API server or a check of `validate` would refuse a changed object.
+    pub(crate) fn fails(&self) -> bool {
+        self.flux.as_ref().is_some_and(|flux| flux.fails)
     }
 
     /// Returns the planned root modules by name.
@@ -92,9 +123,24 @@ impl Preview {
     }
 }
 
+pub(super) fn distinct<'a>(changes: impl IntoIterator<Item = &'a KeyChange>) -> Vec<&'a KeyChange> {
+    let mut distinct = Vec::new();
+    for change in changes {
+        if !distinct.contains(&change) {
+            distinct.push(change);
+        }
+    }
+    distinct
+}
+
 impl RegionChanges {
     pub(crate) fn has_changes(&self) -> bool {
-        self.release.is_some() || self.terraform.as_ref().is_none_or(|root| !root.is_empty())
+        self.has_commit || self.has_new_values()
+    }
+
+    pub(crate) fn has_new_values(&self) -> bool {
+        (self.has_commit && !self.keys.is_empty())
+            || self.terraform.as_ref().is_none_or(|root| !root.is_empty())
     }
 }
 

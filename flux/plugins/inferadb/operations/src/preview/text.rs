@@ -2,10 +2,12 @@
 
 use std::fmt::Write as _;
 
+use inferadb_environment::KeyChange;
+use inferadb_environment::settings::Change;
 use inferadb_terminal::error::Result;
 use inferadb_terminal::output::escape_lines;
 
-use super::report::{Cost, Format, Preview};
+use super::report::{Cost, Format, NodeChange, Preview, distinct};
 use super::resources::RootChanges;
 use crate::output::to_json;
 use crate::terraform::Rollout;
@@ -56,21 +58,29 @@ fn shorten(comment: String) -> String {
 }
 
 fn title(preview: &Preview) -> String {
-    let verdict = if preview.has_changes() {
-        "Plan"
-    } else {
-        "No changes"
+    let verdict = match (preview.has_changes(), preview.is_offline) {
+        (true, false) => "Plan",
+        (true, true) => "Offline plan",
+        (false, false) => "No changes",
+        (false, true) => "No changed keys or objects",
     };
     format!("{verdict} for {}", preview.environment)
 }
 
 fn objects(preview: &Preview) -> Option<&str> {
-    let flux = preview.flux.as_ref().filter(|flux| flux.changed)?;
+    let flux = preview
+        .flux
+        .as_ref()
+        .filter(|flux| flux.changed || flux.fails)?;
     Some(&flux.rendered)
 }
 
 fn overview(preview: &Preview) -> String {
-    let mut text = String::new();
+    let mut text = key_section(
+        "With the merge, in all regions at once",
+        &distinct(&preview.at_merge),
+    );
+    text += &key_section("With `apply`, one region at a time", &preview.keys());
     text.extend(
         preview
             .account
@@ -78,25 +88,62 @@ fn overview(preview: &Preview) -> String {
             .map(|account| section("account", &root_lines(account))),
     );
     for region in &preview.regions {
-        let mut lines = match &region.terraform {
-            Some(changes) => root_lines(changes),
-            None => vec!["create everything, once you have delegated the new DNS zone".to_owned()],
-        };
-        if let Some(release) = &region.release {
-            lines.push(format!(
-                "move Flux from release {} to {}",
-                release.from, release.to
-            ));
+        let mut lines = Vec::from_iter(region.nodes.as_ref().map(nodes));
+        match &region.terraform {
+            Some(changes) => lines.extend(root_lines(changes)),
+            None if preview.is_offline => {}
+            None => {
+                lines
+                    .push("create everything, once you have delegated the new DNS zone".to_owned());
+            }
+        }
+        if region.has_commit {
+            lines.push("commit the new values for Flux".to_owned());
         }
         let role = if region.is_standby {
             "standby"
         } else {
             "active"
         };
-        text += &section(&format!("{} ({role})", region.cluster), &lines);
+        if !(preview.is_offline && lines.is_empty()) {
+            text += &section(&format!("{} ({role})", region.cluster), &lines);
+        }
     }
     text.extend(preview.notes.iter().map(|note| format!("! {note}\n")));
+    if preview.is_offline {
+        let _ = writeln!(
+            text,
+            "! Not compared: the cloud's resources, Talos' patches, and which nodes reboot or are \
+             replaced. `flux inferadb plan {}` shows them, with credentials.",
+            preview.environment
+        );
+    }
     text
+}
+
+fn key_section(heading: &str, changes: &[&KeyChange]) -> String {
+    let line = |change: &&KeyChange| match change.declaration() {
+        Some(Change::Upwards(_)) => format!("{change} (cannot be undone)"),
+        Some(steps) if change.has_steps() => format!("{change} ({steps})"),
+        _ => change.to_string(),
+    };
+    let lines: Vec<String> = changes.iter().map(line).collect();
+    if lines.is_empty() {
+        String::new()
+    } else {
+        section(&format!("{heading}:"), &lines) + "\n"
+    }
+}
+
+fn nodes(change: &NodeChange) -> String {
+    let [before, after] = [change.before, change.after].map(|[min, max]| {
+        if min == max {
+            min.to_string()
+        } else {
+            format!("{min} to {max}")
+        }
+    });
+    format!("nodes: {before} → {after}")
 }
 
 fn root_lines(changes: &RootChanges) -> Vec<String> {
@@ -127,11 +174,10 @@ fn section(heading: &str, lines: &[String]) -> String {
 
 fn cost(preview: &Preview) -> Option<String> {
     let &Cost { before, after } = preview.monthly_cost.as_ref()?;
-    let base = &preview.base;
     let comparison = match before.map(|before| (after - before).round()) {
-        Some(change) if change > 0.0 => format!(": ${change} more than on {base}"),
-        Some(change) if change < 0.0 => format!(": ${} less than on {base}", -change),
-        Some(_) => format!(", as on {base}"),
+        Some(change) if change > 0.0 => format!(": ${change} more than what is deployed"),
+        Some(change) if change < 0.0 => format!(": ${} less than what is deployed", -change),
+        Some(_) => ", like what is deployed".to_owned(),
         None => String::new(),
     };
     Some(format!(

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use inferadb_environment::DNS_ADDRESS;
 use inferadb_recovery::{Link, Method, Name, Observed, Operation, Request, RestoreState, Role};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use tokio::time::Instant;
@@ -14,7 +15,6 @@ use super::clients;
 use super::region::Region;
 use super::snapshot::{ClusterReading, DatabaseReading, Reading, Snapshot, no_cluster};
 use crate::database::{Database, State};
-use crate::deployment::open_environment;
 use crate::duration::before;
 use crate::inventory::{self, Cluster, Fleet};
 
@@ -50,19 +50,26 @@ impl Site {
 impl Regions {
     pub(crate) async fn open(fleet: &Fleet, environment: &str) -> Result<Self> {
         let clusters = fleet.environment(environment)?;
-        let values = open_environment(fleet, environment).await?;
+        let active = fleet.active(environment).ok();
         let mut sites = BTreeMap::new();
         for cluster in clusters {
-            let region = values.region(&cluster.region)?;
+            let dns = cluster.annotation(DNS_ADDRESS).ok_or_else(|| {
+                Error::new(format!(
+                    "the settings of {} have no `{DNS_ADDRESS}`",
+                    cluster.name
+                ))
+                .next("Restore its folder from Git's history.")
+            })?;
             let site = Site {
                 cluster: cluster.clone(),
-                dns: region.dns_address().to_string(),
+                dns: dns.to_owned(),
                 region: OnceCell::new(),
                 is_silent: Cell::new(false),
             };
-            // A drill's region only exists during a drill. If it counted as silent, commands would
-            // refuse, or warn of a writer that does not exist.
-            let is_absent = region.drill
+            // A drill's region only exists during a drill, and a new one after `apply`. If they
+            // counted as silent, commands would refuse, or warn of a writer that does not exist.
+            let is_absent = cluster.is_standby()
+                && active.is_some_and(|active| !active.knows(cluster))
                 && site
                     .connect()
                     .await

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clouds::CloudRegion;
-use inferadb_environment::Home;
+use inferadb_environment::{Home, SECRETS_REGION};
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::secrets::{
     CreateSecret, GetSecret, GetVersion, ListSecrets, PutSecret, ReplicateSecret,
@@ -21,8 +21,8 @@ use crate::secret::Secret;
 /// The provider would keep trying a region that is down for minutes.
 const REGION_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The store of an environment. It is written in the home's region of its first cluster, and the
-/// cloud copies it to the others.
+/// The store of an environment. It is written in the first of `state_regions`, and the cloud
+/// copies it to the home's regions of the clusters.
 pub struct CloudStore {
     provider: Provider,
     home: Home,
@@ -39,17 +39,16 @@ impl CloudStore {
         home: Home,
     ) -> Result<Self> {
         let clusters: Vec<&Cluster> = fleet.environment(environment)?;
-        // The order of `regions` is the order of their creation. Unlike the active region, it
-        // survives a failover.
-        let first = inferadb_environment::Environment::open(&fleet.root, environment).ok();
-        let first = first.and_then(|environment| Some(environment.regions().first()?.name.clone()));
-        let first = clusters
-            .iter()
-            .find(|cluster| Some(&cluster.region) == first.as_ref())
-            .or(clusters.first());
-        let region = first
-            .and_then(|cluster| cluster.home_region.clone())
-            .unwrap_or_default();
+        let first = clusters.first();
+        let region = first.and_then(|cluster| cluster.annotation(SECRETS_REGION));
+        let region = region.map(str::to_owned).ok_or_else(|| {
+            Error::new(format!(
+                "the settings of {environment} do not say where its secrets are"
+            ))
+            .next(format!(
+                "Run `flux inferadb init {environment}` to restore them."
+            ))
+        })?;
         let mut replica_regions: Vec<String> = clusters
             .iter()
             .filter_map(|cluster| cluster.home_region.clone())

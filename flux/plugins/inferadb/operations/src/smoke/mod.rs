@@ -10,7 +10,7 @@ mod verifier;
 use std::time::{Duration, Instant};
 
 use inferadb_terminal::Status;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde::Serialize;
 
 use crate::output::{Report, Table};
@@ -46,6 +46,9 @@ struct Check {
     detail: String,
     next_step: Option<String>,
     milliseconds: u128,
+    /// Whether the gateway does not admit this machine.
+    #[serde(skip)]
+    is_refused: bool,
 }
 
 /// Runs the test, and shows each check in `step`. A check that fails is part of the outcome.
@@ -117,7 +120,9 @@ impl Checks<'_> {
     ) -> bool {
         self.step.hint(name);
         let started = Instant::now();
-        let (passed, detail, next_step) = match Box::pin(check).await {
+        let result = Box::pin(check).await;
+        let is_refused = matches!(&result, Err(error) if error.kind() == ErrorKind::Unauthorized);
+        let (passed, detail, next_step) = match result {
             Ok(detail) => (true, detail, None),
             Err(error) => (
                 false,
@@ -131,6 +136,7 @@ impl Checks<'_> {
             detail,
             next_step,
             milliseconds: started.elapsed().as_millis(),
+            is_refused,
         });
         passed
     }
@@ -144,6 +150,11 @@ impl Outcome {
         } else {
             Status::Findings
         }
+    }
+
+    /// Returns whether the public name answers, but not to this machine's address.
+    pub(crate) fn is_refused(&self) -> bool {
+        self.checks.iter().any(|check| check.is_refused)
     }
 
     /// Returns the check that failed, as an error.

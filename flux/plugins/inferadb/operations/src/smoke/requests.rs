@@ -1,7 +1,7 @@
 //! The requests of the smoke test, and what their answers mean.
 
 use http::{Method, StatusCode, header};
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value, json};
 
 use super::Target;
@@ -260,11 +260,16 @@ impl<'a> Session<'a> {
         let message = self.message(&response);
         let next = self.advice(path, response.status, &message);
         let separator = if message.is_empty() { "" } else { ": " };
-        Err(Error::new(format!(
-            "{method} {path} answered {}{separator}{message}",
-            response.status.as_u16()
-        ))
-        .next(next))
+        let status = response.status.as_u16();
+        let error = Error::new(format!(
+            "{method} {path} answered {status}{separator}{message}"
+        ));
+        let kind = if refuses_address(response.status, &message) {
+            ErrorKind::Unauthorized
+        } else {
+            ErrorKind::Other
+        };
+        Err(error.with_kind(kind).next(next))
     }
 
     /// Returns the message of an error response. A server can repeat parts of the request in it.
@@ -297,8 +302,7 @@ impl<'a> Session<'a> {
                  equals the engine's mesh URL."
                     .to_owned()
             }
-            // The services answer in JSON, and the gateway in text.
-            403 if message.contains("RBAC") => {
+            _ if refuses_address(status, message) => {
                 "Add this machine's address to `allowed_client_cidrs`.".to_owned()
             }
             429 => "A rate limit applies to this address. Try again in a minute.".to_owned(),
@@ -343,4 +347,9 @@ fn field<T>(
         ))
         .next("Check that the images are built from commits that fit this repository.")
     })
+}
+
+/// The services answer in JSON, and the gateway in text.
+fn refuses_address(status: StatusCode, message: &str) -> bool {
+    status == StatusCode::FORBIDDEN && message.contains("RBAC")
 }

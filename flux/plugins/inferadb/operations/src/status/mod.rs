@@ -1,5 +1,5 @@
-//! Finds out how a cluster is doing: `snapshot` reads it, `diagnosis` and `revision` judge it, and
-//! `text` shows the result.
+//! Finds out how a cluster is doing: `snapshot` reads it, `diagnosis`, `revision` and `pending`
+//! judge it, and `text` shows the result.
 //!
 //! Nothing here fails or outlasts its timeout. What cannot be found out is a problem of its own.
 
@@ -7,6 +7,7 @@ mod copies;
 mod diagnosis;
 mod model;
 mod monitoring;
+mod pending;
 mod revision;
 mod snapshot;
 mod text;
@@ -82,6 +83,7 @@ impl<'a> Monitor<'a> {
                 secrets = tokio::join!(read, revision::diagnose(root, &snapshot, end, &mut status))
                     .0
                     .unwrap_or_default();
+                pending::diagnose(root, cluster, end, &mut status).await;
                 status.conclude();
             }
             Err(Unobserved::Credentials(error)) if error.kind() == ErrorKind::MissingCluster => {

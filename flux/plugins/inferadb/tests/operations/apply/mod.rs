@@ -1,10 +1,12 @@
 //! The order and the guards of `plan`, `apply` and `upgrade`. The acceptance tests run them with
 //! real Terraform and Flux.
 
+mod keys;
 mod production;
 mod releases;
 
 use serde_json::json;
+use stand_in::Fault;
 
 use production::Production;
 
@@ -57,7 +59,32 @@ fn a_failing_smoke_test_stops_it_until_a_person_accepts_that() {
     production
         .apply("--yes --accept-problems")
         .exits(0)
-        .says("the smoke test cannot stop this apply");
+        .says("the smoke test cannot check this change");
+    assert_eq!(production.applied(), "sfo1 nyc1");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn while_the_public_name_fails_it_fails_and_leaves_the_active_region_to_a_person() {
+    let production = Production::new();
+    production.services.inject(Fault::WrongAudience);
+    production.apply_in_vain().says("add `--accept-problems`");
+    production.change("update", 2);
+    for _ in 0..2 {
+        production.apply_in_vain().says("prod-nyc1 was not changed");
+    }
+    assert_eq!(production.applied(), "sfo1");
+
+    // The repair needs no standby.
+    production.workspace.write("home/sfo1.down", "");
+    production
+        .run("plan production nyc1 --out home/plan.json")
+        .exits(0);
+    production
+        .apply("nyc1 --plan home/plan.json --timeout 1s")
+        .exits(1)
+        .says("prod-nyc1 is up to date");
+    production.apply("nyc1 --yes --accept-problems").exits(0);
     assert_eq!(production.applied(), "sfo1 nyc1");
 }
 

@@ -50,7 +50,7 @@ pub(super) struct Production {
     pub(super) workspace: Workspace,
     /// It runs the first one.
     pub(super) releases: Vec<String>,
-    services: Arc<Services>,
+    pub(super) services: Arc<Services>,
 }
 
 impl Production {
@@ -137,8 +137,8 @@ impl Production {
     }
 }
 
-/// An API with one node, the database's log, the settings in `REGION.settings`, and a place for the
-/// baseline.
+/// An API with one node, the database's log, the settings in `REGION.settings`, a Deployment with the
+/// image in `REGION.image`, and a place for the baseline.
 struct Api {
     /// The path of the region's files, without an extension.
     files: PathBuf,
@@ -186,6 +186,14 @@ impl FakeApi for Api {
                 let status = if is_broken { "False" } else { "True" };
                 let condition = json!({ "type": "Ready", "status": status });
                 ("general-0", json!({ "conditions": [condition] }))
+            }
+            "deployments" => {
+                let image = fs::read_to_string(self.file("image")).ok()?;
+                let pod = json!({ "spec": { "containers": [{ "image": image }] } });
+                let spec = json!({ "replicas": 0, "template": pod });
+                return Some(vec![
+                    json!({ "metadata": { "name": "primary" }, "spec": spec }),
+                ]);
             }
             "pods" => ("fdb-status", json!({ "phase": "Running" })),
             _ => return None,

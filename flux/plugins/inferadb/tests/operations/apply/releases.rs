@@ -40,7 +40,7 @@ fn a_region_gets_its_release_only_after_its_terraform() {
     production
         .run("plan production nyc1")
         .exits(0)
-        .hides(&["move Flux"]);
+        .hides(&["commit the new values"]);
     // The second plugin has taken over, and has given this region the provider of the first.
     assert!(workspace.read("home/nyc1.provider").contains(first));
 
@@ -63,8 +63,10 @@ fn a_region_gets_its_release_only_after_its_terraform() {
     production
         .apply("--yes")
         .exits(2)
-        .says("Merge the branch `release/prod-nyc1`");
-    workspace.shell("git -C home/fork.git update-ref refs/heads/main release/prod-nyc1; git pull -q origin main");
+        .says("Merge the branch `apply/prod-nyc1`");
+    workspace.shell(
+        "git -C home/fork.git update-ref refs/heads/main apply/prod-nyc1; git pull -q origin main",
+    );
     production
         .apply("--yes")
         .exits(0)
@@ -80,6 +82,9 @@ fn a_region_gets_its_release_only_after_its_terraform() {
         .run("plan production")
         .exits(2)
         .says(&format!("{second} is not installed"));
+    production.run("doctor").says(&format!(
+        "production: the release {second} is not installed"
+    ));
     production
         .run("failover production --to sfo1 --dry-run")
         .says("so this plugin continues");

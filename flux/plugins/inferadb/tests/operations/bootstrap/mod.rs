@@ -31,7 +31,7 @@ fn trial() -> Workspace {
     workspace.shell("git remote set-url origin git@git.example:fork.git");
     // With the list as errors show it.
     let values = "--image-repository ghcr.io/example --allowed-client-cidrs [203.0.113.7/32] \
-                  --email ops@example.com";
+                  --admin-cidrs 203.0.113.7/32 --email ops@example.com";
     run(
         &workspace,
         &format!("init trial --region us-east-1 {values}"),

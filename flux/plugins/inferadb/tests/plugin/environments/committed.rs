@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::fs;
 
 use inferadb_environment::Environment;
-use inferadb_environment::settings::schema;
+use inferadb_environment::settings::{Change, schema};
 use serde_json::Value;
 use test_support::repository;
 
@@ -37,10 +37,12 @@ fn add_rows(table: &mut String, prefix: &str, schema: &Value) {
         };
         let description = schema["description"].as_str().unwrap();
         let scope = texts(&schema["x-scope"]).map(|scopes| format!(" Only {}.", scopes.join(", ")));
+        let change = Change::in_schema(schema).map(|change| change.to_string());
         writeln!(
             table,
-            "| `{prefix}{key}` | {kind} | {description}{} |",
-            scope.unwrap_or_default()
+            "| `{prefix}{key}` | {kind} | {description}{} | {} |",
+            scope.unwrap_or_default(),
+            change.as_deref().unwrap_or("with its mapping")
         )
         .unwrap();
         add_rows(table, &format!("{prefix}{key}."), schema);
@@ -55,11 +57,11 @@ fn add_rows(table: &mut String, prefix: &str, schema: &Value) {
 
 #[test]
 fn the_reference_is_up_to_date() {
-    let heading = "| key | type | description |\n";
+    let heading = "| key | type | description | may change |\n";
     let path = repository().join("docs/reference/environment-file.md");
     let page = fs::read_to_string(&path).unwrap();
     let mut expected = format!(
-        "{}{heading}| --- | --- | --- |\n",
+        "{}{heading}| --- | --- | --- | --- |\n",
         page.split_once(heading).unwrap().0
     );
     add_rows(&mut expected, "", schema());

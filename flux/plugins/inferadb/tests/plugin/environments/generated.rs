@@ -67,7 +67,7 @@ fn validate_reports_stale_missing_and_obsolete_files() {
             assert!(ran.out.lines().any(is_finding), "{file}: {}", ran.out);
         }
     };
-    user.edit(FILE, "volume_size: 8Gi", "volume_size: 9Gi");
+    user.edit("flux/clusters/qa-fra1/cluster-settings.yaml", "8Gi", "9Gi");
     user.edit(FILE, "provider: github", "provider: gitlab");
     user.edit(
         "terraform/environments/qa/fra1/main.tf",
@@ -87,6 +87,8 @@ fn validate_reports_stale_missing_and_obsolete_files() {
     user.init("qa");
     user.succeeds("validate --releases never");
 
+    user.edit(FILE, "volume_size: 8Gi", "volume_size: 7Gi");
+    reports(&[(FILE, "`database.volume_size` can only grow")]);
     user.edit(FILE, "\n", "\nsize: small\n");
     reports(&[("environments/qa.yaml:2:", "unknown key `size`")]);
     user.repo.remove(FILE);
@@ -99,41 +101,6 @@ fn a_new_repository_of_each_profile_is_valid() {
     for profile in ["dev", "trial", "staging", "production"] {
         User::with(profile).validates();
     }
-}
-
-#[test]
-#[ignore = "needs kustomize"]
-fn keys_that_clusters_depend_on_only_change_by_force() {
-    let user = User::with("production");
-    user.init("qa --region eu-west-1");
-    for (options, key) in [
-        ("--no-inferadb", "inferadb"),
-        ("--size small", "database.redundancy"),
-        ("--account 999999999999", "account"),
-        ("--set profile=staging", "profile"),
-        ("--set cluster_prefix=prod", "cluster_prefix"),
-        ("--set bucket_prefix=other", "bucket_prefix"),
-        ("--set state_regions=[eu-west-1]", "state_regions"),
-        ("--set regions.fra1.pod_cidr=10.9.0.0/16", "pod_cidr"),
-        (
-            "--set regions.fra1.service_cidr=10.9.0.0/16",
-            "service_cidr",
-        ),
-        (
-            "--set regions.dub1.failover=null --set regions.dub1.drill=true",
-            "drill",
-        ),
-    ] {
-        user.refuses(&format!("qa --yes {options}"), &format!(" `{key}`"));
-    }
-    user.repo
-        .write(FILE, &user.read(FILE).replace("eu-west-1", "eu-west-2"));
-    user.refuses("qa", "a change of `region` in dub1");
-    // `upgrade` writes the files in this way.
-    let error = user.environment().write(user.repo.path()).unwrap_err();
-    assert!(error.to_string().contains("`--force`"), "{error}");
-    user.init("qa --force");
-    assert_eq!(user.settings("qa-dub1")["AWS_REGION"], "eu-west-2");
 }
 
 #[test]

@@ -17,7 +17,7 @@ fn options(user: &User, profile: &str) -> String {
     format!(
         "--profile {profile} --cloud gcp --region europe-west3 --set release={} \
          --image-repository ghcr.io/acme --git-url https://github.com/acme/deploy.git \
-         --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com --gcp-project acme-qa \
+         --allowed-client-cidrs 203.0.113.7/32 --admin-cidrs 203.0.113.7/32 --email ops@example.com --gcp-project acme-qa \
          --gcp-project-number 123456789012 {full}",
         user.release()
     )
@@ -100,6 +100,7 @@ fn nothing_refers_to_aws_and_pods_have_identities() {
 fn refuses_what_the_home_cannot_do() {
     let user = User::new();
     user.init(&format!("qa {}", options(&user, "production")));
+    user.repo.commit();
     for (arguments, message) in [
         ("--cloud aws --region eu-west-1", "with `--home aws`"),
         ("--region europe-west2", "`backup.replicate` to `false`"),
@@ -109,11 +110,17 @@ fn refuses_what_the_home_cannot_do() {
         ),
         (
             "--set regions.fra1.backup_replica_region=europe-west1",
-            "replace the bucket",
+            "backup_replica_region` cannot change",
         ),
-        ("--set backup.replicate=false", "replace the bucket"),
-        ("--gcp-project-number 210987654321", "an empty state"),
-        ("--gcp-project acme-other", "an empty state"),
+        (
+            "--set backup.replicate=false",
+            "`backup.replicate` cannot change",
+        ),
+        (
+            "--gcp-project-number 210987654321",
+            "`gcp_project_number` cannot change",
+        ),
+        ("--gcp-project acme-other", "`gcp_project` cannot change"),
         ("--set state_regions=[us-east-1]", "not a region of `gcp`"),
         ("--set state_encryption=true", "with the home `aws`"),
         (

@@ -1,10 +1,8 @@
 //! The key `home`.
 
-use serde_json::json;
-
 use super::user::User;
 
-const PEOPLE: [&str; 2] = [
+pub(super) const PEOPLE: [&str; 2] = [
     "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p",
     "age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg",
 ];
@@ -13,13 +11,12 @@ fn options(user: &User, profile: &str, people: &[&str]) -> String {
     let full = if profile == "trial" {
         ""
     } else {
-        "--domain example.com --admin-cidrs 203.0.113.7/32 \
-         --image-signer https://github.com/acme/sign --set apps.namespaces=[shop]"
+        "--domain example.com --image-signer https://github.com/acme/sign --set apps.namespaces=[shop]"
     };
     format!(
         "--profile {profile} --cloud digitalocean --region fra1 --set release={} \
          --image-repository ghcr.io/acme --git-url https://github.com/acme/deploy.git \
-         --allowed-client-cidrs 203.0.113.7/32 --secret-recipients {} \
+         --allowed-client-cidrs 203.0.113.7/32 --admin-cidrs 203.0.113.7/32 --secret-recipients {} \
          --digitalocean-team 5df3e300-4a17-4e24-8b7c-20ca6c9fc25b {full}",
         user.release(),
         people.join(",")
@@ -80,8 +77,7 @@ fn on_digitalocean_nothing_refers_to_aws() {
     let gate = objects.get("Deployment", "region-gate").to_string();
     assert!(gate.contains("INTERNET_URLS") && !gate.contains("digitaloceanspaces"));
     assert_eq!(user.settings("qa-fra1")["FDB_BACKUP_REPLICATED"], "false");
-    let recipients = &objects.get("ConfigMap", "recipients")["data"];
-    assert_eq!(*recipients, json!({ "people": PEOPLE.join(",") }));
+    objects.get("ConfigMap", "placeholder");
 }
 
 #[test]
@@ -96,6 +92,7 @@ fn refuses_what_the_home_cannot_do() {
         "`secret_recipients` only has",
     );
     user.init(&format!("qa {options}"));
+    user.repo.commit();
     for (arguments, message) in [
         ("--cloud aws --region eu-west-1", "with `--home aws`"),
         ("--region blr1", "`--backup-region` has no default"),
@@ -104,8 +101,15 @@ fn refuses_what_the_home_cannot_do() {
         ("--region ams3 --drill", "with the home `aws`"),
         ("--account 123456789012", "with the home `aws`"),
         ("--set backup.lock_mode=compliance", "with the home `aws`"),
+        (
+            r#"--set regions.fra1.worker_pools.more={"machine_type":"c-4","autoscaling":{"min":1,"max":2}}"#,
+            "not supported on `digitalocean`",
+        ),
         ("--set ci.deploy=true", "no roles that CI could assume"),
-        ("--set regions.fra1.backup_region=lon1", "`backup_region`"),
+        (
+            "--set regions.fra1.backup_region=lon1",
+            "backup_region` cannot change",
+        ),
     ] {
         user.refuses(&format!("qa {arguments}"), message);
     }

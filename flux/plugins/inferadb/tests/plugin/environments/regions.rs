@@ -12,13 +12,14 @@ fn further_regions_on_any_cloud_are_standbys_of_the_same_size() {
     let root = "terraform/environments/qa/fra1/main.tf";
     let before = user.read(root);
     let output = user.init("qa --region eu-west-1");
-    assert!(output.contains("bootstrap qa dub1"), "{output}");
+    assert!(output.contains("`flux inferadb apply qa`"), "{output}");
     assert_eq!(user.read(root), before);
     user.init("qa --cloud gcp --region europe-west9 --gcp-project acme-qa");
     user.init(
         "qa --cloud digitalocean --region ams3 --admin-cidrs 203.0.113.7/32 --no-public-endpoint \
          --digitalocean-team 5df3e300-4a17-4e24-8b7c-20ca6c9fc25b",
     );
+    user.deploy();
     let file = user.yaml("environments/qa.yaml");
     assert_eq!(file["costs"]["monthly_limit"], 4 * 2450);
     let objects = user.objects("qa-fra1");
@@ -110,6 +111,7 @@ fn refuses_a_region_that_cannot_work() {
 fn only_a_failover_changes_roles() {
     let user = User::with("production");
     user.init("qa --region eu-west-1");
+    user.deploy();
     // This process can reach neither the release nor the user's cache.
     user.fail_over("dub1");
     assert_eq!(user.settings("qa-dub1")["DATABASE_ROLE"], "active");
@@ -124,18 +126,61 @@ fn only_a_failover_changes_roles() {
 
 #[test]
 #[ignore = "needs kustomize"]
-fn removing_a_region_needs_approval_and_keeps_its_state_bucket() {
+fn a_removed_region_keeps_its_files_until_apply_and_its_state_bucket_for_good() {
     let user = User::with("staging");
     user.init("qa --region eu-west-1");
-    user.refuses(
-        "qa --set regions.dub1=null",
-        "flux inferadb destroy qa dub1",
+    user.deploy();
+    user.repo.commit();
+    let before = user.files();
+    let ran = user.run("init qa --no-lock --set regions.dub1=null");
+    assert!(ran.err.contains("flux inferadb destroy qa dub1"), "{ran:?}");
+    let mut changed = user.files();
+    assert!(before.keys().eq(changed.keys()));
+    changed.retain(|path, text| before[path] != *text);
+    assert!(
+        changed.keys().all(|path| !path.starts_with("flux/")),
+        "{changed:?}"
     );
-    user.init("qa --set regions.dub1=null --yes");
-    assert!(!format!("{:?}", user.files()).contains("dub1"));
-    assert!(!user.repo.path().join("flux/clusters/qa-dub1").exists());
     assert!(
         user.read("terraform/accounts/qa/main.tf")
             .contains("eu-west-1")
     );
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_region_that_was_never_committed_goes_at_once() {
+    let user = User::with("staging");
+    user.init("qa --region eu-west-1");
+    user.init("qa --set regions.dub1=null --yes");
+    assert!(!format!("{:?}", user.files()).contains("dub1"));
+    assert!(!user.repo.path().join("flux/clusters/qa-dub1").exists());
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn the_order_of_regions_changes_no_file() {
+    let user = User::with("production");
+    user.init("qa --region eu-west-1");
+    user.deploy();
+    user.repo.commit();
+    let first = user.yaml("environments/qa.yaml")["regions"]["fra1"].take();
+    let text = user.read("environments/qa.yaml");
+    let (start, rest) = text.split_once("  fra1:\n").unwrap();
+    let (_, second) = rest.split_once("  dub1:\n").unwrap();
+    let swapped = format!("{start}  dub1:\n{second}  fra1: {first}\n");
+    user.repo.write("environments/qa.yaml", &swapped);
+    assert!(
+        user.init("qa")
+            .starts_with("All files of qa are up to date.")
+    );
+    // Also once the records have the new order.
+    let clusters = |user: &User| {
+        ["qa-fra1", "qa-dub1"]
+            .map(|it| user.read(&format!("flux/clusters/{it}/cluster-settings.yaml")))
+    };
+    let before = clusters(&user);
+    user.deploy();
+    assert_eq!(clusters(&user), before);
+    assert!(before[1].contains("secrets-region: \"eu-central-1\""));
 }

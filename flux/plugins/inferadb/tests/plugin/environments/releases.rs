@@ -10,12 +10,12 @@ use crate::repo::Ran;
 
 #[test]
 #[ignore = "needs kustomize"]
-fn a_merge_alone_changes_no_release_and_diff_compares_two() {
-    let user = User::with("dev");
+fn a_merge_alone_changes_no_release_and_plan_compares_two() {
+    let user = User::with("trial");
     user.init(&format!("other {}", user.answers("dev")));
     user.repo.commit();
     let before = user.files();
-    let quota = "flux/infrastructure/dev/controllers/quota.yaml";
+    let quota = "flux/infrastructure/trial/controllers/quota.yaml";
     let text = fs::read_to_string(user.product.path().join(quota)).unwrap();
     user.product.write(
         quota,
@@ -30,18 +30,15 @@ fn a_merge_alone_changes_no_release_and_diff_compares_two() {
     assert_eq!(
         changed.keys().collect::<Vec<_>>(),
         [
+            ".github/scripts/inferadb-qa.sh",
             "environments/qa.yaml",
-            "terraform/environments/qa/local/main.tf"
+            "terraform/accounts/qa/main.tf",
+            "terraform/environments/qa/fra1/main.tf"
         ]
     );
 
-    // What `apply` records.
-    user.repo.write(
-        "environments/qa.applied.yaml",
-        &format!("local: {release}\n"),
-    );
-    user.init("qa");
-    let diff = user.succeeds("diff HEAD --cluster qa-local");
+    let diff = user.succeeds("plan qa --offline --base HEAD");
+    assert!(diff.contains("release: "), "{diff}");
     assert!(diff.contains("count/widgets"), "{diff}");
     let runbooks = format!(
         "https://git.example.com/product/blob/{}/docs/runbooks/",
@@ -99,10 +96,9 @@ fn the_file_of_an_environment_reaches_no_private_address() {
     let url = format!("http://{}/product.git", server.local_addr().unwrap());
     std::thread::spawn(move || server.incoming().for_each(drop));
     let pinned = user.release();
-    for file in ["environments/qa.yaml", "environments/qa.applied.yaml"] {
-        user.edit(file, pinned["git"].as_str().unwrap(), &url);
-        user.edit(file, pinned["commit"].as_str().unwrap(), &"a".repeat(40));
-    }
+    let file = "environments/qa.yaml";
+    user.edit(file, pinned["git"].as_str().unwrap(), &url);
+    user.edit(file, pinned["commit"].as_str().unwrap(), &"a".repeat(40));
     let ran = user.run("validate --releases never");
     assert!(ran.out.contains("is a local address"), "{ran:?}");
     user.refuses("qa", "set FLUX_INFERADB_ALLOWED_HOSTS=127.0.0.1");

@@ -61,7 +61,7 @@ impl User {
     pub(super) fn answers(&self, profile: &str) -> String {
         let more = match profile {
             "dev" => String::new(),
-            "trial" => ON_CLOUD.to_owned(),
+            "trial" => format!("{ON_CLOUD} --admin-cidrs 203.0.113.7/32"),
             _ => format!(
                 "{ON_CLOUD} --domain example.com --image-signer https://github.com/acme/sign"
             ),
@@ -143,6 +143,15 @@ impl User {
         for file in Environment::with_active_region(self.repo.path(), "qa", region).unwrap() {
             file.write(self.repo.path()).unwrap();
         }
+    }
+
+    /// Lets each region of `qa` follow the file, as `apply` does in the end.
+    pub(super) fn deploy(&self) {
+        let file = self.read("environments/qa.yaml");
+        for (_, record) in self.environment().recorded_regions() {
+            self.repo.write(&record, &file);
+        }
+        self.init("qa");
     }
 
     pub(super) fn environment(&self) -> Environment {

@@ -20,7 +20,7 @@ enum Forge {
 }
 
 /// The comment with one name on the pull request of this job.
-pub(super) struct Comment {
+pub struct Comment {
     forge: Forge,
     client: Client,
     api: String,
@@ -35,7 +35,7 @@ pub(super) struct Comment {
 
 impl Comment {
     /// Reads the variables of the job.
-    pub(super) fn of_job(name: &str) -> Result<Self> {
+    pub fn of_job(name: &str) -> Result<Self> {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
         if name.is_empty() || !name.chars().all(is_plain) {
             return Err(Error::Usage(format!(
@@ -71,7 +71,7 @@ impl Comment {
     }
 
     /// Replaces the text. A text that is not `is_news` creates no comment.
-    pub(super) fn update(&self, text: &str, is_news: bool) -> Result<()> {
+    pub fn update(&self, text: &str, is_news: bool) -> Result<()> {
         let body = json!({"body": format!("{}\n{text}", self.marker)});
         let existing = self.find()?;
         let Some((first, others)) = existing.split_first() else {

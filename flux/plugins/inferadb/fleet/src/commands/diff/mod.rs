@@ -44,7 +44,7 @@ use crate::repository::settings_file::source_folders;
 use crate::repository::tree::Tree;
 use crate::schemas::SchemaFolder;
 use changes::{NotCompared, Report};
-use comment::Comment;
+pub use comment::Comment;
 use compare::{Comparison, Rules};
 use deletions::DataKinds;
 pub use guarded_settings::GuardedSetting;

@@ -43,8 +43,11 @@ fn difference(plan: &Preview, approved: &Preview) -> Option<String> {
         if shown.is_standby != region.is_standby {
             return Some(format!("{name} has another role"));
         }
-        if region.release.is_some() && region.release != shown.release {
-            return Some(format!("{name} runs another release"));
+        if let Some(change) = region.keys.iter().find(|it| !shown.keys.contains(it)) {
+            return Some(format!(
+                "it does not show this change of `{}` in {name}",
+                change.key()
+            ));
         }
     }
     plan.roots().find_map(|(name, changes)| {
@@ -63,6 +66,7 @@ fn difference(plan: &Preview, approved: &Preview) -> Option<String> {
 pub(super) fn check_unattended(plan: &Preview) -> Result<()> {
     let risk = match &plan.flux {
         _ if plan.roots().any(|(_, changes)| changes.deletes()) => "deletes or replaces resources",
+        Some(flux) if flux.fails => "has objects that are predicted to fail",
         Some(flux) if flux.may_lose_data() => "deletes objects that may hold data",
         Some(flux) if !flux.complete => "has objects that were not compared",
         _ => return Ok(()),
@@ -82,12 +86,14 @@ mod tests {
         let change = json!({ "action": "update", "address": "a", "attributes": [attribute], "rollout": null });
         let mut plan = json!({
             "environment": "qa", "base": "main", "inputs": "1", "notes": [], "account": null,
+            "isOffline": false, "atMerge": [],
             "regions": [{
-                "cluster": "qa-fra1", "isStandby": true, "release": { "from": "1", "to": "2" },
+                "cluster": "qa-fra1", "isStandby": true, "hasCommit": true,
+                "keys": [{ "path": ["release"], "before": "1", "after": "2" }],
                 "terraform": { "resources": [change], "warnings": [] },
             }],
             "flux": {
-                "changed": true, "complete": true,
+                "changed": true, "complete": true, "fails": false,
                 "clusters": [{ "objects": [{ "mayLoseData": false }] }],
             },
         });
@@ -100,14 +106,14 @@ mod tests {
         let approved = plan_with("/base", json!("other"));
         let change = |field: &str| format!("/regions/0/terraform/resources/0/{field}");
         for (pointer, value, is_covered) in [
-            ("/regions/0/release", Json::Null, true),
+            ("/regions/0/keys", json!([]), true),
             ("/regions/0/terraform/resources", json!([]), true),
             ("/environment", json!("production"), false),
             ("/inputs", json!("2"), false),
             ("/account", json!(approved.regions[0].terraform), false),
             ("/regions/0/cluster", json!("qa-lon1"), false),
             ("/regions/0/isStandby", json!(false), false),
-            ("/regions/0/release/from", json!("0"), false),
+            ("/regions/0/keys/0/before", json!("0"), false),
             (&change("action"), json!("replace"), false),
             (&change("attributes/0/before"), json!(5), false),
             (&change("rollout"), json!({ "status": "unknown" }), false),
@@ -123,6 +129,7 @@ mod tests {
         for (pointer, value) in [
             ("/regions/0/terraform/resources/0/action", json!("delete")),
             ("/regions/0/terraform/resources/0/action", json!("replace")),
+            ("/flux/fails", json!(true)),
             ("/flux/complete", json!(false)),
             ("/flux/clusters/0/objects/0/mayLoseData", json!(true)),
         ] {

@@ -15,14 +15,13 @@ pub(super) struct Baseline {
     pub(super) passed_smoke: bool,
     /// The Kustomizations of the changed cluster that are not expected to become ready.
     pub(super) stuck: BTreeSet<String>,
+    /// Whether the change only prepares one that Terraform has not begun.
+    #[serde(default)]
+    pub(super) is_preparation: bool,
 }
 
 impl Baseline {
-    pub(super) fn new(
-        clusters: &[ClusterStatus],
-        passed_smoke: bool,
-        stuck: BTreeSet<String>,
-    ) -> Self {
+    pub(super) fn new(clusters: &[ClusterStatus], passed_smoke: bool) -> Self {
         let subjects = |cluster: &ClusterStatus| {
             let subjects = errors(cluster).map(|problem| problem.subject.clone());
             (cluster.name.clone(), subjects.collect())
@@ -34,7 +33,7 @@ impl Baseline {
                 .map(subjects)
                 .collect(),
             passed_smoke,
-            stuck,
+            ..Self::default()
         }
     }
 
@@ -139,7 +138,7 @@ mod tests {
             ("|", "|-", true),
             ("-|", "-|", true),
         ] {
-            let baseline = Baseline::new(&clusters(before), true, BTreeSet::new());
+            let baseline = Baseline::new(&clusters(before), true);
             let regression = baseline.regression("a", &clusters(after));
             assert_eq!(regression.is_some(), is_worse, "{before} {after}");
         }

@@ -3,17 +3,19 @@
 //! The baseline is stored in that cluster until the change has passed its checks. Otherwise, a
 //! second run would treat the first run's damage as normal, and continue with the active region.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print_warning;
+use inferadb_terminal::output::{print_error, print_warning};
 use serde_json::json;
 
 use super::baseline::{self, Baseline};
 use crate::database::Sample;
 use crate::deployment::Deployment;
-use crate::inventory::Cluster;
+use crate::git::Branch;
+use crate::inventory::{Cluster, Fleet};
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::to_json;
 use crate::progress::{Poll, Step, wait_until};
@@ -28,8 +30,18 @@ const STATUS_TIMEOUT: Duration = Duration::from_mins(1);
 
 pub(super) struct Health<'a> {
     pub(super) deployment: &'a Deployment,
-    pub(super) target: &'a TargetArgs,
-    pub(super) timeout: Duration,
+    target: &'a TargetArgs,
+    timeout: Duration,
+    /// Whether the last smoke test has passed.
+    has_passed: Cell<bool>,
+}
+
+/// The result of a smoke test.
+pub(super) enum PublicName {
+    Works,
+    /// The region answers, but the gateway does not admit this machine to the services.
+    Refuses(Error),
+    Fails(Error),
 }
 
 /// Returns the baseline of an apply that has not passed its checks.
@@ -63,22 +75,42 @@ pub(super) async fn check_replicates(standby: &Cluster) -> Result<()> {
     )))
 }
 
-impl Health<'_> {
-    pub(super) async fn record(
-        &self,
-        cluster: &Cluster,
-        changes_release: bool,
-    ) -> Result<Baseline> {
+impl<'a> Health<'a> {
+    pub(super) fn new(
+        deployment: &'a Deployment,
+        target: &'a TargetArgs,
+        timeout: Duration,
+    ) -> Self {
+        Self {
+            deployment,
+            target,
+            timeout,
+            has_passed: Cell::new(false),
+        }
+    }
+
+    /// Returns what works before a change.
+    pub(super) async fn observe(&self) -> Result<(Baseline, PublicName)> {
         let step = Step::start(format!(
             "Checking {} before the change",
             self.deployment.name()
         ));
         let clusters = check(&mut self.monitors()?).await;
         drop(step);
-        let smoke = self.smoke(Duration::ZERO).await.inspect_err(|error| {
-            print_warning(&format!("the smoke test cannot stop this apply: {error}"));
-        });
-        let mut baseline = Baseline::new(&clusters, smoke.is_ok(), [].into());
+        let name = self.smoke(Duration::ZERO).await;
+        if let PublicName::Refuses(error) | PublicName::Fails(error) = &name {
+            print_warning(&format!("the smoke test cannot check this change: {error}"));
+        }
+        Ok((Baseline::new(&clusters, self.has_passed.get()), name))
+    }
+
+    /// Adds the Kustomizations that are stuck to a baseline, and stores it in the cluster.
+    pub(super) async fn store(
+        &self,
+        cluster: &Cluster,
+        baseline: &mut Baseline,
+        changes_release: bool,
+    ) -> Result<()> {
         let store = async {
             let api = Kubernetes::connect(cluster).await?;
             let layers = api.list(kinds::KUSTOMIZATION, FLUX).await?;
@@ -103,7 +135,7 @@ impl Health<'_> {
                 error.problem()
             )),
         }
-        Ok(baseline)
+        Ok(())
     }
 
     /// Waits until Flux has applied a commit, and nothing is worse than before.
@@ -111,13 +143,14 @@ impl Health<'_> {
         &self,
         cluster: &Cluster,
         baseline: &Baseline,
-        commit: &str,
+        branch: &Branch,
     ) -> Result<()> {
+        self.has_passed.set(false);
         let api = Kubernetes::connect(cluster).await?;
         if !api.list(kinds::KUSTOMIZATION, FLUX).await?.is_empty() {
             let excuse = |name: &String| (name.clone(), "was not ready before either".to_owned());
             let expected = Expected {
-                commit: Some(commit),
+                commit: Some(&branch.commit),
                 excused: baseline.stuck.iter().map(excuse).collect(),
                 timeout: self.timeout,
             };
@@ -134,8 +167,11 @@ impl Health<'_> {
         })
         .await?;
         step.finish("`status` has no new errors");
-        if baseline.passed_smoke {
-            self.smoke(self.timeout.min(smoke::SETTLE_TIMEOUT)).await?;
+        if baseline.passed_smoke
+            && let PublicName::Refuses(error) | PublicName::Fails(error) =
+                self.smoke(self.timeout.min(smoke::SETTLE_TIMEOUT)).await
+        {
+            return Err(error);
         }
         api.delete(kinds::CONFIG_MAP, RECORD_NAMESPACE, RECORD)
             .await
@@ -152,17 +188,55 @@ impl Health<'_> {
             .collect())
     }
 
-    async fn smoke(&self, timeout: Duration) -> Result<()> {
-        let active = self.deployment.fleet.active(self.deployment.name())?;
-        let target = Target::of(active, self.target).await?;
-        if let Some(failure) = smoke::run_until_it_passes(&target, timeout)
-            .await?
-            .failure()
-        {
-            return Err(failure);
+    /// Returns whether an apply that has taken all its steps may end with success.
+    pub(super) async fn conclude(&self, has_changed: bool, accepts_problems: bool) -> bool {
+        if self.has_passed.get() {
+            return true;
         }
-        Step::done(&format!("{} passes the smoke test", active.name));
-        Ok(())
+        let mut name = self.smoke(Duration::ZERO).await;
+        if matches!(name, PublicName::Fails(_)) && has_changed && !accepts_problems {
+            // The change may be the repair.
+            name = self.smoke(self.timeout.min(smoke::SETTLE_TIMEOUT)).await;
+        }
+        match name {
+            PublicName::Works => {}
+            PublicName::Refuses(error) => {
+                print_warning(&format!("only the health check has passed: {error}"));
+            }
+            PublicName::Fails(error) if accepts_problems => print_warning(&error.to_string()),
+            PublicName::Fails(error) => {
+                print_error(&format!(
+                    "{error} To end with success anyway, add `--accept-problems`."
+                ));
+                return false;
+            }
+        }
+        true
+    }
+
+    async fn smoke(&self, timeout: Duration) -> PublicName {
+        let test = async {
+            // The public name can have changed with a commit of this apply.
+            let branch = self.deployment.fetch_branch().await?;
+            let fleet = branch
+                .files
+                .read(|tree| Fleet::read(tree.to_owned()))
+                .await?;
+            let active = fleet.active(self.deployment.name())?;
+            let target = Target::of(active, self.target).await?;
+            let outcome = smoke::run_until_it_passes(&target, timeout).await?;
+            Ok(match outcome.failure() {
+                Some(error) if outcome.is_refused() => PublicName::Refuses(error),
+                Some(error) => PublicName::Fails(error),
+                None => {
+                    Step::done(&format!("{} passes the smoke test", active.name));
+                    PublicName::Works
+                }
+            })
+        };
+        let name = Box::pin(test).await.unwrap_or_else(PublicName::Fails);
+        self.has_passed.set(matches!(name, PublicName::Works));
+        name
     }
 }
 

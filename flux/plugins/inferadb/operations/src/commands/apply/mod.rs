@@ -1,89 +1,38 @@
 //! `flux inferadb apply`.
 //!
-//! `apply` plans again, and gets an `approval`. `regions` then changes one region at a time. After
-//! each region, `health` compares the environment with its `baseline`.
+//! `apply` checks its `preconditions`, plans again, and gets an `approval`. The `progression` then
+//! takes one step at a time. After each change of a region, `health` compares the environment with
+//! its `baseline`.
 
 mod approval;
+mod args;
 mod baseline;
 mod health;
-mod regions;
+mod overlap;
+mod preconditions;
+mod progression;
 
-use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{print_error, print_message};
+use inferadb_terminal::output::{print_error, print_message, print_note};
 use serde::Serialize;
 
-use crate::deployment::{Deployment, Plans, Purpose};
-use crate::inventory::{Cluster, RepositoryArgs};
-use crate::output::{OutputArgs, Report};
-use crate::preview::{self, Format, Preview, RootChanges};
+use crate::deployment::{Deployment, Plans, Purpose, RegionPlan};
+use crate::git::Branch;
+use crate::inventory::Cluster;
+use crate::output::Report;
+use crate::phases::{Checked, Options, Run, checks, keys};
+use crate::preview::{self, Format, Preview, Request};
 use crate::procedures::check_role;
-use crate::smoke::TargetArgs;
-use crate::terraform::{Disruption, Rollout};
 use crate::{duration, prompt};
+pub(crate) use args::ApplyArgs;
 use health::Health;
-use regions::{Progression, Verdict};
+use progression::{Progression, Verdict};
 
 /// A repair must not wait long for a Git host that is down too.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
-
-/// Apply the merged changes of an environment, one region at a time, with standbys first.
-///
-/// Plans again, and asks. For each region, it runs Terraform, moves Flux to the region's release
-/// with a commit, and waits for Flux. It stops if `status` has a new error, or if the smoke test no
-/// longer passes. It never changes which region is active. If it stops or is interrupted, run it
-/// again: it continues once that region is as healthy as before.
-///
-/// Exit codes: 0 for success, 1 if the environment has become worse, 2 if a check or a step fails
-/// or you cancel, 3 if it cannot reach a server.
-#[derive(Args, Debug)]
-#[command(after_long_help = "Examples:
-  # Show the plan, and ask
-  flux inferadb apply staging
-
-  # Apply what a reviewer has approved
-  flux inferadb apply production --plan plan.json
-
-  # Replace a node while us-east-1 is down
-  flux inferadb apply production sfo1 --repair")]
-pub struct ApplyArgs {
-    /// Environment to change, such as `staging`
-    #[arg(value_name = "ENV")]
-    pub(crate) environment: String,
-    /// Region to change [default: all, and the account]
-    #[arg(value_name = "REGION")]
-    region: Option<String>,
-    /// Approved report from `plan --out`. Do not ask, and refuse whatever it does not show
-    #[arg(long, value_name = "FILE", conflicts_with = "yes")]
-    plan: Option<PathBuf>,
-    /// Do not ask. A plan that deletes or replaces resources or data is then refused
-    #[arg(long, short)]
-    yes: bool,
-    /// Most that the apply may do to running nodes [default: reboot with `--yes`, otherwise what
-    /// the plan shows]
-    #[arg(long, value_enum, value_name = "LEVEL")]
-    max_disruption: Option<Disruption>,
-    /// Change only the region's cluster, from the working tree and without health checks. It needs
-    /// no other region, no IAM, no Route 53 and no push
-    #[arg(long, requires = "region", conflicts_with = "plan")]
-    repair: bool,
-    /// Accept the problems at which an earlier apply has stopped
-    #[arg(long, conflicts_with = "repair")]
-    accept_problems: bool,
-    /// How long to wait for each Kustomization, and for a region to recover
-    #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::parse)]
-    timeout: Duration,
-    #[command(flatten)]
-    output: OutputArgs,
-    #[command(flatten)]
-    pub(crate) repository: RepositoryArgs,
-    #[command(flatten)]
-    target: TargetArgs,
-}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -91,8 +40,10 @@ struct Outcome {
     plan: Preview,
     /// The clusters that were changed and have passed their checks.
     applied: Vec<String>,
-    /// The cluster after whose change the environment was worse.
+    /// The cluster at whose change the apply has stopped.
     stopped_at: Option<String>,
+    /// Whether all steps are done, but the public name fails.
+    public_name_fails: bool,
 }
 
 pub(crate) async fn run(args: &ApplyArgs) -> Result<Status> {
@@ -104,123 +55,185 @@ pub(crate) async fn run(args: &ApplyArgs) -> Result<Status> {
                 .next(format!("Run `flux inferadb bootstrap {name}`.")),
         );
     }
+    deployment.environment.check_changes()?;
     let outcome = if args.repair {
         Box::pin(repair(args, &deployment)).await?
     } else {
         Box::pin(apply(args, &deployment)).await?
     };
     args.output.print(&outcome)?;
-    Ok(match outcome.stopped_at {
-        Some(_) => Status::Findings,
-        None => Status::Success,
-    })
+    Ok(
+        if outcome.stopped_at.is_some() || outcome.public_name_fails {
+            Status::Findings
+        } else {
+            Status::Success
+        },
+    )
 }
 
 async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
-    let clusters = deployment.standbys_first(args.region.as_deref())?;
+    let region = args.region.as_deref();
+    let clusters = deployment.standbys_first(region)?;
     let branch = deployment.fetch_branch().await?;
     deployment
         .checkout()
         .check_pushed(&branch.commit, &[])
         .await?;
+    let steps = preconditions::steps(deployment, region).await?;
     deployment.check_credentials(&clusters).await?;
-    for cluster in &clusters {
+    let mut running = clusters.clone();
+    running.retain(|cluster| !preconditions::is_created(&steps, cluster));
+    for cluster in &running {
         check_role(cluster).await?;
     }
-    let plans = Plans::new(deployment, args.region.is_none(), &clusters, Purpose::Apply).await?;
-    let base = format!("origin/{}", branch.name);
-    let preview = preview::gather(deployment, &plans, Some(&base), Format::Text).await?;
-    let regions = regions::existing(plans.regions)?;
-    if preview
-        .regions
-        .iter()
-        .any(|region| region.release.is_some())
-    {
-        branch.check_push().await.map_err(|error| {
-            error.next("Nothing was changed. A new release needs credentials that can push.")
-        })?;
-    }
-    let unfinished = regions::unfinished(&clusters, &preview).await?;
-    if args.yes && args.region.is_none() && preview.has_changes() {
-        for standby in clusters
-            .iter()
-            .filter(|it| it.is_standby() && it.has_inferadb())
-        {
-            health::check_replicates(standby).await?;
-        }
-    }
-    approve(args, &preview).await?;
-
-    if let Some(account) = plans.account {
-        account
-            .planned
-            .apply("the account", None)
-            .await
-            .map_err(|error| {
-                error.context(
-                    "cannot change the account, which needs an administrator's credentials",
-                )
-            })?;
-        Box::pin(deployment.apply_backup_keys()).await?;
-    }
-    if let Some(home) = plans.home {
-        home.apply(deployment).await?;
-    }
-    let mut progression = Progression {
-        health: Health {
-            deployment,
-            target: &args.target,
+    preconditions::check_destroyed(deployment, &steps).await?;
+    let (phases, installed) = preconditions::phases(deployment, &steps, &clusters);
+    let run = Run {
+        options: Options {
+            phases,
+            yes: args.yes || args.plan.is_some(),
+            max_disruption: args.chosen_limit(),
             timeout: args.timeout,
+            resolver: args.resolver,
+            ..Options::default()
         },
+        deployment,
+        clusters: installed,
+    };
+    let checked = if run.options.phases.is_empty() {
+        Checked::default()
+    } else {
+        Box::pin(checks::run(&run)).await?
+    };
+    let plans = Plans::new(deployment, region.is_none(), &clusters, Purpose::Apply).await?;
+    preconditions::check_kept(&plans.regions, &steps)?;
+    let base = format!("origin/{}", branch.name);
+    let preview = Box::pin(plan(args, deployment, &plans, Some(&base))).await?;
+    let health = Health::new(deployment, &args.target, args.timeout);
+    let unfinished = Box::pin(preconditions::unfinished(
+        &health, &running, &preview, &branch,
+    ))
+    .await?;
+    check_can_proceed(args, &running, &preview, &branch).await?;
+    keys::confirm_viewers(&run).await?;
+    approve(args, &preview).await?;
+    if preview.has_changes() {
+        print_note("if this apply is interrupted, run it again. It resumes.");
+    }
+
+    let mut progression = Progression {
+        args,
+        health: &health,
         preview: &preview,
+        plans,
+        run: &run,
+        checked: &checked,
+        environment: deployment.environment.clone(),
         unfinished,
-        accepts_problems: args.accept_problems,
     };
     let mut applied = Vec::new();
     let mut stopped_at = None;
-    for ((cluster, planned), changes) in regions.into_iter().zip(&preview.regions) {
-        let limit = args.limit(changes.terraform.as_ref());
-        match Box::pin(progression.apply(cluster, planned, changes, limit)).await? {
-            Verdict::Unchanged => {}
-            Verdict::Passed => applied.push(cluster.name.clone()),
-            Verdict::Worse(error) => {
+    for step in &steps {
+        match Box::pin(progression.take(step)).await? {
+            Verdict::Passed(cluster) if !applied.contains(&cluster.name) => {
+                applied.push(cluster.name.clone());
+            }
+            Verdict::Unchanged | Verdict::Passed(_) => {}
+            Verdict::Stopped(cluster, error) => {
                 print_error(&error.to_string());
                 stopped_at = Some(cluster.name.clone());
                 break;
             }
         }
     }
+    // A region with a stage left is not up to date.
+    let is_done = |cluster: &Cluster| {
+        !progression.environment.is_pending(&cluster.region)
+            && stopped_at.as_ref() != Some(&cluster.name)
+    };
+    applied.retain(|name| clusters.iter().any(|it| it.name == *name && is_done(it)));
+    drop(progression);
+    let is_serving = stopped_at.is_some()
+        || health
+            .conclude(!applied.is_empty(), args.accept_problems)
+            .await;
     Ok(Outcome {
         plan: preview,
         applied,
         stopped_at,
+        public_name_fails: !is_serving,
     })
+}
+
+async fn plan(
+    args: &ApplyArgs,
+    deployment: &Deployment,
+    plans: &Plans<'_>,
+    base: Option<&str>,
+) -> Result<Preview> {
+    let request = Request {
+        root: &deployment.fleet.root,
+        environment: &deployment.environment,
+        region: args.region.as_deref(),
+        plans: Some(plans),
+        base,
+        format: Format::Text,
+        downloads: false,
+    };
+    preview::gather(&request).await
+}
+
+/// Fails if the apply could not finish, or must not run without a person.
+async fn check_can_proceed(
+    args: &ApplyArgs,
+    running: &[&Cluster],
+    preview: &Preview,
+    branch: &Branch,
+) -> Result<()> {
+    if preview.regions.iter().any(|region| region.has_commit) {
+        branch.check_push().await.map_err(|error| {
+            error
+                .next("Nothing was changed. To deploy changed keys, use credentials that can push.")
+        })?;
+    }
+    if args.yes && args.region.is_none() && preview.has_changes() {
+        for standby in running
+            .iter()
+            .filter(|it| it.is_standby() && it.has_inferadb())
+        {
+            health::check_replicates(standby).await?;
+        }
+    }
+    Ok(())
 }
 
 async fn repair(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     let clusters = deployment.standbys_first(args.region.as_deref())?;
     deployment.check_credentials(&clusters).await?;
+    preconditions::check_repairable(deployment, &clusters)?;
     let plans = Plans::new(deployment, false, &clusters, Purpose::Repair).await?;
-    let mut preview = preview::gather(deployment, &plans, None, Format::Text).await?;
-    preview.notes = repair_notes(deployment, &clusters).await?;
-    let regions = regions::existing(plans.regions)?;
+    preconditions::check_kept(&plans.regions, &[])?;
+    let mut preview = Box::pin(plan(args, deployment, &plans, None)).await?;
+    preview.notes = repair_notes(deployment, &clusters).await;
     approve(args, &preview).await?;
     let mut applied = Vec::new();
-    for ((cluster, planned), changes) in regions.into_iter().zip(&preview.regions) {
-        planned
-            .apply(&cluster.name, args.limit(changes.terraform.as_ref()))
-            .await?;
+    for ((cluster, plan), changes) in plans.regions.into_iter().zip(&preview.regions) {
+        if let RegionPlan::Ready(planned) = plan {
+            let limit = args.limit(changes.terraform.as_ref());
+            planned.apply(&cluster.name, limit).await?;
+        }
         applied.extend(changes.has_changes().then(|| cluster.name.clone()));
     }
     Ok(Outcome {
         plan: preview,
         applied,
         stopped_at: None,
+        public_name_fails: false,
     })
 }
 
 /// Says in which ways the working tree is not what a normal apply would use.
-async fn repair_notes(deployment: &Deployment, clusters: &[&Cluster]) -> Result<Vec<String>> {
+async fn repair_notes(deployment: &Deployment, clusters: &[&Cluster]) -> Vec<String> {
     let checkout = deployment.checkout();
     let deadline = tokio::time::Instant::now() + FETCH_TIMEOUT;
     let mut notes = vec![
@@ -233,14 +246,14 @@ async fn repair_notes(deployment: &Deployment, clusters: &[&Cluster]) -> Result<
             Err(error) => format!("This checkout may be behind: {}", error.problem()),
         },
     ];
-    for cluster in clusters {
-        if let Some((from, to)) = deployment.pending_release(cluster)? {
-            notes.push(format!(
-                "This plan uses the modules of release {to}, while Flux stays on {from}."
-            ));
-        }
+    let environment = &deployment.environment;
+    if clusters.iter().any(|it| environment.is_pending(&it.region)) {
+        notes.push(
+            "The cluster's nodes get all keys above. Flux gets them with the next normal apply."
+                .to_owned(),
+        );
     }
-    Ok(notes)
+    notes
 }
 
 async fn approve(args: &ApplyArgs, preview: &Preview) -> Result<()> {
@@ -250,21 +263,6 @@ async fn approve(args: &ApplyArgs, preview: &Preview) -> Result<()> {
         Some(file) => approval::check_covered(preview, &approval::read(file).await?),
         None if args.yes => approval::check_unattended(preview),
         None => prompt::confirm("Apply this plan?", !preview.has_changes()).await,
-    }
-}
-
-impl ApplyArgs {
-    fn chosen_limit(&self) -> Option<Disruption> {
-        self.max_disruption
-            .or(self.yes.then_some(Disruption::Reboot))
-    }
-
-    /// Returns the most that the apply may do to nodes. If the plan could not show its steps,
-    /// nobody has approved the deletion of a node, so the default allows only reboots.
-    fn limit(&self, changes: Option<&RootChanges>) -> Option<Disruption> {
-        let is_unknown = changes.and_then(RootChanges::rollout) == Some(&Rollout::Unknown);
-        self.chosen_limit()
-            .or(is_unknown.then_some(Disruption::Reboot))
     }
 }
 

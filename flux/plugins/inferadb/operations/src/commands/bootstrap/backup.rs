@@ -4,9 +4,9 @@
 use inferadb_environment::Home;
 use inferadb_terminal::error::{Error, Result};
 
-use super::{Phase, Run};
 use crate::database::Bucket;
 use crate::inventory::Cluster;
+use crate::phases::{Phase, Run};
 use crate::procedures::Region;
 use crate::progress::Step;
 
@@ -30,7 +30,7 @@ pub(super) async fn prove(run: &Run<'_>, cluster: &Cluster) -> Result<()> {
 
 async fn restore_dry(run: &Run<'_>, region: &Region, bucket: &Bucket) -> Result<()> {
     let step = Step::start(format!("Backing up {}", region.name()));
-    let (name, version) = region.catch_up_backup(&step, run.args.timeout).await?;
+    let (name, version) = region.catch_up_backup(&step, run.options.timeout).await?;
     step.update(format!("trying a restore of {name}"));
     let verification = region.backups().verify(&bucket.url(&name), version).await?;
     if let Some(obstacle) = verification.obstacle() {

@@ -1,20 +1,9 @@
 //! `flux inferadb bootstrap`.
 //!
-//! `checks` and `infrastructure::plan` change nothing in the cloud. After the question, the phases
-//! run in the order of [`Phase`]. Each looks at what exists before it acts, so there is no progress
-//! to store, and a second run changes nothing.
+//! It is the first `apply`: it runs all `phases`, for clusters that have nothing to protect yet.
 
 mod backup;
-mod checks;
-mod delegation;
-mod flux;
-mod git;
-mod images;
-mod infrastructure;
-mod keys;
-mod manifests;
-mod quotas;
-mod secrets;
+mod pending;
 mod stand_in;
 mod summary;
 
@@ -22,7 +11,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, ValueEnum};
+use clap::{Args, ValueEnum as _};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message};
@@ -31,10 +20,10 @@ use crate::deployment::Deployment;
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
+use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys};
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
-pub(crate) use git::require_git_credentials;
 use summary::{Outcome, Summary};
 
 /// Create an environment, from an empty account to a cluster that serves InferaDB.
@@ -49,7 +38,7 @@ use summary::{Outcome, Summary};
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a phase fails or you
 /// cancel, 3 if it cannot reach a server.
-#[derive(Args, Debug, Default)]
+#[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Push and create a new environment
   flux inferadb bootstrap qa --push
@@ -106,42 +95,25 @@ pub struct BootstrapArgs {
 }
 
 impl BootstrapArgs {
-    fn max_disruption(&self) -> Option<Disruption> {
-        self.max_disruption
-            .or(self.yes.then_some(Disruption::Reboot))
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
-enum Phase {
-    /// The state buckets and the DNS zone. With the home DigitalOcean, all buckets and their keys
-    Account,
-    /// The secrets that do not exist yet
-    Secrets,
-    /// Networks, clusters, roles and buckets
-    Infrastructure,
-    /// Flux, with its Git token
-    Flux,
-    /// Wait for each Kustomization
-    Ready,
-    /// The smoke test
-    Smoke,
-    /// A backup and a dry-run restore, unless the home is AWS
-    Backup,
-}
-
-/// What all phases work on.
-struct Run<'a> {
-    args: &'a BootstrapArgs,
-    deployment: &'a Deployment,
-    /// The selected clusters, the active one first.
-    clusters: Vec<&'a Cluster>,
-}
-
-impl Run<'_> {
-    fn includes(&self, phase: Phase) -> bool {
-        self.args.only.is_none_or(|only| only == phase)
-            && self.args.until.is_none_or(|last| phase <= last)
+    fn options(&self) -> Options {
+        let is_selected = |phase: &Phase| {
+            self.only.is_none_or(|only| only == *phase)
+                && self.until.is_none_or(|last| *phase <= last)
+        };
+        let phases = Phase::value_variants().iter().copied();
+        Options {
+            phases: phases.filter(is_selected).collect(),
+            replaces_credentials: self.only.is_some(),
+            yes: self.yes,
+            push: self.push,
+            dry_run: self.dry_run,
+            max_disruption: self
+                .max_disruption
+                .or(self.yes.then_some(Disruption::Reboot)),
+            timeout: self.timeout,
+            resolver: self.resolver,
+            age_key_file: self.age_key_file.clone(),
+        }
     }
 }
 
@@ -152,16 +124,22 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         None => deployment.clusters()?,
     };
     let run = Run {
-        args,
+        options: args.options(),
         deployment: &deployment,
         clusters,
     };
-    let mut checked = Box::pin(checks::run(&run)).await?;
-    if !checked.has_images && stand_in::offer(&run).await? {
+    let checked = if Box::pin(pending::catch_up(&run)).await? {
+        None
+    } else {
+        let checked = Box::pin(checks::run(&run)).await?;
+        (checked.has_images || !stand_in::offer(&run).await?).then_some(checked)
+    };
+    let Some(mut checked) = checked else {
         // Start again with the new files. `deployment` has the old ones, and locks the checkout.
+        drop(run);
         drop(deployment);
         return Box::pin(self::run(args)).await;
-    }
+    };
     let plans = Box::pin(infrastructure::plan(&run)).await?;
     let summary = Summary::new(&run, &checked, &plans).await?;
     if args.dry_run {
@@ -170,19 +148,20 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     }
     if summary.has_changes() {
         print_message(&format!("\n{}", crate::output::Report::text(&summary)));
-        summary.check_rollouts(args.max_disruption())?;
+        summary.check_rollouts(run.options.max_disruption)?;
         keys::confirm_viewers(&run).await?;
         approve(&summary, args.yes).await?;
     }
 
     checked.git.push(&deployment).await?;
     let mut outcome = Outcome::new(summary);
-    if let Some(plan) = plans.account {
-        Box::pin(infrastructure::apply_account(&run, plan)).await?;
-    }
-    if let Some(plan) = plans.home {
-        Box::pin(plan.apply(&deployment)).await?;
-    }
+    Box::pin(checked.secrets.change_recipients()).await?;
+    Box::pin(infrastructure::apply_account(
+        &deployment,
+        plans.account,
+        plans.home,
+    ))
+    .await?;
     if run.includes(Phase::Secrets) {
         Box::pin(checked.secrets.store()).await?;
     }
@@ -205,10 +184,11 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         if run.includes(Phase::Smoke) && !cluster.is_standby() && checked.has_images {
             outcome
                 .smoke
-                .push(Box::pin(smoke_test(&run, cluster)).await?);
+                .push(Box::pin(smoke_test(args, &deployment, cluster)).await?);
         }
     }
     args.output.print(&outcome)?;
+    pending::advise(&deployment);
     for cluster in &run.clusters {
         Box::pin(backup::prove(&run, cluster)).await?;
     }
@@ -233,14 +213,13 @@ pub(crate) async fn install_flux(
     {
         return Ok(());
     }
-    let args = BootstrapArgs {
-        environment: cluster.environment.clone(),
-        only: Some(Phase::Flux),
-        timeout,
-        ..BootstrapArgs::default()
-    };
     let run = Run {
-        args: &args,
+        options: Options {
+            phases: vec![Phase::Flux],
+            replaces_credentials: true,
+            timeout,
+            ..Options::default()
+        },
         deployment,
         clusters: vec![cluster],
     };
@@ -257,14 +236,18 @@ async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
 }
 
 /// Repeats the test until it passes, and returns the last result.
-async fn smoke_test(run: &Run<'_>, cluster: &Cluster) -> Result<smoke::Outcome> {
-    let mut options = run.args.target.clone();
-    let ports = run.deployment.region(cluster)?.options.ports.as_ref();
+async fn smoke_test(
+    args: &BootstrapArgs,
+    deployment: &Deployment,
+    cluster: &Cluster,
+) -> Result<smoke::Outcome> {
+    let mut options = args.target.clone();
+    let ports = deployment.region(cluster)?.options.ports.as_ref();
     if let Some(port) = ports.and_then(|ports| ports.get("443")) {
         options.connect_to = options
             .connect_to
             .or_else(|| format!("127.0.0.1:{port}").parse().ok());
     }
     let target = Target::of(cluster, &options).await?;
-    smoke::run_until_it_passes(&target, smoke::SETTLE_TIMEOUT.min(run.args.timeout)).await
+    smoke::run_until_it_passes(&target, smoke::SETTLE_TIMEOUT.min(args.timeout)).await
 }

@@ -6,15 +6,14 @@ use inferadb_environment::{Draft, SERVICES, Settings};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_note;
 
-use super::Run;
+use crate::phases::Run;
+use crate::phases::images::STAND_IN_CAUTION;
 use crate::process::blocking;
 use crate::prompt;
 use crate::remote::ImageRepository;
 
 /// Where .github/workflows/stand-in.yaml publishes it.
 const PUBLISHED: &str = "ghcr.io/inferadb/stand-in";
-pub(super) const CAUTION: &str = "The stand-in is not InferaDB: it answers simple checks from \
-                                  memory, and its tokens can be guessed.";
 
 /// Returns whether the user has accepted, which changes the environment's files.
 pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
@@ -28,11 +27,11 @@ pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
     };
     let name = deployment.name().to_owned();
     print_note(&format!(
-        "a stand-in can serve requests until you have the images. {CAUTION} To use it, run `flux \
+        "a stand-in can serve requests until you have the images. {STAND_IN_CAUTION} To use it, run `flux \
          inferadb init {name} --image-repository {repository} --image-tag {tag}`."
     ));
     // `--yes` approves the plan. It does not approve replacing the user's images.
-    if run.args.yes || run.args.dry_run || !std::io::stdin().is_terminal() {
+    if run.options.yes || run.options.dry_run || !std::io::stdin().is_terminal() {
         return Ok(false);
     }
     if !prompt::ask_yes_or_no("Do that now?").await? {

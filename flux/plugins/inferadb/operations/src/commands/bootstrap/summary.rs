@@ -7,10 +7,10 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
 use serde::Serialize;
 
-use super::checks::Checked;
-use super::{Phase, Run};
 use crate::deployment::Plans;
 use crate::output::{Report, Table, count};
+use crate::phases::Checked;
+use crate::phases::{Phase, Run};
 use crate::preview::{RootChanges, budget_warning, check_rollouts};
 use crate::smoke;
 use crate::terraform::Disruption;

@@ -18,6 +18,7 @@ use crate::deployment::Deployment;
 use crate::duration::short;
 use crate::inventory::Cluster;
 use crate::output::{Report, Table};
+use crate::phases;
 use crate::procedures::{LeaseArgs, Plan, RecoveryArgs, Region};
 use crate::smoke::{self, Target, TargetArgs};
 use exercise::Exercise;
@@ -83,7 +84,7 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     };
     if !args.clean_up && !infrastructure.is_ours().await {
         infrastructure.check_absent().await?;
-        bootstrap::require_git_credentials(&deployment)?;
+        phases::require_git_credentials(&deployment)?;
         // The failback at the end saves this region's data in its bucket. If that failed, the data
         // could not return from the drill's region.
         home.backups()

@@ -15,7 +15,8 @@ use crate::terraform::Tool;
 /// Your values go into `environments/ENVIRONMENT.yaml`. The command asks for those that no option
 /// has. From that file, it generates the Terraform roots, the clusters' folders and CI, and locks
 /// the versions of the providers. It creates nothing in the cloud. Run it again after you edit the
-/// file or a patch, and commit the result.
+/// file or a patch, and commit the result. The folder of a committed region only gets new image tags
+/// and patches: all other changes wait for `apply`.
 ///
 /// Exit codes: 0 for success, 2 if a value is missing or invalid, or if the release or the
 /// providers cannot be downloaded.
@@ -122,8 +123,8 @@ pub struct InitArgs {
     /// Set any key of the file to a value in YAML; can be repeated. `null` removes the key
     #[arg(long, value_name = "KEY.KEY=VALUE")]
     set: Vec<String>,
-    /// Also change keys that existing clusters depend on, such as the account or a CIDR block. Use
-    /// it only if no cluster runs from the environment's files
+    /// Also change keys that cannot change, such as a CIDR block. The regions that they concern get
+    /// all changes at the merge, so use it only if those have no cluster
     #[arg(long)]
     pub(super) force: bool,
     /// Write no lock files, so that neither Terraform nor its providers are needed

@@ -14,8 +14,9 @@ use inferadb_terminal::output::{print_note, print_warning};
 use serde_json::json;
 
 use crate::deployment::Deployment;
+use crate::git::{BRANCH, Checkout};
 use crate::process::blocking;
-use crate::prompt;
+use crate::{preview, prompt};
 pub(crate) use args::InitArgs;
 use report::Outcome;
 
@@ -34,12 +35,10 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     questions::complete(&root, args, &mut draft).await?;
     args.choose_ci(&mut draft).await?;
 
-    let is_forced = args.force;
+    start_over(&root, &mut draft, args.force).await?;
     let (draft, environment, obsolete) = blocking(move || {
         let environment = draft.environment()?;
-        if !is_forced {
-            environment.check_fixed_keys()?;
-        }
+        environment.check_changes()?;
         let obsolete = environment.obsolete_files()?;
         Ok((draft, environment, obsolete))
     })
@@ -50,7 +49,8 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     let ci = draft.get("ci").clone();
     let folder = root.clone();
     let mut changed = blocking(move || Ok(draft.save(&folder)?)).await?;
-    for warning in environment.pending_warnings() {
+    let removals = preview::removals(&environment);
+    for warning in environment.pending_warnings().into_iter().chain(removals) {
         print_warning(&warning);
     }
     if *previous.get("ci") != ci {
@@ -102,6 +102,26 @@ async fn open(root: &Path, args: &InitArgs) -> Result<Draft> {
     .await
 }
 
+/// Lets the regions that have no cluster follow the file at once. Flux reads a branch, so none runs
+/// from files that were never committed.
+async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) -> Result<()> {
+    let copy = draft.clone();
+    let environment = blocking(move || Ok(copy.environment()?)).await?;
+    let checkout = Checkout {
+        root,
+        branch: BRANCH,
+    };
+    for (region, record) in environment.recorded_regions() {
+        if checkout.has_never_committed(&record).await {
+            draft.start_over(region);
+        }
+    }
+    for (region, _) in environment.refusals().filter(|_| is_forced) {
+        draft.start_over(region);
+    }
+    Ok(())
+}
+
 fn add_region(draft: &mut Draft, region: &NewRegion) -> Result<Option<String>> {
     if !draft.is_new() && *region == NewRegion::default() {
         return Ok(None);
@@ -125,14 +145,7 @@ async fn confirm_exposure(
 ) -> Result<()> {
     let settings = environment.settings();
     for key in settings.open_to_the_internet() {
-        let risk = match (key, settings.inferadb) {
-            ("admin_cidrs", _) => "the Kubernetes and Talos APIs",
-            (_, true) => "images with authentication bugs (docs/deploy/images.md)",
-            (_, false) => "your apps",
-        };
-        print_warning(&format!(
-            "with `{key}`, much of the internet can reach {risk}"
-        ));
+        print_warning(&preview::exposure(environment, key));
         if previous.get(key) != draft.get(key) {
             let question = format!("Open {} to {}?", environment.name(), draft.get(key));
             prompt::confirm(&question, is_approved).await?;

@@ -77,7 +77,7 @@ async fn find_default(root: &Path, draft: &Draft, key: &str, has_terminal: bool)
             from_cloud(project.number().await)
         }
         "git_url" => origin_url(root).await,
-        "allowed_client_cidrs" if has_terminal => {
+        "allowed_client_cidrs" | "admin_cidrs" if has_terminal => {
             let address = blocking(|| Ok(remote::public_address())).await.ok()??;
             Some(format!("{address}/32"))
         }

@@ -15,6 +15,8 @@ pub(super) struct Outcome {
     deleted: Vec<String>,
     #[serde(skip)]
     next_steps: Vec<String>,
+    #[serde(skip)]
+    is_pending: bool,
 }
 
 impl Outcome {
@@ -29,6 +31,7 @@ impl Outcome {
             changed,
             deleted,
             next_steps: next_steps(environment, added),
+            is_pending: environment.has_pending_changes(),
         }
     }
 }
@@ -40,7 +43,12 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
         return vec![format!("Next, run `flux inferadb bootstrap {name}`.")];
     }
     let Some(added) = added else {
-        return vec![format!("Next, run `flux inferadb plan {name}`.")];
+        let waiting = if environment.has_pending_changes() {
+            format!(" The clusters change with `flux inferadb apply {name}`, after the merge.")
+        } else {
+            String::new()
+        };
+        return vec![format!("Next, run `flux inferadb plan {name}`.{waiting}")];
     };
     if environment.regions().len() == 1 {
         let file = environment.file();
@@ -64,9 +72,11 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
             "Create the heartbeat check of {region}: docs/operate/observability.md"
         ));
     }
-    steps.push(format!(
-        "Create the region with `flux inferadb bootstrap {name} {region} --push`."
-    ));
+    steps.push(if environment.is_pending(environment.active_region()) {
+        format!("Merge the files, and create the region with `flux inferadb apply {name}`.")
+    } else {
+        format!("Create the regions with `flux inferadb bootstrap {name} --push`.")
+    });
     if settings.inferadb {
         steps.push(format!(
             "Start its replication with `flux inferadb failback {name} --region {region}`."
@@ -78,7 +88,9 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
 impl Report for Outcome {
     fn text(&self) -> String {
         if self.changed.is_empty() && self.deleted.is_empty() {
-            return format!("All files of {} are up to date.\n", self.environment);
+            let next = self.next_steps.iter().filter(|_| self.is_pending);
+            let next: String = next.flat_map(|step| [step, "\n"]).collect();
+            return format!("All files of {} are up to date.\n{next}", self.environment);
         }
         let mut text = String::new();
         for (verb, files) in [("wrote", &self.changed), ("deleted", &self.deleted)] {

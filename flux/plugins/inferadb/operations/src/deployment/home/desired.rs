@@ -101,7 +101,6 @@ pub(super) fn buckets(environment: &Environment, region: &Region) -> Vec<Bucket>
     {
         let mut backups = bucket(Content::Backups, it.name, it.region);
         backups.spec.noncurrent_days = Some(backup.noncurrent_days);
-        backups.spec.retention_days = backup.retention_days;
         if let Some(days) = backup.abort_incomplete_days {
             backups.spec.abort_incomplete_days = days;
         }

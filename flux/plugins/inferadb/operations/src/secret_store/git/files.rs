@@ -4,16 +4,19 @@
 //! | --- | --- | --- |
 //! | `secrets/ENVIRONMENT/KEY.yaml` | a key of the store | the people and the clusters |
 //! | `secrets/ENVIRONMENT.cluster-key` | the clusters' age key | the people |
-//! | `secrets/ENVIRONMENT/recipients.yml` | the people's public keys, from `init` | |
+//!
+//! The people are `secret_recipients` of the environment's file in the same commit.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use inferadb_environment::KeyChange;
 use inferadb_fleet::repository::tree::path_on_disk;
 use inferadb_terminal::error::{Error, Result};
-use serde_json::Value as Json;
+use serde::Deserialize as _;
+use serde_json::{Value as Json, json};
 
 use crate::git::{BRANCH, Draft};
 use crate::secret::Secret;
@@ -24,6 +27,7 @@ const PRIVATE_KEY: &str = "key";
 
 #[derive(Clone)]
 pub(super) struct Files {
+    environment: String,
     folder: String,
     people: BTreeSet<String>,
     /// The clusters' age key. The file's note has the public key.
@@ -34,6 +38,7 @@ pub(super) struct Files {
 impl Files {
     pub(super) fn empty(environment: &str) -> Self {
         Self {
+            environment: environment.to_owned(),
             folder: format!("secrets/{environment}"),
             people: BTreeSet::new(),
             cluster_key: None,
@@ -62,10 +67,10 @@ impl Files {
                 .map_err(|error| Error::file("read", Path::new(path), error)),
         };
         self.cluster_key = read(&self.cluster_key_path())?.map(Encrypted);
-        if let Some(text) = read(&format!("{}/recipients.yml", self.folder))? {
+        if let Some(text) = read(&format!("environments/{}.yaml", self.environment))? {
+            // Reading needs no people, so a typo in that file only stops writes.
             let file: Json = serde_saphyr::from_str(&text).unwrap_or_default();
-            let people = file["data"]["people"].as_str().unwrap_or_default();
-            self.people = people.split_terminator(',').map(str::to_owned).collect();
+            self.people = BTreeSet::deserialize(&file["secret_recipients"]).unwrap_or_default();
         }
         let unreadable = |error| Error::file("read", Path::new(&self.folder), error);
         let entries = match fs::read_dir(locate(tree, &self.folder)?) {
@@ -117,12 +122,32 @@ impl Files {
         Ok(properties.remove(PRIVATE_KEY))
     }
 
+    /// Returns the people for whom the files are encrypted and those in the environment's file, if
+    /// they differ.
+    pub(super) fn change_of_recipients(&self) -> Option<KeyChange> {
+        let earlier = self.cluster_key.as_ref()?.recipients();
+        (earlier != self.people).then(|| KeyChange {
+            path: vec!["secret_recipients".to_owned()],
+            before: json!(earlier),
+            after: json!(self.people),
+        })
+    }
+
     pub(super) async fn set(
         &mut self,
         key: &str,
         properties: &Properties,
         note: Option<&str>,
     ) -> Result<()> {
+        if self.change_of_recipients().is_some() {
+            let name = &self.environment;
+            return Err(Error::new(
+                "the secrets are not encrypted for the people in `secret_recipients`",
+            )
+            .next(format!(
+                "Nothing was written. Run `flux inferadb apply {name}` first."
+            )));
+        }
         let file = Encrypted::new(key, properties, note, &self.recipients().await?).await?;
         self.secrets.insert(key.to_owned(), file);
         Ok(())
@@ -130,6 +155,9 @@ impl Files {
 
     pub(super) async fn update_recipients(&mut self) -> Result<()> {
         self.check_people()?;
+        if self.secrets.is_empty() && self.cluster_key.is_none() {
+            return Ok(());
+        }
         if let Some(file) = self.cluster_key.take() {
             let earlier = file.recipients();
             // If a person was removed, the key is replaced, because they can still decrypt it from
@@ -174,9 +202,9 @@ impl Files {
         if !self.people.is_empty() {
             return Ok(());
         }
-        let folder = &self.folder;
+        let name = &self.environment;
         Err(
-            Error::new(format!("`{BRANCH}` has no recipients in `{folder}`"))
+            Error::new(format!("`{BRANCH}` has no `secret_recipients` for {name}"))
                 .next("Commit and push the files that `flux inferadb init` has written."),
         )
     }

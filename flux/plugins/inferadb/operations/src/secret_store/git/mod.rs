@@ -6,7 +6,7 @@ mod files;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use inferadb_environment::Environment;
+use inferadb_environment::{Environment, KeyChange};
 use inferadb_terminal::error::{Error, Result};
 use time::OffsetDateTime;
 use tokio::sync::Mutex;
@@ -147,8 +147,13 @@ impl GitStore {
         version.ok_or_else(|| changed_meanwhile(&after.path(key)))
     }
 
+    /// Returns the change that [`GitStore::update_recipients`] would make. It needs no age key.
+    pub(crate) async fn change_of_recipients(&self) -> Result<Option<KeyChange>> {
+        Ok(self.files().await?.change_of_recipients())
+    }
+
     /// Encrypts all files again whose recipients are not the current ones.
-    pub(super) async fn update_recipients(&self) -> Result<()> {
+    pub(crate) async fn update_recipients(&self) -> Result<()> {
         let message = format!("Change who can read the secrets of {}", self.environment);
         self.change(&message, true, Files::update_recipients)
             .await

@@ -6,7 +6,7 @@ mod deploy_key;
 
 use inferadb_terminal::error::{Error, Result};
 
-use super::{Phase, Run};
+use super::run::{Phase, Run};
 use crate::deployment::Deployment;
 use crate::git::{BRANCH, Branch};
 use crate::process::Program;
@@ -15,16 +15,16 @@ use credentials::Credentials;
 
 /// What Flux needs and will find.
 #[derive(Default)]
-pub(super) struct Git {
+pub(crate) struct Git {
     /// `None` if all clusters already have their credentials.
-    pub(super) credentials: Option<Credentials>,
+    pub(crate) credentials: Option<Credentials>,
     /// The commit of the branch that the clusters sync.
-    pub(super) commit: Option<String>,
+    pub(crate) commit: Option<String>,
     /// The files that `--push` commits, if it has something to push.
-    pub(super) unpushed: Option<Vec<String>>,
+    pub(crate) unpushed: Option<Vec<String>>,
 }
 
-pub(super) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git> {
+pub(crate) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git> {
     let Some(url) = run.deployment.git_url() else {
         return Ok(Git::default());
     };
@@ -54,7 +54,7 @@ pub(super) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git>
     };
     let unpushed = match compare(run, url, commit.as_deref()).await {
         // A dry run can preview a pull request.
-        Err(error) if run.args.dry_run => {
+        Err(error) if run.options.dry_run => {
             step.print(&format!("! {error}"));
             None
         }
@@ -74,13 +74,13 @@ pub(super) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git>
 /// Fails unless Flux will find the working tree. Returns the files to commit, if that needs a push.
 async fn compare(run: &Run<'_>, url: &str, commit: Option<&str>) -> Result<Option<Vec<String>>> {
     let checkout = run.deployment.checkout();
-    if !run.args.push {
+    if !run.options.push {
         let commit = commit.ok_or_else(|| {
             Error::new(format!("{url} has no branch `{}`", checkout.branch))
                 .next("Push your commits to it, or pass `--push`.")
         })?;
         // A drill installs Flux from an older checkout, and Flux then updates itself.
-        if run.args.only != Some(Phase::Flux) {
+        if run.options.phases != [Phase::Flux] {
             checkout.check_pushed(commit, &[]).await?;
         }
         return Ok(None);
@@ -98,7 +98,7 @@ async fn compare(run: &Run<'_>, url: &str, commit: Option<&str>) -> Result<Optio
 }
 
 impl Git {
-    pub(super) async fn push(&mut self, deployment: &Deployment) -> Result<()> {
+    pub(crate) async fn push(&mut self, deployment: &Deployment) -> Result<()> {
         if let Some(files) = self.unpushed.take() {
             let checkout = deployment.checkout();
             let message = format!("Bootstrap {}", deployment.name());
@@ -109,7 +109,7 @@ impl Git {
     }
 
     /// Lets the clusters wait for the commits with which this run has stored secrets.
-    pub(super) async fn include_secrets(&mut self, run: &Run<'_>) -> Result<()> {
+    pub(crate) async fn include_secrets(&mut self, run: &Run<'_>) -> Result<()> {
         let deployment = run.deployment;
         let has_stored = run.includes(Phase::Account) || run.includes(Phase::Secrets);
         if has_stored && deployment.environment.secrets_folder().is_some() {

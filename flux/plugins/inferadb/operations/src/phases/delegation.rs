@@ -11,7 +11,7 @@ use simple_dns::rdata::RData;
 use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, TYPE};
 use tokio::net::UdpSocket;
 
-use super::Run;
+use super::run::Run;
 use crate::progress::{Poll, Step, wait_until};
 
 const ATTEMPTS: usize = 3;
@@ -31,7 +31,7 @@ pub(super) async fn check(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()
 pub(super) async fn wait(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()> {
     let step = Step::start(format!("Waiting for the delegation of {domain}"));
     step.print(&instruction(domain, zone));
-    let waited = wait_until(&step, run.args.timeout, async || {
+    let waited = wait_until(&step, run.options.timeout, async || {
         compare(run, domain, zone).await
     })
     .await;
@@ -84,7 +84,7 @@ async fn resolver(run: &Run<'_>) -> Result<SocketAddr> {
             .ok()
     });
     let resolver = run
-        .args
+        .options
         .resolver
         .or(configured.map(|address| SocketAddr::new(address, 53)));
     resolver.ok_or_else(|| Error::new("this machine has no DNS server").next("Pass `--resolver`."))

@@ -4,7 +4,7 @@ use inferadb_environment::Image;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
 
-use super::{Phase, Run, stand_in};
+use super::run::Run;
 use crate::deployment::Deployment;
 use crate::process::blocking;
 use crate::progress::Step;
@@ -12,9 +12,12 @@ use crate::remote::{ImageRepository, basic_authorization};
 use crate::secret::Secret;
 use crate::secret_store::Properties;
 
+pub(crate) const STAND_IN_CAUTION: &str = "The stand-in is not InferaDB: it answers simple checks \
+                                           from memory, and its tokens can be guessed.";
+
 /// Returns whether the services can start. `credentials` is the secret `registry`.
 pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Result<bool> {
-    if !run.includes(Phase::Ready) || !run.deployment.settings().inferadb {
+    if !run.deployment.settings().inferadb {
         return Ok(true);
     }
     let authorization = credentials.and_then(|properties| {
@@ -36,7 +39,7 @@ pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Res
 async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Result<()> {
     let step = Step::start("Checking the images");
     if deployment.settings().runs_stand_in() {
-        step.print(&format!("! {}", stand_in::CAUTION));
+        step.print(&format!("! {STAND_IN_CAUTION}"));
     }
     let needs_signature = deployment.settings().requires_signatures();
     for image in deployment.environment.images() {

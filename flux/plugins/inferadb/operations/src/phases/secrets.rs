@@ -5,7 +5,7 @@ use clouds::ProviderType;
 use inferadb_environment::{Home, Profile};
 use inferadb_terminal::error::{Error, Result};
 
-use super::{Phase, Run};
+use super::run::{Phase, Run};
 use crate::deployment::kept_backups;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
@@ -16,12 +16,14 @@ use crate::secret_store::{GitStore, Properties, SecretStore};
 
 /// The secrets of an environment.
 #[derive(Default)]
-pub(super) struct Secrets {
+pub(crate) struct Secrets {
     store: Option<SecretStore>,
+    /// Whether the run includes the phase that writes to the store.
+    is_written: bool,
     existing: Vec<&'static str>,
     new: Vec<(&'static str, Properties)>,
     /// Optional keys without a value. The Kustomization `operations` is not ready without them.
-    pub(super) left_out: Vec<&'static str>,
+    pub(crate) left_out: Vec<&'static str>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -32,9 +34,14 @@ enum Need {
 }
 
 /// Finds the missing keys, and gets their values.
-pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
+pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     let deployment = run.deployment;
-    if deployment.is_on_docker() || !(run.includes(Phase::Secrets) || run.includes(Phase::Ready)) {
+    // To wait for a new cluster, a run must know which optional secrets it lacks.
+    let awaits_cluster = run.includes(Phase::Ready) && !run.clusters.is_empty();
+    let checks_images = run.includes(Phase::Ready) && deployment.settings().private_registry;
+    if deployment.is_on_docker()
+        || !(run.includes(Phase::Secrets) || awaits_cluster || checks_images)
+    {
         return Ok(Secrets::default());
     }
     let store = SecretStore::new(&deployment.provider, &deployment.fleet, deployment.name())?;
@@ -79,6 +86,7 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     }
     Ok(Secrets {
         store: Some(store),
+        is_written: run.includes(Phase::Secrets),
         ..secrets
     })
 }
@@ -187,7 +195,7 @@ async fn collect(
 ) -> Result<Option<Properties>> {
     let settings = run.deployment.settings();
     let is_wanted = need == Need::Required
-        || !(run.args.yes || (entry.key == "tailscale" && !settings.has_tailscale()));
+        || !(run.options.yes || (entry.key == "tailscale" && !settings.has_tailscale()));
     let mut properties = catalog::generate(entry.key)?;
     for (index, property) in asked.iter().enumerate() {
         let variable = format!("INFERADB_SECRET_{}_{property}", entry.key)
@@ -223,7 +231,7 @@ async fn collect(
 
 impl Secrets {
     /// Returns the value that a key has, or will get.
-    pub(super) async fn get(&self, key: &str) -> Result<Option<Properties>> {
+    pub(crate) async fn get(&self, key: &str) -> Result<Option<Properties>> {
         match (self.new.iter().find(|(new, _)| *new == key), &self.store) {
             (Some((_, properties)), _) => Ok(Some(properties.clone())),
             (None, Some(store)) => store.get(key).await,
@@ -231,11 +239,20 @@ impl Secrets {
         }
     }
 
-    pub(super) fn new_keys(&self) -> Vec<&'static str> {
+    pub(crate) fn new_keys(&self) -> Vec<&'static str> {
         self.new.iter().map(|(key, _)| *key).collect()
     }
 
-    pub(super) async fn store(&self) -> Result<()> {
+    /// Encrypts the secrets in Git for the people in the file. It comes before any other write to
+    /// the store.
+    pub(crate) async fn change_recipients(&self) -> Result<()> {
+        let Some(SecretStore::Git(store)) = self.store.as_ref().filter(|_| self.is_written) else {
+            return Ok(());
+        };
+        store.update_recipients().await
+    }
+
+    pub(crate) async fn store(&self) -> Result<()> {
         let Some(store) = &self.store else {
             return Ok(());
         };
@@ -243,7 +260,7 @@ impl Secrets {
         // If another run was faster, its value stays.
         let created = store.create(&self.new).await?;
         // Existing keys are distributed too. An earlier run may have stopped here, or the
-        // environment may have a new region or recipient.
+        // environment may have a new region.
         store
             .distribute(&[self.existing.clone(), self.new_keys()].concat())
             .await?;

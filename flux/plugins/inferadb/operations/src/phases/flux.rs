@@ -9,10 +9,10 @@ use base64::engine::general_purpose::STANDARD;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value as Json, json};
 
-use super::Run;
 use super::git::Git;
 use super::manifests::{instance, of_release, read_object};
-use crate::deployment::dev_registry;
+use super::run::{Phase, Run};
+use crate::deployment::{Deployment, dev_registry};
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::process::Program;
@@ -21,7 +21,7 @@ use crate::readiness::next_step;
 use crate::secret::Secret;
 use crate::secret_store::GitStore;
 
-pub(super) const NAMESPACE: &str = "flux-system";
+pub(crate) const NAMESPACE: &str = "flux-system";
 const OPERATOR: &str = "flux-operator";
 const OPERATOR_SOURCE: &str = "flux/infrastructure/base/sources/flux-operator.yaml";
 const OPERATOR_RELEASE: &str =
@@ -31,7 +31,7 @@ const TIMEOUT: Duration = Duration::from_mins(15);
 /// Returns the age key that the user wants to give to the cluster. It is not `SOPS_AGE_KEY_FILE`,
 /// which names the user's own keys.
 pub(super) async fn age_key(run: &Run<'_>) -> Result<Option<Secret>> {
-    let Some(path) = &run.args.age_key_file else {
+    let Some(path) = &run.options.age_key_file else {
         return Ok(None);
     };
     let key = tokio::fs::read_to_string(path).await;
@@ -59,11 +59,11 @@ pub(super) fn check_synced_path(run: &Run<'_>, cluster: &Cluster, running: &Obje
 
 /// Whether Flux reads the repository that the working tree names. Otherwise, it may never see the
 /// commit that changed the URL.
-pub(super) fn has_same_url(running: &Object, instance: &Object) -> bool {
+fn has_same_url(running: &Object, instance: &Object) -> bool {
     running.text("/spec/sync/url") == instance.text("/spec/sync/url")
 }
 
-pub(super) async fn install(
+pub(crate) async fn install(
     run: &Run<'_>,
     cluster: &Cluster,
     kubernetes: &Kubernetes,
@@ -100,7 +100,7 @@ pub(super) async fn install(
     }
 
     // Existing Secrets are only replaced with `--only`.
-    let replaces = run.args.only.is_some();
+    let replaces = run.options.replaces_credentials;
     // Flux needs this Secret even if nothing is encrypted. An existing key stays by default,
     // because files may be encrypted for it.
     let age = get(kinds::SECRET, "sops-age").await?;
@@ -122,7 +122,7 @@ pub(super) async fn install(
     {
         apply_secret(kubernetes, name, &credentials.secret_data()).await?;
     }
-    apply_store_key(run, kubernetes).await?;
+    apply_store_key(run.deployment, kubernetes).await?;
     apply_address(run, cluster, kubernetes).await?;
 
     // Both objects are part of the synced folder, so Flux manages them from then on.
@@ -261,8 +261,10 @@ async fn apply_secret(kubernetes: &Kubernetes, name: &str, values: &[(&str, &str
 }
 
 /// Gives Flux the key for the secrets in Git. That key changes when a person loses access.
-async fn apply_store_key(run: &Run<'_>, kubernetes: &Kubernetes) -> Result<()> {
-    let deployment = run.deployment;
+pub(crate) async fn apply_store_key(
+    deployment: &Deployment,
+    kubernetes: &Kubernetes,
+) -> Result<()> {
     if deployment.environment.secrets_folder().is_none() {
         return Ok(());
     }
@@ -287,7 +289,7 @@ async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes
         return Ok(());
     }
     let terraform = deployment.region_root(cluster)?;
-    if run.args.only.is_some() {
+    if !run.includes(Phase::Infrastructure) {
         terraform.init(true).await?;
     }
     let address = terraform.output("cluster_address").await?;

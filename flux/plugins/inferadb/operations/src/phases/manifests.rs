@@ -23,8 +23,7 @@ pub(super) async fn of_release(
 ) -> Result<Object> {
     let release = deployment
         .environment
-        .applied_release(deployment.region(cluster)?)
-        .clone();
+        .applied_release(deployment.region(cluster)?);
     let text = deployment
         .read(move |environment| Ok(environment.release_tree(&release)?.text(path)?))
         .await?;

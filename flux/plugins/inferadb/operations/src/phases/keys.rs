@@ -1,10 +1,11 @@
-//! Who could get the keys of the clusters that `bootstrap` creates.
+//! Who could get the keys of the clusters that a run creates.
 
 use clouds::ProviderType;
 use clouds::encryption::EncryptionKey;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 
-use super::{Phase, Run};
+use super::run::{Phase, Run};
 use crate::inventory::Cluster;
 use crate::prompt;
 
@@ -18,7 +19,7 @@ fn applied_on<'a>(run: &Run<'a>, cloud: ProviderType) -> Option<&'a Cluster> {
 
 /// Fails if a cluster on DigitalOcean has no encryption key. The provider would only report that
 /// after it has created the region.
-pub(super) fn check_encryption_key(run: &Run<'_>) -> Result<()> {
+pub(crate) fn check_encryption_key(run: &Run<'_>) -> Result<()> {
     if applied_on(run, ProviderType::DigitalOcean).is_none() {
         return Ok(());
     }
@@ -29,16 +30,16 @@ pub(super) fn check_encryption_key(run: &Run<'_>) -> Result<()> {
 }
 
 /// Names those who can read the keys while a node boots, and asks whether to go on.
-pub(super) async fn confirm_viewers(run: &Run<'_>) -> Result<()> {
+pub(crate) async fn confirm_viewers(run: &Run<'_>) -> Result<()> {
     let Some(cluster) = applied_on(run, ProviderType::Gcp) else {
         return Ok(());
     };
     let viewers = run.deployment.viewers(cluster).await?;
-    super::print_message(&warning(&viewers));
+    print_message(&warning(&viewers));
     if viewers.is_empty() {
         return Ok(());
     }
-    prompt::confirm("Do you trust them with the clusters?", run.args.yes).await
+    prompt::confirm("Do you trust them with the clusters?", run.options.yes).await
 }
 
 fn warning(viewers: &[String]) -> String {

@@ -9,27 +9,29 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::process::find_on_path;
 
 use super::git::{self, Git};
+use super::run::{Phase, Run};
 use super::secrets::{self, Secrets};
-use super::{Phase, Run, delegation, flux, images, manifests, quotas};
+use super::{delegation, flux, images, quotas};
 use crate::inventory::Cluster;
-use crate::kubernetes::{Kubernetes, kinds};
+use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::process::Program;
 use crate::progress::Step;
 use crate::readiness::Expected;
 
 /// What the checks have found out.
-pub(super) struct Checked {
-    pub(super) git: Git,
-    pub(super) has_images: bool,
-    pub(super) secrets: Secrets,
+#[derive(Default)]
+pub(crate) struct Checked {
+    pub(crate) git: Git,
+    pub(crate) has_images: bool,
+    pub(crate) secrets: Secrets,
     /// The clusters in which Flux is not installed yet.
-    pub(super) without_flux: Vec<String>,
+    pub(crate) without_flux: Vec<String>,
 }
 
 impl Checked {
     /// Returns what to wait for. It excuses the Kustomizations that cannot become ready without
     /// something that the user has left out.
-    pub(super) fn expected(&self, timeout: Duration) -> Expected<'_> {
+    pub(crate) fn expected(&self, timeout: Duration) -> Expected<'_> {
         let mut excused = BTreeMap::new();
         let mut excuse = |name: &str, missing: &str| {
             excused.insert(
@@ -54,7 +56,7 @@ impl Checked {
     }
 }
 
-pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
+pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
     let deployment = run.deployment;
     if run.includes(Phase::Infrastructure) {
         for cluster in &run.clusters {
@@ -73,9 +75,6 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     for cluster in &run.clusters {
         let account = deployment.account(cluster).await?;
         let exists = account.has_cluster(&cluster.name);
-        if exists && run.includes(Phase::Infrastructure) {
-            check_release(run, cluster).await?;
-        }
         if !exists && run.includes(Phase::Infrastructure) {
             needs.add(cluster, &account);
         }
@@ -108,18 +107,10 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         delegation::check(run, domain, &zone).await?;
     }
     let git = git::check(run, !without_flux.is_empty()).await?;
-    // Nobody should type secrets for a run that then fails, unless the check needs one of them.
-    let (has_images, secrets) = if deployment.settings().private_registry {
-        let secrets = secrets::prepare(run).await?;
-        (
-            images::check(run, secrets.get("registry").await?).await?,
-            secrets,
-        )
+    let (has_images, secrets) = if run.includes(Phase::Ready) {
+        images_and_secrets(run).await?
     } else {
-        (
-            images::check(run, None).await?,
-            secrets::prepare(run).await?,
-        )
+        (true, secrets::prepare(run).await?)
     };
     Ok(Checked {
         git,
@@ -129,20 +120,17 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     })
 }
 
-/// Fails if a running cluster has a pending release. Only `apply` moves Terraform and Flux to a
-/// release together, and tries it in the standbys first.
-async fn check_release(run: &Run<'_>, cluster: &Cluster) -> Result<()> {
-    match run.deployment.pending_release(cluster)? {
-        Some((from, to)) if has_flux(run, cluster).await? => Err(Error::new(format!(
-            "{} has not moved from release {from} to {to} yet",
-            cluster.name
-        ))
-        .next(format!(
-            "Run `flux inferadb apply {}`.",
-            cluster.environment
-        ))),
-        _ => Ok(()),
+/// Nobody should type secrets for a run that then fails, unless the check needs one of them.
+async fn images_and_secrets(run: &Run<'_>) -> Result<(bool, Secrets)> {
+    if !run.deployment.settings().private_registry {
+        return Ok((
+            images::check(run, None).await?,
+            secrets::prepare(run).await?,
+        ));
     }
+    let secrets = secrets::prepare(run).await?;
+    let credentials = secrets.get("registry").await?;
+    Ok((images::check(run, credentials).await?, secrets))
 }
 
 async fn tools(run: &Run<'_>) -> Result<()> {
@@ -217,16 +205,18 @@ fn controller_token(run: &Run<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Whether Flux is installed and can read the repository. A cluster that is not complete yet does
-/// not answer, and has no Flux.
+/// Returns a cluster's API and its `FluxInstance`. A cluster that is not complete yet does not
+/// answer, and has no Flux.
+pub(crate) async fn running_flux(cluster: &Cluster) -> Option<(Kubernetes, Object)> {
+    let kubernetes = Kubernetes::connect(cluster).await.ok()?;
+    let instance = kubernetes.get(kinds::FLUX_INSTANCE, Some(flux::NAMESPACE), "flux");
+    let instance = instance.await.ok()??;
+    Some((kubernetes, instance))
+}
+
+/// Whether Flux is installed, and can read the repository that the environment's file names.
 async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
-    let Ok(kubernetes) = Kubernetes::connect(cluster).await else {
-        return Ok(false);
-    };
-    let Ok(Some(instance)) = kubernetes
-        .get(kinds::FLUX_INSTANCE, Some(flux::NAMESPACE), "flux")
-        .await
-    else {
+    let Some((kubernetes, instance)) = running_flux(cluster).await else {
         return Ok(false);
     };
     flux::check_synced_path(run, cluster, &instance)?;
@@ -237,5 +227,6 @@ async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
             .is_some(),
         None => true,
     };
-    Ok(has_token && flux::has_same_url(&instance, &manifests::instance(cluster).await?))
+    let url = run.deployment.git_url();
+    Ok(has_token && url.is_none_or(|url| instance.text("/spec/sync/url") == Some(url)))
 }

@@ -2,18 +2,19 @@
 
 use inferadb_terminal::error::{Error, Result};
 
-use super::{Phase, Run, delegation};
-use crate::deployment::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
+use super::delegation;
+use super::run::{Phase, Run};
+use crate::deployment::{AccountPlan, Deployment, HomePlan, Planned, Plans, Purpose, RegionPlan};
 use crate::inventory::Cluster;
 use crate::progress::Step;
 
-pub(super) async fn plan<'a>(run: &Run<'a>) -> Result<Plans<'a>> {
+pub(crate) async fn plan<'a>(run: &Run<'a>) -> Result<Plans<'a>> {
     let clusters = if run.includes(Phase::Infrastructure) {
         run.clusters.as_slice()
     } else {
         &[]
     };
-    let purpose = if run.args.dry_run {
+    let purpose = if run.options.dry_run {
         Purpose::Show
     } else {
         Purpose::Apply
@@ -37,9 +38,22 @@ pub(super) async fn plan<'a>(run: &Run<'a>) -> Result<Plans<'a>> {
     Ok(plans)
 }
 
-pub(super) async fn apply_account(run: &Run<'_>, account: AccountPlan) -> Result<()> {
-    let deployment = run.deployment;
-    account.planned.apply("the account", None).await?;
+/// Applies the plan of the account's root module, or that of a home without one.
+pub(crate) async fn apply_account(
+    deployment: &Deployment,
+    account: Option<AccountPlan>,
+    home: Option<HomePlan>,
+) -> Result<()> {
+    if let Some(home) = home {
+        Box::pin(home.apply(deployment)).await?;
+    }
+    let Some(account) = account else {
+        return Ok(());
+    };
+    let applied = account.planned.apply("the account", None).await;
+    applied.map_err(|error| {
+        error.context("cannot change the account, which needs an administrator's credentials")
+    })?;
     if let Some((state, remote)) = account.local_state.zip(deployment.account_root()?) {
         let step = Step::start("Moving the account's state into its bucket");
         remote.init(true).await?;
@@ -49,7 +63,7 @@ pub(super) async fn apply_account(run: &Run<'_>, account: AccountPlan) -> Result
     deployment.apply_backup_keys().await
 }
 
-pub(super) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -> Result<()> {
+pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -> Result<()> {
     let deployment = run.deployment;
     if let (Some((_, RegionPlan::NeedsZone)), Some(domain)) = (regions.first(), deployment.domain())
     {
@@ -66,7 +80,7 @@ pub(super) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -
             }
         };
         planned
-            .apply(&cluster.name, run.args.max_disruption())
+            .apply(&cluster.name, run.options.max_disruption)
             .await?;
     }
     deployment.create_dns_record().await

@@ -1,2 +1,0 @@
-# The release that each cluster follows. Only `flux inferadb apply` changes it.
-local: local

@@ -1,3 +1,0 @@
-# The release that each cluster follows. Only `flux inferadb apply` changes it.
-nyc1: local
-sfo1: local

@@ -1,0 +1,181 @@
+//! The file `environments/NAME.applied/REGION.yaml`.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json, json};
+
+use super::keys::{KeyChange, compare};
+use crate::settings::{Order, Release, check_value, schema_at};
+use crate::yaml_edit;
+
+const HEADER: &str = "\
+# The environment's file as this region runs it. Its cluster's folder is generated from these values.
+# Only `flux inferadb apply` changes them, except for the image tags.
+";
+
+/// What a region has deployed. Another release can have written it, so its values have no type.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Record {
+    pub(crate) values: Json,
+    pub(crate) overlap: Overlap,
+}
+
+/// The values that stay in use beside those of a record, until a change is complete.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Overlap {
+    /// Further names that the gateway serves.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub dns_record: BTreeSet<String>,
+    /// Further repositories whose images may run.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub image_repository: BTreeSet<String>,
+    /// URLs that Flux may still read.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub git_url: BTreeSet<String>,
+}
+
+/// A part of a region's change. Each has at most one commit, and most changes only need `Apply`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    /// Flux adds what must exist before Terraform runs, and stops using what that removes.
+    Prepare,
+    /// Terraform runs, and then Flux gets the values of the file.
+    Apply,
+    /// Flux drops the replaced values, once nothing uses them.
+    CleanUp,
+}
+
+impl Overlap {
+    /// Returns whether no change is under way.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    fn by_key(&mut self) -> [(&'static str, &mut BTreeSet<String>); 3] {
+        [
+            ("dns_record", &mut self.dns_record),
+            ("image_repository", &mut self.image_repository),
+            ("git_url", &mut self.git_url),
+        ]
+    }
+}
+
+impl Record {
+    /// Returns the record of a region that starts with these values.
+    pub(crate) fn new(values: &Json) -> Self {
+        Self {
+            values: values.clone(),
+            overlap: Overlap::default(),
+        }
+    }
+
+    pub(crate) fn from_file(mut values: Map<String, Json>) -> Result<Self, String> {
+        let overlap = values.shift_remove("overlap").unwrap_or(json!({}));
+        let mut overlap = Overlap::deserialize(overlap).map_err(|error| error.to_string())?;
+        // They become part of manifests.
+        for (key, others) in overlap.by_key() {
+            others
+                .iter()
+                .try_for_each(|other| check_value(&[key], &json!(other)))?;
+        }
+        Ok(Self {
+            values: values.into(),
+            overlap,
+        })
+    }
+
+    pub(crate) fn text(&self) -> String {
+        let mut text = HEADER.to_owned();
+        for (key, value) in self.values.as_object().into_iter().flatten() {
+            text += &yaml_edit::entry(key, value, 0);
+        }
+        if !self.overlap.is_empty() {
+            text += "# Also in use, until the change is complete.\n";
+            text += &yaml_edit::entry("overlap", &json!(self.overlap), 0);
+        }
+        text
+    }
+
+    pub(crate) fn changes(&self, desired: &Json, region: &str) -> Vec<KeyChange> {
+        compare(&self.values, desired, region)
+    }
+
+    pub(crate) fn release(&self, region: &str) -> Option<Release> {
+        Release::deserialize(release_of(&self.values, region)).ok()
+    }
+
+    pub(crate) fn has_release_of(&self, desired: &Json, region: &str) -> bool {
+        release_of(&self.values, region) == release_of(desired, region)
+    }
+
+    /// Takes the image tags of the file, which deploy at the merge. They wait while another
+    /// repository or release is pending, because they may only exist in it or only fit it.
+    pub(crate) fn follow_tags(&mut self, desired: &Json, region: &str) {
+        let (tags, repository) = ("image_tags", "image_repository");
+        if self.has_release_of(desired, region)
+            && self.values[repository] == desired[repository]
+            && self.values[tags].is_object()
+            && desired[tags].is_object()
+        {
+            self.values[tags] = desired[tags].clone();
+        }
+    }
+
+    /// Returns the record after a stage of a change.
+    pub(crate) fn after(&self, stage: Stage, desired: &Json, region: &str) -> Self {
+        match stage {
+            Stage::Prepare => self.prepared(desired, region),
+            Stage::Apply => self.applied(desired, region),
+            Stage::CleanUp => Self::new(&self.values),
+        }
+    }
+
+    /// Returns what must be deployed before Terraform runs: the gateway knows a name before it
+    /// resolves, and nothing uses what Terraform is about to remove.
+    pub(super) fn prepared(&self, desired: &Json, region: &str) -> Self {
+        let mut record = self.clone();
+        for change in self.changes(desired, region) {
+            if change.has_order(Order::PublicName) {
+                let names = &mut record.overlap.dns_record;
+                names.extend(text_of(desired, "dns_record"));
+                names.retain(|name| Some(name) != text_of(&self.values, "dns_record").as_ref());
+            } else if ends_a_use(&change) {
+                let path: Vec<&str> = change.path.iter().map(String::as_str).collect();
+                yaml_edit::set_in(&mut record.values, &path, &change.after);
+            }
+        }
+        record
+    }
+
+    /// Returns what is deployed after Terraform. The replaced values stay in use.
+    pub(super) fn applied(&self, desired: &Json, region: &str) -> Self {
+        let mut record = self.clone();
+        // Otherwise, the entry of another region alone would cause a commit.
+        if !self.changes(desired, region).is_empty() {
+            record.values = desired.clone();
+        }
+        for (key, others) in record.overlap.by_key() {
+            others.extend(text_of(&self.values, key));
+            others.retain(|other| Some(other) != text_of(desired, key).as_ref());
+        }
+        record
+    }
+}
+
+fn ends_a_use(change: &KeyChange) -> bool {
+    change.shrinks_database() || (change.has_order(Order::Snapshots) && change.after.is_null())
+}
+
+fn release_of<'a>(values: &'a Json, region: &str) -> &'a Json {
+    let own = values["regions"][region].get("release");
+    own.unwrap_or(&values["release"])
+}
+
+/// Returns the value of a key at the top of the file, or its default.
+fn text_of(values: &Json, key: &str) -> Option<String> {
+    let default = &schema_at(&[key])["default"];
+    let value = values.get(key).unwrap_or(default);
+    value.as_str().map(str::to_owned)
+}

@@ -1,0 +1,119 @@
+//! Judges changes by the declarations of their keys.
+//!
+//! It compares the values that take effect. So a key may be set to its default, and a revert to the
+//! deployed value is never a change.
+
+use semver::Version;
+use serde_json::{Value as Json, json};
+
+use super::keys::{KeyChange, differences};
+use super::record::Record;
+use crate::settings::{Change, Home, Settings, Way, schema};
+
+/// The keys that a region can set for itself.
+const OVERRIDES: [&str; 3] = ["release", "talos_version", "kubernetes_version"];
+
+/// Returns why a region cannot get from its record to the file, with the next step.
+pub(crate) fn refusal(
+    record: &Record,
+    desired: &Json,
+    region: &str,
+    (name, settings): (&str, &Settings),
+) -> Option<String> {
+    let [before, after] = [&record.values, desired].map(|it| effective(it, region, name, settings));
+    let entry = &before["regions"][region];
+    for change in differences(&[], &before, &after) {
+        let (problem, way) = match change.declaration() {
+            Some(Change::Never(way)) => ("cannot change", way),
+            Some(Change::NeverIn(scope, way)) if scope.includes(&before, entry) => {
+                ("cannot change", way)
+            }
+            Some(Change::Upwards(way)) if !is_upwards(&change) => ("can only grow", way),
+            _ => continue,
+        };
+        let way = match way {
+            Way::NewRegion if !settings.profile.is_full() => Way::NewEnvironment,
+            way => way,
+        };
+        let key = change.key();
+        return Some(format!(
+            "`{key}` {problem} once {region} is deployed ({change}). Undo the change. To get the \
+             new value, {}.",
+            way.as_str()
+        ));
+    }
+    // The steps before Terraform change the folder of the deployed release, which only the plugin
+    // of that release can generate.
+    let is_mixed =
+        !record.has_release_of(desired, region) && record.prepared(desired, region) != *record;
+    is_mixed.then(|| {
+        format!(
+            "`release` cannot change in {region} together with `dns_record`, a smaller database or \
+             the end of `etcd_snapshots`. Apply one change first."
+        )
+    })
+}
+
+/// Returns the values that take effect in one region.
+fn effective(values: &Json, region: &str, name: &str, settings: &Settings) -> Json {
+    let mut view = values.clone();
+    let mut entry = values["regions"][region].clone();
+    for key in OVERRIDES {
+        if let Some(own) = entry.as_object_mut().and_then(|it| it.shift_remove(key)) {
+            view[key] = own;
+        }
+    }
+    let pools = entry.get_mut("worker_pools").and_then(Json::as_object_mut);
+    for pool in pools.into_iter().flat_map(|pools| pools.values_mut()) {
+        set_default(pool, "talos_version", view["talos_version"].clone());
+    }
+    let is_private =
+        settings.profile.is_full() && ["aws", "gcp"].iter().any(|it| entry["cloud"] == *it);
+    let has_public_apis = values["public_endpoint"] != false && !values["admin_cidrs"].is_null();
+    view["public_endpoint"] = json!(has_public_apis || !is_private);
+    view["regions"] = json!({ region: entry });
+    view["home"] = json!(Home::of_file(values));
+    set_default(&mut view, "cluster_prefix", json!(name));
+    set_default(
+        &mut view,
+        "bucket_prefix",
+        json!(settings.default_bucket_prefix()),
+    );
+    set_defaults(&mut view, schema());
+    view
+}
+
+fn set_default(mapping: &mut Json, key: &str, default: Json) {
+    if let Some(mapping) = mapping.as_object_mut() {
+        mapping.entry(key).or_insert(default);
+    }
+}
+
+fn set_defaults(value: &mut Json, schema: &Json) {
+    for (key, inner) in schema["properties"].as_object().into_iter().flatten() {
+        if let Some(default) = inner.get("default") {
+            set_default(value, key, default.clone());
+        }
+    }
+    for (key, inner) in value.as_object_mut().into_iter().flatten() {
+        let own = schema["properties"].get(key);
+        set_defaults(inner, own.unwrap_or(&schema["additionalProperties"]));
+    }
+}
+
+fn is_upwards(change: &KeyChange) -> bool {
+    let version = |text: &str| Version::parse(text.trim_start_matches('v')).ok();
+    let size = |text: &str| text.strip_suffix("Gi")?.parse::<u64>().ok();
+    match (&change.before, &change.after) {
+        (Json::Null, _) => true,
+        (Json::Bool(old), Json::Bool(new)) => old <= new,
+        (Json::Number(old), Json::Number(new)) => old.as_u64() <= new.as_u64(),
+        (Json::Array(old), Json::Array(new)) => new.starts_with(old),
+        (Json::String(old), Json::String(new)) => {
+            let versions = version(old).zip(version(new)).map(|(old, new)| old <= new);
+            let sizes = size(old).zip(size(new)).map(|(old, new)| old <= new);
+            versions.or(sizes) == Some(true)
+        }
+        _ => false,
+    }
+}

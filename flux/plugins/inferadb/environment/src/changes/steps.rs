@@ -1,0 +1,269 @@
+//! The order in which `apply` works. It is a function of the records and the file.
+//!
+//! What is needed exists before it is used, and is removed after its last use. Each step leaves
+//! records from which the same function returns the rest, so `apply` stores no progress.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value as Json;
+
+use super::keys::KeyChange;
+use super::record::{Record, Stage};
+use crate::settings::Order;
+
+/// A step of `apply`. Each name is that of a region.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Encrypts the secrets for the people in the file, and gives the clusters their key.
+    ChangeRecipients,
+    /// Applies what the regions share, such as the state buckets.
+    ApplyAccount,
+    /// Creates the missing secrets, and copies all to each region.
+    StoreSecrets,
+    /// Creates a region that the active one does not know yet, and installs Flux.
+    Create(String),
+    /// Changes a running region, and checks the environment afterwards.
+    Change(String, Stage),
+    /// Deletes the files of a region that the file no longer has.
+    Forget(String),
+}
+
+/// Returns the steps for all regions and the account, or only for one region.
+pub(crate) fn plan(
+    records: &BTreeMap<String, Record>,
+    desired: &Json,
+    active: &str,
+    only: Option<&str>,
+) -> Vec<Step> {
+    let is_selected = |name: &str| only.is_none_or(|only| only == name);
+    let (mut regions, removed): (Vec<_>, Vec<_>) = records
+        .iter()
+        .partition(|(name, _)| desired["regions"][name].is_object());
+    // Clients use the old name as long as any region does.
+    let keeps_name = regions.iter().any(|(name, record)| {
+        let mut changes = record.changes(desired, name).into_iter();
+        !is_selected(name) && changes.any(|change| change.has_order(Order::PublicName))
+    });
+    regions.retain(|(name, _)| is_selected(name));
+    regions.sort_by_key(|(name, _)| *name == active);
+    let changes: Vec<KeyChange> = regions
+        .iter()
+        .flat_map(|(name, record)| record.changes(desired, name))
+        .collect();
+    let has = |order| changes.iter().any(|change| change.has_order(order));
+    // The active region changes last, so it learns of a new region when that is complete.
+    let is_known = |name: &str| {
+        let known = records.get(active).map(|it| &it.values["regions"][name]);
+        known.is_none_or(|entry| entry.is_object() && entry["drill"] != true)
+    };
+    let (running, added): (Vec<_>, Vec<_>) =
+        regions.into_iter().partition(|(name, _)| is_known(name));
+
+    let mut steps = Vec::new();
+    // The account's step can write secrets, which no removed person may read.
+    steps.extend(has(Order::Recipients).then_some(Step::ChangeRecipients));
+    steps.extend(only.is_none().then_some(Step::ApplyAccount));
+    steps.extend((has(Order::Secrets) || !added.is_empty()).then_some(Step::StoreSecrets));
+    let mut stages = Vec::new();
+    for (name, record) in added {
+        steps.push(Step::Create(name.clone()));
+        let applied = record.applied(desired, name);
+        stages.extend((!applied.overlap.is_empty()).then_some((name, Stage::CleanUp)));
+    }
+    for (name, record) in running {
+        let prepared = record.prepared(desired, name);
+        let applied = prepared.applied(desired, name);
+        stages.extend((prepared != *record).then_some((name, Stage::Prepare)));
+        // Terraform also finds what no key shows, such as drift and Talos' patches.
+        stages.push((name, Stage::Apply));
+        stages.extend((!applied.overlap.is_empty()).then_some((name, Stage::CleanUp)));
+    }
+    stages.retain(|(_, stage)| !(keeps_name && *stage == Stage::CleanUp));
+    // A name leads to all regions, so all serve it before any record has it. Otherwise, each
+    // standby has the whole change before the next region starts.
+    let prepares_all = has(Order::PublicName);
+    stages.sort_by_key(|(_, stage)| match stage {
+        Stage::Prepare if !prepares_all => Stage::Apply,
+        stage => *stage,
+    });
+    let change = |(name, stage): (&String, Stage)| Step::Change(name.clone(), stage);
+    steps.extend(stages.into_iter().map(change));
+    if only.is_none() {
+        steps.extend(
+            removed
+                .iter()
+                .map(|(name, _)| Step::Forget((*name).clone())),
+        );
+    }
+    steps
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::yaml_edit::set_in;
+
+    type Records = BTreeMap<String, Record>;
+
+    /// `a` is active, and `b` is a standby.
+    fn deployed() -> Json {
+        let region =
+            json!({ "worker_pools": { "database": { "count": 6 }, "general": { "count": 3 } } });
+        json!({
+            "release": "local",
+            "git_url": "https://git.example/old.git",
+            "image_repository": "example.com/old",
+            "etcd_snapshots": { "bucket": "snapshots" },
+            "regions": { "a": region, "b": region },
+        })
+    }
+
+    fn edits() -> Vec<(&'static str, Json)> {
+        vec![
+            ("deletion_protection", json!(true)),
+            ("dns_record", json!("authz")),
+            ("etcd_snapshots", Json::Null),
+            ("git_url", json!("https://git.example/new.git")),
+            ("image_repository", json!("example.com/new")),
+            ("private_registry", json!(true)),
+            ("regions.a.worker_pools.database.count", json!(3)),
+            ("regions.b", Json::Null),
+            ("regions.c", json!({ "cloud": "aws" })),
+            ("secret_recipients", json!(["age1"])),
+        ]
+    }
+
+    /// Returns the records after `init`, and the file.
+    fn edited<'a>(edits: impl IntoIterator<Item = &'a (&'a str, Json)>) -> (Records, Json) {
+        let mut desired = deployed();
+        for (key, value) in edits {
+            set_in(&mut desired, &key.split('.').collect::<Vec<_>>(), value);
+        }
+        let mut records =
+            Records::from(["a", "b"].map(|it| (it.to_owned(), Record::new(&deployed()))));
+        if desired["regions"]["c"].is_object() {
+            records.insert("c".to_owned(), Record::new(&desired));
+        }
+        (records, desired)
+    }
+
+    fn take(step: &Step, records: &mut Records, desired: &Json) {
+        match step {
+            Step::Change(name, stage) => {
+                let next = records[name].after(*stage, desired, name);
+                records.insert(name.clone(), next);
+            }
+            Step::Create(name) => take(&Step::Change(name.clone(), Stage::Apply), records, desired),
+            Step::Forget(name) => drop(records.remove(name)),
+            _ => {}
+        }
+    }
+
+    fn order(key: &str, value: Json) -> String {
+        let (records, desired) = edited(&[(key, value)]);
+        let names = plan(&records, &desired, "a", None)
+            .into_iter()
+            .map(|step| match step {
+                Step::Change(name, stage) => format!("{stage:?}({name})"),
+                step => format!("{step:?}").replace('"', ""),
+            });
+        names.collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn what_is_needed_exists_before_its_use_and_goes_after_it() {
+        let count = "regions.a.worker_pools.database.count";
+        for (key, value, expected) in [
+            (count, json!(9), "ApplyAccount Apply(b) Apply(a)"),
+            (count, json!(3), "ApplyAccount Apply(b) Prepare(a) Apply(a)"),
+            (
+                "regions.a.worker_pools.general.count",
+                json!(1),
+                "ApplyAccount Apply(b) Apply(a)",
+            ),
+            (
+                "etcd_snapshots",
+                Json::Null,
+                "ApplyAccount Prepare(b) Apply(b) Prepare(a) Apply(a)",
+            ),
+            (
+                "dns_record",
+                json!("authz"),
+                "ApplyAccount Prepare(b) Prepare(a) Apply(b) Apply(a) CleanUp(b) CleanUp(a)",
+            ),
+            ("dns_record", json!("api"), "ApplyAccount Apply(b) Apply(a)"),
+            (
+                "image_repository",
+                json!("example.com/new"),
+                "ApplyAccount Apply(b) Apply(a) CleanUp(b) CleanUp(a)",
+            ),
+            (
+                "secret_recipients",
+                json!(["age1"]),
+                "ChangeRecipients ApplyAccount Apply(b) Apply(a)",
+            ),
+            (
+                "regions.c",
+                json!({ "cloud": "aws" }),
+                "ApplyAccount StoreSecrets Create(c) Apply(b) Apply(a)",
+            ),
+            ("regions.b", Json::Null, "ApplyAccount Apply(a) Forget(b)"),
+        ] {
+            assert_eq!(order(key, value), expected, "{key}");
+        }
+    }
+
+    #[test]
+    fn one_region_alone_keeps_the_name_that_another_still_has() {
+        let (mut records, desired) = edited(&[("dns_record", json!("authz"))]);
+        for (region, cleans_up) in [("b", false), ("a", true), ("b", true)] {
+            for step in plan(&records, &desired, "a", Some(region)) {
+                take(&step, &mut records, &desired);
+            }
+            assert_eq!(records[region].overlap.is_empty(), cleans_up, "{region}");
+        }
+    }
+
+    /// Tries each set of edits, a kill after each step, and then both a resume and a revert.
+    #[test]
+    fn every_interrupted_apply_ends_at_the_file() {
+        let edits = edits();
+        for set in 0..1_u32 << edits.len() {
+            if set.count_ones() > 3 {
+                continue;
+            }
+            let chosen = edits
+                .iter()
+                .enumerate()
+                .filter(|(index, _)| set >> index & 1 == 1);
+            let (mut records, desired) = edited(chosen.map(|(_, edit)| edit));
+            for step in plan(&records, &desired, "a", None) {
+                take(&step, &mut records, &desired);
+                assert_converges(records.clone(), &desired);
+                assert_converges(records.clone(), &deployed());
+            }
+        }
+    }
+
+    fn assert_converges(mut records: Records, desired: &Json) {
+        let name_of = |values: &Json| values["dns_record"].as_str().unwrap_or("api").to_owned();
+        let serves = |record: &Record, name: &String| {
+            name_of(&record.values) == *name || record.overlap.dns_record.contains(name)
+        };
+        for step in plan(&records, desired, "a", None) {
+            // Terraform moves the record, from the deployed name to the desired one.
+            if let Step::Change(region, Stage::Apply) = &step {
+                assert!(serves(&records["a"], &name_of(desired)), "{records:?}");
+                let (old, record) = (name_of(&records[region].values), &records[region]);
+                assert!(serves(&record.applied(desired, region), &old));
+            }
+            take(&step, &mut records, desired);
+        }
+        for (name, record) in &records {
+            assert_eq!(record.changes(desired, name), [], "{name}");
+            assert!(record.overlap.is_empty(), "{record:?}");
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! What the file of an environment has and its regions do not, and the commits that deploy it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use inferadb_fleet::repository::tree::Tree;
+use serde_json::Value as Json;
+
+use crate::changes::{self, KeyChange, Overlap, Record, Stage, Step};
+use crate::environment::{Environment, file_of};
+use crate::error::{EnvironmentError, Result};
+use crate::records::{self, applied_file};
+use crate::yaml_edit;
+
+/// Returns the changes that await `apply` in each region of an environment, at a commit. It works
+/// with the files of any release.
+pub fn merged_changes(
+    root: &Path,
+    commit: &str,
+    name: &str,
+) -> Result<BTreeMap<String, Vec<KeyChange>>> {
+    let (values, records) = read_records(&Tree::from_commit(root, commit, "")?, name)?;
+    let changes = |(region, record): (String, Record)| {
+        let changes = record.changes(&values, &region);
+        (region, changes)
+    };
+    Ok(records.into_iter().map(changes).collect())
+}
+
+/// Returns the values of an environment's file and its records, without checking the values.
+fn read_records(tree: &Tree, name: &str) -> Result<(Json, BTreeMap<String, Record>)> {
+    let file = file_of(name);
+    if !tree.has_file(&file) {
+        return Ok(Default::default());
+    }
+    let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+    let records = records::read_applied(tree, name, &values)?;
+    Ok((values, records))
+}
+
+impl Environment {
+    /// Returns the regions that have a record, each with the path of that file.
+    pub fn recorded_regions(&self) -> impl Iterator<Item = (&str, String)> {
+        let regions = self.records.applied.keys();
+        regions.map(|region| (region.as_str(), applied_file(self.name(), region)))
+    }
+
+    /// Returns the keys in which a region differs from the file.
+    pub fn changes(&self, region: &str) -> Vec<KeyChange> {
+        let record = self.records.applied.get(region);
+        record.map_or_else(Vec::new, |record| record.changes(&self.values, region))
+    }
+
+    /// Returns the values that a region still uses, or already does, beside those of its record.
+    pub fn overlap(&self, region: &str) -> Overlap {
+        let record = self.records.applied.get(region);
+        record.map(|it| it.overlap.clone()).unwrap_or_default()
+    }
+
+    /// Returns whether `apply` has a commit for a region.
+    pub fn is_pending(&self, region: &str) -> bool {
+        !self.changes(region).is_empty() || !self.overlap(region).is_empty()
+    }
+
+    /// Returns whether it has one for any region.
+    pub fn has_pending_changes(&self) -> bool {
+        let mut regions = self.records.applied.keys();
+        regions.any(|region| self.is_pending(region))
+    }
+
+    /// Returns the keys that take effect when these files replace those in the folder `base`.
+    pub fn changes_at_merge(&self, base: &Path) -> Result<Vec<KeyChange>> {
+        let mut changes = Vec::new();
+        for (region, old) in read_records(&Tree::from_folder(base)?, self.name())?.1 {
+            if let Some(new) = self.records.applied.get(&region) {
+                changes.extend(old.changes(&new.values, &region));
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Returns whether a region runs another release than it should.
+    pub fn has_other_release(&self, region: &str) -> bool {
+        let record = self.records.applied.get(region);
+        record.is_some_and(|record| !record.has_release_of(&self.values, region))
+    }
+
+    /// Returns a warning for each cluster whose folder this plugin cannot generate.
+    pub fn pending_warnings(&self) -> Vec<String> {
+        let regions = self.regions().iter();
+        let behind = regions.filter(|region| self.has_other_release(&region.name));
+        let warning = |region| {
+            format!(
+                "{} still follows release {}, so its files are neither updated nor checked. Image \
+                 tags and patches reach it with `flux inferadb apply {}`, or after an `upgrade` \
+                 back to that release",
+                self.cluster_name(region),
+                self.applied_release(region),
+                self.name()
+            )
+        };
+        behind.map(warning).collect()
+    }
+
+    /// Returns the regions that cannot get to the values of the file, each with the reason.
+    pub fn refusals(&self) -> impl Iterator<Item = (&str, String)> {
+        self.records.applied.iter().filter_map(|(region, record)| {
+            self.values["regions"].get(region)?;
+            let environment = (self.name(), self.settings());
+            let refusal = changes::refusal(record, &self.values, region, environment)?;
+            Some((region.as_str(), refusal))
+        })
+    }
+
+    /// Fails if a key has changed in a way that its declaration does not allow.
+    pub fn check_changes(&self) -> Result<()> {
+        let Some((region, refusal)) = self.refusals().next() else {
+            return Ok(());
+        };
+        Err(EnvironmentError::Usage(format!(
+            "{refusal} If {region} has no cluster, run `flux inferadb init {}` with `--force`.",
+            self.name()
+        )))
+    }
+
+    /// Returns the steps of `apply` for all regions and the account, or only for one region.
+    pub fn steps(&self, only: Option<&str>) -> Vec<Step> {
+        let records = &self.records.applied;
+        changes::plan(records, &self.values, self.active_region(), only)
+    }
+
+    /// Changes the records as one of [`Environment::steps`] does. [`Environment::write`] then has
+    /// its commit.
+    pub fn take(&mut self, step: &Step, only: Option<&str>) {
+        let (region, stage) = match step {
+            Step::Create(region) => (region, Stage::Apply),
+            Step::Change(region, stage) => (region, *stage),
+            Step::Forget(region) => {
+                self.records.applied.remove(region);
+                return;
+            }
+            Step::ChangeRecipients | Step::ApplyAccount | Step::StoreSecrets => return,
+        };
+        let mut desired = self.values.clone();
+        // The apply of one region has created no other, so it must not refer to a new one.
+        if let (Some(record), Some(Json::Object(regions))) = (
+            self.records.applied.get(region).filter(|_| only.is_some()),
+            desired.get_mut("regions"),
+        ) {
+            regions.retain(|name, _| record.values["regions"][name].is_object());
+        }
+        if let Some(record) = self.records.applied.get_mut(region) {
+            *record = record.after(stage, &desired, region);
+        }
+    }
+
+    /// Lets a region that has no cluster follow the file, without any step or refusal.
+    pub fn start_over(&mut self, region: &str) {
+        self.records.applied.remove(region);
+        let is_permanent = self.permanent_regions().any(|it| it.name == region);
+        if is_permanent && self.profile().is_on_cloud() {
+            let record = Record::new(&self.values);
+            self.records.applied.insert(region.to_owned(), record);
+        }
+    }
+
+    /// Returns the environment with the values of a region's record, if it has one.
+    pub(crate) fn as_deployed_in(&self, region: &str) -> Result<Self> {
+        match self.records.applied.get(region) {
+            Some(record) if record.values != self.values => self
+                .with_values(&record.values)
+                .map_err(|why| records::invalid(&applied_file(self.name(), region), &why)),
+            _ => Ok(self.clone()),
+        }
+    }
+
+    /// Returns the environment as the active region knows it, with each region's own nodes.
+    pub fn as_deployed(&self) -> Result<Self> {
+        let Some(active) = self.records.applied.get(self.active_region()) else {
+            return Ok(self.clone());
+        };
+        let mut values = active.values.clone();
+        for (region, record) in &self.records.applied {
+            if let Some(Json::Object(entry)) = values["regions"].get_mut(region) {
+                for key in ["control_plane", "worker_pools"] {
+                    entry.insert(
+                        key.to_owned(),
+                        record.values["regions"][region][key].clone(),
+                    );
+                }
+            }
+        }
+        self.with_values(&values).map_err(|why| {
+            EnvironmentError::Usage(format!(
+                "this release cannot read the deployed values: {why}"
+            ))
+        })
+    }
+}

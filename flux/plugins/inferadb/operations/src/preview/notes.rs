@@ -1,0 +1,83 @@
+//! What a reviewer must know about changed keys, beyond their values.
+
+use std::collections::BTreeSet;
+
+use inferadb_environment::settings::{Change, Order};
+use inferadb_environment::{Environment, KeyChange, Step};
+
+use super::report::Preview;
+
+pub(super) fn of(environment: &Environment, preview: &Preview) -> Vec<String> {
+    let keys = preview.keys();
+    let mut notes = Vec::new();
+    for key in environment.settings().open_to_the_internet() {
+        if keys
+            .iter()
+            .copied()
+            .chain(&preview.at_merge)
+            .any(|change| change.key() == key)
+        {
+            notes.push(format!("Access: {}.", exposure(environment, key)));
+        }
+    }
+    let is_tag = |change: &KeyChange| change.declaration() == Some(Change::AtMerge);
+    if !preview.at_merge.iter().all(is_tag) {
+        notes.push(
+            "This changes what is recorded as deployed, so Flux applies it at the merge. Merge it \
+             only if `apply` has pushed this branch, or if these regions have no cluster."
+                .to_owned(),
+        );
+    }
+    notes.extend(lost_access(environment.name(), &keys));
+    notes.extend(removals(environment));
+    notes
+}
+
+/// Says what one of `Settings::open_to_the_internet` opens.
+pub(crate) fn exposure(environment: &Environment, key: &str) -> String {
+    let risk = match (key, environment.settings().inferadb) {
+        ("admin_cidrs", _) => "the Kubernetes and Talos APIs",
+        (_, true) => "images with authentication bugs (docs/deploy/images.md)",
+        (_, false) => "your apps",
+    };
+    format!("with `{key}`, much of the internet can reach {risk}")
+}
+
+/// Names the people who leave `secret_recipients`, if there are any.
+pub(crate) fn lost_access(environment: &str, keys: &[&KeyChange]) -> Option<String> {
+    let mut people = BTreeSet::new();
+    for change in keys.iter().filter(|it| it.has_order(Order::Recipients)) {
+        let stays = |person| {
+            change
+                .after
+                .as_array()
+                .is_some_and(|it| it.contains(person))
+        };
+        let earlier = change.before.as_array().into_iter().flatten();
+        people.extend(earlier.filter(|it| !stays(it)).filter_map(|it| it.as_str()));
+    }
+    (!people.is_empty()).then(|| {
+        format!(
+            "{} can still decrypt today's secrets from Git's history. After the apply, rotate each \
+             secret that `flux inferadb secrets list --env {environment}` shows.",
+            Vec::from_iter(people).join(" and ")
+        )
+    })
+}
+
+/// Says what remains to be done for each region that has left the file.
+pub(crate) fn removals(environment: &Environment) -> Vec<String> {
+    let name = environment.name();
+    let note = |step| match step {
+        Step::Forget(region) => Some(format!(
+            "`{region}` is no longer in `regions`. Delete its nodes and its database with `flux \
+             inferadb destroy {name} {region}`. After that, `apply` deletes its files."
+        )),
+        _ => None,
+    };
+    environment
+        .steps(None)
+        .into_iter()
+        .filter_map(note)
+        .collect()
+}

@@ -1,0 +1,255 @@
+//! A changed key reaches Flux only through `apply`, in the order that the key declares.
+
+use super::production::Production;
+
+const PROTECT: &str = "#!/bin/sh\n[ $1 != refs/heads/main ]";
+
+impl Production {
+    /// Changes the environment's file, and merges that.
+    fn merge(&self, options: &str) {
+        let before = self.flux_files();
+        self.run(&format!("init production {options}")).exits(0);
+        self.push();
+        assert_eq!(
+            self.flux_files(),
+            before,
+            "the merge has changed what Flux reads"
+        );
+    }
+
+    fn on_remote(&self, arguments: &str) -> String {
+        self.workspace
+            .shell(&format!("git -C home/fork.git {arguments}"))
+    }
+
+    fn flux_files(&self) -> String {
+        self.on_remote("rev-parse main:flux/clusters/prod-nyc1 main:flux/clusters/prod-sfo1")
+    }
+
+    /// Returns the subjects of the commits since the last merge, the oldest first.
+    fn commits(&self) -> Vec<String> {
+        let log = self.on_remote("log --format=%s main");
+        let newer = log.lines().take_while(|subject| *subject != "Change");
+        let mut subjects: Vec<String> = newer
+            .map(|it| it.replace("the changes of prod-", ""))
+            .collect();
+        subjects.reverse();
+        subjects
+    }
+
+    fn setting(&self, region: &str, key: &str) -> String {
+        let file = self.on_remote(&format!(
+            "show main:flux/clusters/prod-{region}/cluster-settings.yaml"
+        ));
+        let file: serde_json::Value = serde_saphyr::from_str(&file).unwrap();
+        file["data"][key].as_str().unwrap().to_owned()
+    }
+
+    fn protect(&self) {
+        self.workspace.install("protect", PROTECT);
+        self.workspace
+            .shell("install -D home/bin/protect home/fork.git/hooks/update");
+    }
+
+    /// Merges a branch as the Git host does, and gets the result.
+    fn merge_branch(&self, branch: &str) {
+        self.workspace.shell(&format!(
+            "git fetch -q origin && git merge -q --ff-only origin/main && git merge -q --no-edit origin/{branch}
+             git push -q origin +HEAD:refs/heads/merged && git -C home/fork.git update-ref refs/heads/main merged"
+        ));
+    }
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, schemas"]
+fn the_database_grows_after_its_nodes_and_shrinks_before_them() {
+    let production = Production::new();
+    let nodes = "--set regions.sfo1.worker_pools.database.count";
+    let seen_by_terraform =
+        "git -C fork.git grep -h FDB_NODES: main -- flux/clusters/prod-sfo1 >seen";
+    production
+        .workspace
+        .write("home/sfo1.effect", seen_by_terraform);
+    for (count, commits) in [(12, ["Apply sfo1"]), (9, ["Prepare sfo1"])] {
+        production.merge(&format!("{nodes}={count}"));
+        production.change("update", count);
+        production
+            .run("plan production --out home/plan.json")
+            .exits(0);
+        production.apply("--plan home/plan.json").exits(0);
+        assert_eq!(
+            production.workspace.read("home/seen").trim(),
+            "FDB_NODES: \"9\""
+        );
+        assert_eq!(production.setting("sfo1", "FDB_NODES"), count.to_string());
+        assert_eq!(production.commits(), commits);
+    }
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, schemas"]
+fn no_run_removes_nodes_before_the_smaller_database_is_checked() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    let nodes = "--set regions.sfo1.worker_pools.database.count";
+    production.merge(&format!("{nodes}=12"));
+    production.apply("sfo1 --yes").exits(0);
+    production.merge(&format!("{nodes}=9"));
+    production.change("update", 9);
+    production
+        .apply("sfo1 --repair --yes")
+        .exits(2)
+        .says("cannot shrink the database");
+
+    production.protect();
+    production
+        .apply("sfo1 --yes")
+        .exits(2)
+        .says("Merge the branch");
+    production.merge_branch("apply/prod-sfo1");
+    workspace.write("home/sfo1.broken", "");
+    production.apply("sfo1 --yes --timeout 1s").exits(1);
+    assert_eq!(production.applied(), "");
+}
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn the_apply_of_one_region_does_not_tell_it_about_a_new_one() {
+    let production = Production::new();
+    production.merge("--region eu-west-2");
+    production.apply("nyc1 --yes").exits(0);
+    assert_eq!(production.commits(), ["Apply nyc1"]);
+    assert!(
+        !production
+            .setting("nyc1", "FLEET_CLUSTERS")
+            .contains("lon1")
+    );
+    production
+        .run("plan production nyc1")
+        .says("regions.lon1: added");
+}
+
+/// Each run stops at its first commit, so this also resumes after each step.
+#[test]
+#[ignore = "slow, needs kustomize, schemas"]
+fn on_a_protected_branch_the_old_name_stays_until_the_new_one_works() {
+    let production = Production::new();
+    production.merge("--set dns_record=authz");
+    production.protect();
+    production
+        .run("plan production --out home/plan.json")
+        .exits(0);
+    let apply =
+        |options: &str| production.apply(&format!("--plan home/plan.json --timeout 2s {options}"));
+    let names = |region: &str| {
+        let layers = production.on_remote(&format!(
+            "show main:flux/clusters/prod-{region}/kustomization.yaml"
+        ));
+        let mut names = vec![production.setting(region, "DNS_RECORD")];
+        let others = ["api", "authz"]
+            .into_iter()
+            .filter(|it| layers.contains(&format!("https-{it}")));
+        names.extend(others.map(str::to_owned));
+        names.join("+")
+    };
+    let step = |options: &str, region: &str, expected: &str| {
+        let branch = format!("apply/prod-{region}");
+        apply(options)
+            .exits(2)
+            .says(&format!("Merge the branch `{branch}`"));
+        production.merge_branch(&branch);
+        assert_eq!(format!("{} {}", names("sfo1"), names("nyc1")), expected);
+    };
+    step("", "sfo1", "api+authz api");
+    step("", "nyc1", "api+authz api+authz");
+    step("", "sfo1", "authz+api api+authz");
+    step("", "nyc1", "authz+api authz+api");
+    // The stand-in has no certificate for the new name.
+    apply("")
+        .exits(1)
+        .says("the smoke test of `prod-nyc1` failed");
+    apply("sfo1").exits(1).says("still serve the old name");
+    let works = "--url https://api.example.com";
+    step(works, "sfo1", "authz authz+api");
+    step(works, "nyc1", "authz authz");
+    apply(works).exits(0);
+    production.run("plan production --exit-code").exits(0);
+}
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn a_failover_deploys_nothing_that_is_pending_and_no_later_merge_undoes_it() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    production.merge("--set replicas.engine.max=7");
+    production.protect();
+    production
+        .apply("--yes")
+        .exits(2)
+        .says("Merge the branch `apply/prod-sfo1`");
+
+    // A typo in the file, which is no concern of a failover.
+    workspace.shell("echo 'typo: [' >>environments/production.yaml");
+    let root = workspace.path("");
+    for file in
+        inferadb_environment::Environment::with_active_region(&root, "production", "sfo1").unwrap()
+    {
+        file.write(&root).unwrap();
+    }
+    workspace.shell("git checkout -q environments/production.yaml && git commit -qam 'Fail over'");
+    assert_eq!(
+        workspace.shell("git log --oneline -G REPLICAS_MAX HEAD~1.."),
+        ""
+    );
+
+    production.merge_branch("apply/prod-sfo1");
+    let settings = |key| ["sfo1", "nyc1"].map(|region| production.setting(region, key));
+    assert_eq!(settings("DATABASE_ROLE"), ["active", "standby"]);
+    assert_eq!(settings("ENGINE_REPLICAS_MAX"), ["7", "15"]);
+    production
+        .run("init production")
+        .exits(0)
+        .says("All files of production are up to date");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_wrong_git_url_never_reaches_flux() {
+    let production = Production::new();
+    let before = production.flux_files();
+    production.merge("--git-url https://git.example/typo.git");
+    production.apply("--yes").exits(2).says("correct `git_url`");
+    assert_eq!(production.flux_files(), before);
+    production.merge("--git-url https://git.example/fork.git");
+    production.apply("--yes").exits(0).says("No changes");
+}
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn a_removed_region_keeps_its_files_until_it_is_destroyed() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    production.merge("--set regions.sfo1=null");
+    workspace.edit_account(|account| {
+        account
+            .resources
+            .push(provider_requests::account::Resource {
+                kind: clouds::ResourceKind::Cluster,
+                name: "prod-sfo1".to_owned(),
+                id: "sg-1".to_owned(),
+                region: "sfo1".to_owned(),
+                is_kept: false,
+            });
+    });
+    production
+        .apply("--yes")
+        .exits(2)
+        .says("flux inferadb destroy production sfo1");
+    workspace.edit_account(|account| account.resources.clear());
+    production
+        .run("plan production --out home/plan.json")
+        .exits(0);
+    production.apply("--plan home/plan.json").exits(0);
+    assert_eq!(production.commits(), ["Apply nyc1", "Remove prod-sfo1"]);
+    assert_eq!(workspace.shell("git ls-files | grep -c sfo1 || true"), "0");
+}

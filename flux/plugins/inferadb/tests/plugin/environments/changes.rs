@@ -1,0 +1,213 @@
+//! What `init` refuses, what waits for `apply`, and what a pull request's report shows.
+
+use serde_json::Value;
+
+use super::user::User;
+
+const FILE: &str = "environments/qa.yaml";
+
+/// Returns a user whose production runs in two regions.
+fn running() -> User {
+    let user = User::with("production");
+    user.init("qa --region eu-west-1");
+    user.deploy();
+    user.repo.commit();
+    user
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_refusal_names_the_key_and_the_way_that_works() {
+    let user = running();
+    let (environment, region) = (
+        "create another environment",
+        "add a region with the new value",
+    );
+    for (options, key, way) in [
+        ("--no-inferadb", "inferadb", environment),
+        ("--size small", "database.redundancy", environment),
+        ("--account 999999999999", "account", environment),
+        ("--domain example.org", "domain", environment),
+        ("--set profile=staging", "profile", environment),
+        ("--set cluster_prefix=prod", "cluster_prefix", environment),
+        ("--set bucket_prefix=other", "bucket_prefix", environment),
+        (
+            "--set state_regions=[eu-west-1]",
+            "state_regions",
+            "keep it",
+        ),
+        (
+            "--set database.volume_size=8Gi",
+            "database.volume_size",
+            environment,
+        ),
+        (
+            "--set regions.fra1.kubernetes_version=1.35.0",
+            "kubernetes_version",
+            region,
+        ),
+        (
+            "--set regions.fra1.pod_cidr=10.9.0.0/16",
+            "regions.fra1.pod_cidr",
+            region,
+        ),
+        (
+            "--set regions.dub1.service_cidr=10.9.0.0/16",
+            "regions.dub1.service_cidr",
+            region,
+        ),
+        (
+            "--set regions.dub1.disk_encryption=true",
+            "regions.dub1.disk_encryption",
+            region,
+        ),
+        (
+            "--set regions.fra1.worker_pools.database.disk_size=null",
+            "regions.fra1.worker_pools.database.disk_size",
+            "add a pool",
+        ),
+        (
+            "--admin-cidrs 203.0.113.7/32",
+            "public_endpoint",
+            "to `false`",
+        ),
+        (
+            "--set regions.dub1.failover=null --set regions.dub1.drill=true",
+            "regions.dub1.drill",
+            region,
+        ),
+    ] {
+        let before = user.files();
+        let ran = user.run(&format!("init qa --no-lock --yes {options}"));
+        let is_refusal = ran.err.contains(&format!("`{key}` can")) && ran.err.contains(way);
+        assert!(ran.code == 2 && is_refusal, "{options}: {ran:?}");
+        assert!(user.files() == before, "{options} changed files");
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_default_and_the_deployed_value_are_always_accepted() {
+    let user = running();
+    user.init(
+        "qa --set cluster_prefix=qa --set home=null --set bucket_prefix=idb-123456789012 \
+         --set inferadb=true --set regions.fra1.disk_encryption=false \
+         --set regions.fra1.control_plane.disk_size=50",
+    );
+    for size in ["6400Gi", "64Gi"] {
+        user.init(&format!("qa --set database.volume_size={size}"));
+        user.repo.commit();
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn force_only_concerns_the_regions_with_a_refusal() {
+    let user = running();
+    user.repo
+        .write(FILE, &user.read(FILE).replace("eu-west-1a", "eu-west-1d"));
+    user.refuses("qa", "`regions.dub1.zones` cannot change");
+    // `upgrade` writes the files in this way.
+    let error = user.environment().write(user.repo.path()).unwrap_err();
+    assert!(error.to_string().contains("`--force`"), "{error}");
+    user.init("qa --force --set replicas.dashboard=7");
+    assert_eq!(user.settings("qa-dub1")["DASHBOARD_REPLICAS"], "7");
+    assert_eq!(user.settings("qa-fra1")["DASHBOARD_REPLICAS"], "2");
+    let report = user.run("plan qa dub1 --offline --base HEAD").out;
+    assert!(report.contains("Flux applies it at the merge"), "{report}");
+
+    user.repo.remove("environments/qa.applied/fra1.yaml");
+    user.refuses("qa --force", "Restore it from Git's history");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn image_tags_deploy_at_the_merge_unless_their_repository_is_pending() {
+    let user = running();
+    user.init("qa --image-tag engine=v2 --set replicas.dashboard=7");
+    let tag = || user.settings("qa-dub1")["ENGINE_TAG"].take();
+    assert_eq!(tag(), "v2");
+    assert_eq!(user.settings("qa-dub1")["DASHBOARD_REPLICAS"], "2");
+    user.init("qa --image-tag engine=v3 --image-repository ghcr.io/other");
+    assert_eq!(tag(), "v2");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn the_report_needs_no_credentials_and_shows_keys_nodes_objects_access_and_cost() {
+    let user = running();
+    user.init(
+        "qa --yes --allowed-client-cidrs 0.0.0.0/0 --image-tag engine=v2 \
+         --set database.volume_size=128Gi --set regions.fra1.worker_pools.general.count=1",
+    );
+    let report = user.succeeds("plan qa fra1 --offline --base HEAD");
+    let (overview, objects) = report.split_once("\nFlux' objects").unwrap();
+    assert_eq!(overview, include_str!("offline-plan.txt"), "{overview}");
+    for text in [
+        "0.0.0.0/0",
+        "128Gi",
+        "/engine:v2",
+        "less than what is deployed",
+    ] {
+        assert!(objects.contains(text), "{text}: {objects}");
+    }
+
+    // After the merge, it still compares with what is deployed.
+    user.repo.commit();
+    let report = user.succeeds("plan qa fra1 --offline --base HEAD --output json");
+    let report: Value = serde_json::from_str(&report).unwrap();
+    assert_eq!(report["regions"][0]["keys"].as_array().unwrap().len(), 3);
+    let cost = |side: &str| report["monthlyCost"][side].as_f64().unwrap();
+    assert!(cost("before") > cost("after") && report["flux"]["changed"] == true);
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, charts, schemas"]
+fn while_the_public_name_changes_each_route_serves_both() {
+    for options in ["", "--no-inferadb"] {
+        let user = User::new();
+        let answers = user.answers("production");
+        user.init(&format!("qa {answers} --region eu-central-1 {options}"));
+        user.repo.commit();
+        let record = "environments/qa.applied/fra1.yaml";
+        let overlap = "overlap: { dns_record: [authz] }\n";
+        user.repo.write(record, &(user.read(record) + overlap));
+        user.init("qa");
+        user.validates();
+
+        let objects = user.objects("qa-fra1");
+        let names = ["api.example.com", "authz.example.com"];
+        let certificate = objects.get("Certificate", "public");
+        assert_eq!(certificate["spec"]["dnsNames"], serde_json::json!(names));
+        let listeners = &objects.get("Gateway", "public")["spec"]["listeners"];
+        assert_eq!(
+            [&listeners[1]["hostname"], &listeners[2]["hostname"]],
+            names
+        );
+        assert_eq!(listeners[1]["allowedRoutes"], listeners[2]["allowedRoutes"]);
+        let mut routes = 0;
+        for object in &objects.0 {
+            let (parents, hosts) = match object["kind"].as_str().unwrap() {
+                "HTTPRoute" | "GRPCRoute" => {
+                    (&object["spec"]["parentRefs"], &object["spec"]["hostnames"])
+                }
+                "Canary" => (
+                    &object["spec"]["service"]["gatewayRefs"],
+                    &object["spec"]["service"]["hosts"],
+                ),
+                _ => continue,
+            };
+            let uses = |listener: &Value| {
+                let mut parents = parents.as_array().unwrap().iter();
+                parents.any(|parent| parent["sectionName"] == listener["name"])
+            };
+            assert_eq!(uses(&listeners[1]), uses(&listeners[2]), "{object}");
+            assert!(
+                hosts.is_null() || *hosts == serde_json::json!(names),
+                "{object}"
+            );
+            routes += 1;
+        }
+        assert!(routes > 1);
+    }
+}

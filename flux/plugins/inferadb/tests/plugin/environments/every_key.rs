@@ -1,0 +1,266 @@
+//! Changes every key of the schema, on each home that has it. Each change is refused, or a report
+//! shows it and nothing that Flux reads is touched.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+
+use inferadb_environment::settings::{Change, schema};
+use inferadb_environment::{Draft, Environment};
+use serde_json::{Map, Value, json};
+use test_support::repository;
+
+use super::homes::PEOPLE;
+use super::user::User;
+
+/// Values that the schema cannot give, and the keys that have no other valid value.
+const VALUES: &str = include_str!("every_key.yaml");
+
+/// A key, with the names of a region and a pool.
+struct Key {
+    path: String,
+    /// The same with `*` for those names.
+    pattern: String,
+    schema: &'static Value,
+}
+
+fn keys(prefix: &Key, draft: &Draft, all: &mut Vec<Key>) {
+    let child = |name: &str, shown: &str, schema| Key {
+        path: format!("{}.{name}", prefix.path)
+            .trim_start_matches('.')
+            .to_owned(),
+        pattern: format!("{}.{shown}", prefix.pattern)
+            .trim_start_matches('.')
+            .to_owned(),
+        schema,
+    };
+    for (name, schema) in prefix.schema["properties"]
+        .as_object()
+        .into_iter()
+        .flatten()
+    {
+        let key = child(name, name, schema);
+        all.push(child(name, name, schema));
+        if has_own_keys(schema) || schema["properties"].is_null() {
+            keys(&key, draft, all);
+        }
+    }
+    let entry = &prefix.schema["additionalProperties"];
+    if entry["properties"].is_object() {
+        for name in draft.get(&prefix.path).as_object().unwrap().keys() {
+            keys(&child(name, "*", entry), draft, all);
+        }
+    }
+}
+
+/// Other mappings, such as `release`, change as a whole.
+fn has_own_keys(schema: &Value) -> bool {
+    let mut keys = schema["properties"].as_object().into_iter().flatten();
+    keys.any(|(_, key)| Change::in_schema(key).is_some())
+}
+
+/// Returns values that may fit a schema.
+fn candidates(schema: &Value, current: &Value) -> Vec<Value> {
+    let listed = |keyword: &str| schema[keyword].as_array().cloned().unwrap_or_default();
+    let mut values = [listed("examples"), listed("enum")].concat();
+    let first = |schema: &Value| candidates(schema, &Value::Null).into_iter().next();
+    match schema["type"].as_str() {
+        Some("boolean") => values.extend([json!(true), json!(false)]),
+        Some("integer") => {
+            values.extend([3, 1].map(|more| json!(current.as_u64().unwrap_or(0) + more)));
+        }
+        Some("string") => values.extend([json!("other"), json!("another")]),
+        Some("array") => values.extend(
+            candidates(&schema["items"], &Value::Null)
+                .iter()
+                .map(|it| json!([it])),
+        ),
+        Some("object") if schema["properties"].is_object() => {
+            let required = listed("required");
+            let required = required.iter().map(|key| key.as_str().unwrap());
+            values.push(
+                required
+                    .map(|key| (key, first(&schema["properties"][key])))
+                    .collect(),
+            );
+        }
+        Some("object") => {
+            values.extend(first(&schema["additionalProperties"]).map(|it| json!({ "other": it })));
+        }
+        _ => {}
+    }
+    let effective = if current.is_null() {
+        &schema["default"]
+    } else {
+        current
+    };
+    values.retain(|value| value != effective);
+    values
+}
+
+/// Returns a valid draft with another value for a key, or else why the key has no effect here.
+fn changed(draft: &Draft, key: &Key, given: &Value) -> Result<(Draft, Environment), String> {
+    let region = key.path.split('.').nth(1).unwrap_or_default();
+    let own = candidates(key.schema, draft.get(&key.path)).into_iter();
+    let given = given[&key.pattern].as_array().into_iter().flatten();
+    let given = given.map(|edits| edits.as_object().unwrap().clone());
+    let mut errors = Vec::new();
+    for edits in given.chain(own.map(|value| Map::from_iter([(key.path.clone(), value)]))) {
+        let mut changed = draft.clone();
+        let set = |(path, value): (String, Value)| {
+            let path = if path == "." {
+                key.path.clone()
+            } else {
+                path.replace("REGION", region)
+            };
+            changed.set(&path, value)
+        };
+        match edits
+            .into_iter()
+            .try_for_each(set)
+            .and_then(|()| changed.environment())
+        {
+            Ok(environment) if changed.get(&key.path) != draft.get(&key.path) => {
+                return Ok((changed, environment));
+            }
+            Ok(_) => {}
+            Err(error) => errors.push(error.to_string()),
+        }
+    }
+    Err(errors.join(" "))
+}
+
+fn all_keys(draft: &Draft) -> Vec<Key> {
+    let mut all = Vec::new();
+    let top = Key {
+        path: String::new(),
+        pattern: String::new(),
+        schema: schema(),
+    };
+    keys(&top, draft, &mut all);
+    all
+}
+
+fn assert_every_key(home: &str, inits: &[&str]) {
+    let user = User::new();
+    let script = r#"tar -c flux/components/cluster | tar -x -C "$0""#;
+    let mut copy = Command::new("sh");
+    copy.args(["-c", script]).arg(user.repo.path());
+    assert!(copy.current_dir(repository()).status().unwrap().success());
+    for options in inits {
+        user.init(&format!(
+            "qa --profile production --domain example.com --image-repository ghcr.io/acme \
+             --image-signer https://github.com/acme/sign --git-url https://github.com/acme/deploy.git \
+             --allowed-client-cidrs 198.51.100.7/32 {options}"
+        ));
+    }
+    let file: Value = serde_saphyr::from_str(VALUES).unwrap();
+    let open = || Draft::open(user.repo.path(), "qa").unwrap().unwrap();
+
+    // The optional mappings are deployed first, so that their keys can change one by one.
+    let mut draft = open();
+    for key in all_keys(&draft) {
+        let is_absent = key.schema["type"] == "object" && draft.get(&key.path).is_null();
+        if is_absent && has_own_keys(key.schema) {
+            draft = changed(&draft, &key, &file["values"]).map_or(draft, |(changed, _)| changed);
+        }
+    }
+    draft.start_over_everywhere();
+    draft.save(user.repo.path()).unwrap();
+
+    let draft = open();
+    let mut untested = Map::new();
+    let mut tested = BTreeSet::new();
+    for key in all_keys(&draft) {
+        if has_own_keys(key.schema)
+            || ["regions", "regions.*.worker_pools"].contains(&&*key.pattern)
+        {
+            continue;
+        }
+        match changed(&draft, &key, &file["values"]) {
+            Ok((_, environment)) => {
+                assert_waits_or_is_refused(&key, &environment);
+                tested.insert(key.pattern);
+            }
+            Err(why) if why.contains("only has an effect") => {}
+            Err(why) => drop(untested.insert(key.pattern, json!(why))),
+        }
+    }
+    let is_listed = |pattern: &str| {
+        let lists = ["all", home].map(|it| file["exceptions"][it].as_array());
+        let mut listed = lists
+            .into_iter()
+            .flatten()
+            .flatten()
+            .filter_map(Value::as_str);
+        listed.any(|it| format!("{pattern}.").starts_with(&format!("{it}.")))
+    };
+    untested.retain(|pattern, _| !tested.contains(pattern) && !is_listed(pattern));
+    assert!(
+        untested.is_empty(),
+        "add to every_key.yaml: {:#}",
+        json!(untested)
+    );
+    assert!(tested.len() > 90, "{tested:?}");
+}
+
+fn assert_waits_or_is_refused(key: &Key, environment: &Environment) {
+    let path = &key.path;
+    if environment.check_changes().is_err() {
+        let declared = Change::in_schema(key.schema);
+        let may_refuse = matches!(
+            declared,
+            Some(Change::Never(_) | Change::NeverIn(..) | Change::Upwards(_))
+        );
+        assert!(may_refuse, "{path}: {:?}", environment.check_changes());
+        return;
+    }
+    let is_read_by_flux = |path: &String| path.starts_with("flux/") || path.starts_with("secrets/");
+    let mut stale = environment.stale_paths().unwrap();
+    stale.retain(is_read_by_flux);
+    if path.starts_with("image_tags.") {
+        assert!(!stale.is_empty(), "{path} does not deploy at the merge");
+        return;
+    }
+    assert_eq!(stale, [""; 0], "{path} changes Flux at the merge");
+    let regions = environment.regions().iter();
+    let mut shown = regions.flat_map(|region| environment.changes(&region.name));
+    let is_shown =
+        shown.any(|change| format!("{path}.").starts_with(&format!("{}.", change.key())));
+    assert!(is_shown, "no report shows {path}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn with_the_home_aws() {
+    assert_every_key(
+        "aws",
+        &[
+            "--account 111111111111 --email a@example.com --region eu-central-1 --admin-cidrs 198.51.100.7/32",
+            "--cloud gcp --region europe-west9 --gcp-project acme-qa",
+        ],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn with_the_home_digitalocean() {
+    let first = format!(
+        "--cloud digitalocean --region fra1 --admin-cidrs 198.51.100.7/32 --secret-recipients {} \
+         --digitalocean-team 00000000-4a17-4e24-8b7c-20ca6c9fc25b",
+        PEOPLE.join(",")
+    );
+    assert_every_key("digitalocean", &[&first, "--region ams3"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn with_the_home_gcp() {
+    assert_every_key(
+        "gcp",
+        &[
+            "--cloud gcp --region europe-west3 --gcp-project acme-qa --gcp-project-number 111111111111 \
+             --email a@example.com --admin-cidrs 198.51.100.7/32",
+            "--region europe-west9",
+        ],
+    );
+}

@@ -1,0 +1,30 @@
+# For a key whose schema gives no other valid value: edits to try, each with the keys that must change with it. `.` is the key itself.
+values:
+  release: &release [{ .: { version: 0.2.0, git: "https://git.example.com/deploy.git", commit: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa } }]
+  state_encryption: [{ .: true, ci.tool: tofu }]
+  delegations: [{ .: { dev.example.com: [ns.example.net] } }]
+  oidc.issuer_url: [{ .: "https://login.example.org" }]
+  etcd_snapshots: [{ .: { bucket: idb-111111111111-qa-etcd, region: eu-west-1 } }]
+  secret_recipients:
+    - .: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p, age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq]
+  state_regions: [{ .: [europe-west3, europe-west9, europe-west4] }]
+  regions.*.release: *release
+  regions.*.region:
+    - { .: eu-west-2, regions.REGION.zones: [eu-west-2a, eu-west-2b, eu-west-2c] }
+    - { .: europe-west4, regions.REGION.zones: [europe-west4-a, europe-west4-b, europe-west4-c] }
+    - { .: tor1, regions.REGION.zones: [tor1] }
+  regions.*.zones:
+    - .: [eu-central-1a, eu-central-1b, eu-central-1d]
+    - .: [europe-west3-a, europe-west3-b, europe-west3-d]
+  regions.*.aws_region: [{ .: eu-south-1 }]
+  regions.*.backup_region: [{ .: lon1 }]
+  regions.*.backup_replica_region: [{ .: europe-west4 }]
+  regions.*.failover: [{ regions.fra1.failover: SECONDARY, regions.par1.failover: PRIMARY }]
+  regions.*.talos_patches: [{ .: until-v1.13, oidc: null }]
+  regions.*.ports: [{ .: { "443": 9443 } }]
+
+# The keys without another valid value, for all homes and for each.
+exceptions:
+  all: []
+  # Its regions have no zones.
+  digitalocean: [regions.*.zones]
