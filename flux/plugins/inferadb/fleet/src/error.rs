@@ -97,6 +97,9 @@ pub enum Error {
     Process(#[from] ProcessError),
     #[error("cannot download {url}: {why}")]
     Download { url: String, why: String },
+    /// A server has answered, and does not have the version that a manifest asks for.
+    #[error("{0}")]
+    Absent(String),
     #[error("cannot download {url}: HTTP {status}. {advice}", advice = status_advice(*.status))]
     HttpStatus { url: String, status: u16 },
     #[error("cannot reach {url}: {why}. Check the network and HTTPS_PROXY, or use `--mirror`.")]
@@ -276,6 +279,7 @@ impl Error {
                 url: url.clone(),
                 why: why.clone(),
             },
+            Error::Absent(message) => Error::Absent(message.clone()),
             other => Error::Usage(other.to_string()),
         }
     }
@@ -288,6 +292,16 @@ impl Error {
     /// Whether it only says that some variables are placeholders.
     pub(crate) fn is_about_variables(&self) -> bool {
         matches!(self, Error::UnknownVariables { .. })
+    }
+
+    /// Whether Helm has found that the values of a release do not match the chart's schema.
+    pub(crate) fn is_about_values_schema(&self) -> bool {
+        matches!(self, Error::Helm(message) if message.contains("specifications of the schema"))
+    }
+
+    /// Whether Flux would not find the version either. It asks for another one than a placeholder.
+    pub(crate) fn is_absent(&self) -> bool {
+        matches!(self, Error::Absent(message) if !message.contains(PLACEHOLDER))
     }
 
     /// Replaces the path of the file.

@@ -186,12 +186,6 @@ fn the_commands_of_git() {
         "cd ~/partial && git fetch --refetch --no-filter && flux-inferadb diff HEAD~",
         "a: b",
     );
-    shell.follow(
-        "flux-inferadb diff old..main",
-        "`diff old main`",
-        "flux-inferadb diff old main",
-        "a: b",
-    );
     shell.prepare(
         "echo new.yaml >.gitignore && git add -A && git commit -qm third && rm .gitignore
          sed s/plain/new/ apps/plain.yaml >apps/new.yaml",

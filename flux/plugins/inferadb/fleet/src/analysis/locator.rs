@@ -136,7 +136,10 @@ impl<'t> Locator<'t> {
             | Error::Twice { object }
             | Error::Encrypted(object) => text(object, ""),
             Error::NoPath { .. } | Error::Sparse(_) | Error::Link(_) => field("spec.path"),
-            Error::NoSource(_) | Error::Source(_) | Error::Included { .. } => {
+            Error::Absent(_) if applier.spec()["chartRef"].is_object() => field("spec.chartRef"),
+            Error::Absent(_) if applier.is_release() => field("spec.chart.spec.version"),
+            error if error.is_about_values_schema() => field("spec.values"),
+            Error::NoSource(_) | Error::Source(_) | Error::Absent(_) | Error::Included { .. } => {
                 field("spec.sourceRef.name")
             }
             Error::OtherNamespace { .. } => field("spec.sourceRef.namespace"),
@@ -218,7 +221,7 @@ impl<'t> Locator<'t> {
     }
 
     /// Returns the files that the `kustomization.yaml` files of a build use as patches.
-    fn patch_files(&self, applier: &Applier) -> BTreeSet<String> {
+    pub(crate) fn patch_files(&self, applier: &Applier) -> BTreeSet<String> {
         let mut patches = BTreeSet::new();
         for file in &applier.files {
             let (folder, name) = file.rsplit_once('/').unwrap_or(("", file));
@@ -229,7 +232,7 @@ impl<'t> Locator<'t> {
             let Some(document) = documents.first() else {
                 continue;
             };
-            for field in ["patches", "patchesStrategicMerge"] {
+            for field in ["patches", "patchesStrategicMerge", "patchesJson6902"] {
                 let items = document.at(&[field]).map_or(&[] as &[Node], Node::items);
                 let paths = items
                     .iter()
@@ -254,7 +257,8 @@ impl<'t> Locator<'t> {
         overrides
     }
 
-    fn documents(&self, file: &str) -> Rc<Vec<Node>> {
+    /// Returns the documents of a file, which are parsed once.
+    pub(crate) fn documents(&self, file: &str) -> Rc<Vec<Node>> {
         if let Some(documents) = self.parsed.borrow().get(file) {
             return Rc::clone(documents);
         }

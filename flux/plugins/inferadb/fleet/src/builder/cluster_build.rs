@@ -71,7 +71,8 @@ impl ClusterBuild {
                 source_of(&object),
                 cluster.artifact_folder.clone(),
                 input.renderer.downloads.clone(),
-            ),
+            )
+            .with_own(input.external.own_sources.clone()),
             parts: vec![Part {
                 object,
                 decoy: None,
@@ -337,6 +338,9 @@ impl ClusterBuild {
             }),
             Stage::Rendered(rendered) => rendered.and_then(|mut rendered| {
                 part.files = std::mem::take(&mut rendered.files);
+                if let Some(absent) = rendered.remote.iter().find(|one| one.is_absent) {
+                    return Err(absent.to_error());
+                }
                 let unset = self.flux.unset_variables();
                 let own_config = own_config::add(
                     &part.object,
@@ -489,6 +493,8 @@ impl ClusterBuild {
             config: self.config,
             sources: self.sources,
             flux: self.installed,
+            guesses: Vec::new(),
+            guessed_objects: Vec::new(),
         }
     }
 }

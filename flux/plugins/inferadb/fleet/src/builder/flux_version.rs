@@ -25,6 +25,9 @@ const FIRST_STRICT: u32 = 9;
 /// The feature gate that makes variables without a value errors, in any version.
 const STRICT: &str = "StrictPostBuildSubstitutions=";
 
+/// The feature gate of helm-controller that leaves the versions of charts as they are.
+const NO_CHART_DIGESTS: &str = "DisableChartDigestTracking=";
+
 /// The option that forbids references to other namespaces.
 const NO_CROSS_NAMESPACE_REFS: &str = "--no-cross-namespace-refs";
 
@@ -36,6 +39,7 @@ pub(crate) struct FluxVersion {
     /// The feature gate `StrictPostBuildSubstitutions`.
     strict: Option<bool>,
     pub(crate) forbids_other_namespaces: bool,
+    pub(crate) ignores_chart_digests: bool,
 }
 
 /// What becomes of variables that have neither a value nor a default.
@@ -59,6 +63,13 @@ impl UnsetVariables {
 }
 
 impl FluxVersion {
+    pub(crate) fn of_minor(minor: u32) -> Self {
+        FluxVersion {
+            minor: Some(minor),
+            ..FluxVersion::default()
+        }
+    }
+
     pub(crate) fn of_instance(instance: &FluxInstance) -> Self {
         let minor = instance.flux_version().map(newest_minor);
         let newest_in_artifact = instance.artifact().and_then(newest_in_artifact);
@@ -71,6 +82,10 @@ impl FluxVersion {
                 .next_back(),
             forbids_other_namespaces: instance.is_multitenant()
                 || instance.patches().any(patch_forbids_other_namespaces),
+            ignores_chart_digests: instance
+                .patches()
+                .filter_map(|patch| patch["patch"].as_str())
+                .any(ignores_chart_digests),
         }
     }
 
@@ -98,6 +113,7 @@ impl FluxVersion {
                 .filter_map(|document| strict_in(&document.text))
                 .next_back(),
             forbids_other_namespaces: objects().any(forbids_other_namespaces),
+            ignores_chart_digests: documents.iter().any(|one| ignores_chart_digests(&one.text)),
         };
         // Flux Operator takes over other installations.
         objects()
@@ -120,6 +136,7 @@ impl FluxVersion {
         let forbids = |node: yaml::Node| forbidden_by_patches(&node.to_json());
         FluxVersion {
             minor: version.map(newest_minor),
+            ignores_chart_digests: lines.clone().any(ignores_chart_digests),
             strict: lines.filter_map(strict_in).next_back(),
             forbids_other_namespaces: text.contains(NO_CROSS_NAMESPACE_REFS)
                 && yaml::parse_one(text).is_ok_and(forbids),
@@ -130,6 +147,11 @@ impl FluxVersion {
     /// the search can stop then.
     pub(crate) fn is_known(self) -> bool {
         self.minor.is_some()
+    }
+
+    /// Whether the treatment of variables without a value rests on an assumed version.
+    pub(crate) fn is_strictness_assumed(self) -> bool {
+        self.minor.is_none() && self.strict.is_none()
     }
 
     /// Returns the minor version of Flux 2, or the newest one if it is unknown.
@@ -144,6 +166,7 @@ impl FluxVersion {
             strict: self.strict.or(other.strict),
             forbids_other_namespaces: self.forbids_other_namespaces
                 || other.forbids_other_namespaces,
+            ignores_chart_digests: self.ignores_chart_digests || other.ignores_chart_digests,
         }
     }
 
@@ -163,14 +186,22 @@ impl FluxVersion {
     }
 }
 
-/// Returns the value of the feature gate in a text. Only kustomize-controller has this gate, so any
-/// text that mentions it counts.
 fn strict_in(text: &str) -> Option<bool> {
+    gate_in(text, STRICT)
+}
+
+fn ignores_chart_digests(text: &str) -> bool {
+    gate_in(text, NO_CHART_DIGESTS) == Some(true)
+}
+
+/// Returns the value of a feature gate in a text. Only one controller has each of these gates, so any
+/// text that mentions it counts.
+fn gate_in(text: &str, gate: &str) -> Option<bool> {
     // `contains` is faster than `rsplit_once`, and nearly all texts end here.
-    if !text.contains(STRICT) {
+    if !text.contains(gate) {
         return None;
     }
-    let (_, value) = text.rsplit_once(STRICT)?;
+    let (_, value) = text.rsplit_once(gate)?;
     let value: String = value
         .chars()
         .take_while(char::is_ascii_alphanumeric)
@@ -355,7 +386,7 @@ mod tests {
             FluxVersion {
                 minor: Some(8),
                 strict: Some(true),
-                forbids_other_namespaces: false
+                ..FluxVersion::default()
             }
         );
         let version = FluxVersion::of_file(

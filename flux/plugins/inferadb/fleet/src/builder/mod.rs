@@ -6,6 +6,7 @@
 
 mod cluster_build;
 pub(crate) mod flux_version;
+mod guesses;
 mod own_config;
 mod part;
 mod pending_render;
@@ -14,6 +15,7 @@ mod settled_root;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::ManuallyDrop;
+use std::path::Path;
 
 use inferadb_terminal::progress::Progress;
 use serde_json::Value;
@@ -26,10 +28,12 @@ use crate::render::kustomization::Renderer;
 use crate::render::sources::{Artifacts, SourceOverrides, Sources, source_name};
 use crate::render::variables::{ConfigStore, ExternalValues};
 use crate::repository::location::Location;
+use crate::repository::settings_file::FluxVersions;
 use crate::repository::tree::Tree;
 use crate::runtime::parallel::{parallel_map, parallel_map_waiting};
 use cluster_build::ClusterBuild;
 use flux_version::FluxVersion;
+use guesses::Guesser;
 pub(crate) use post_build::is_substitution_disabled;
 
 /// What clusters are built from.
@@ -39,6 +43,9 @@ pub(crate) struct Input<'i> {
     pub(crate) external: &'i ExternalValues,
     pub(crate) source_overrides: &'i SourceOverrides,
     pub(crate) renderer: &'i Renderer,
+    /// The checkout, for its remotes.
+    pub(crate) repository: &'i Path,
+    pub(crate) flux_versions: &'i FluxVersions,
 }
 
 /// A built cluster.
@@ -57,6 +64,10 @@ pub struct Cluster {
     pub(crate) config: ConfigStore,
     pub(crate) sources: Sources,
     pub(crate) flux: FluxVersion,
+    /// What the build has assumed, each in whole sentences.
+    pub(crate) guesses: Vec<String>,
+    /// The objects that it has assumed to exist.
+    pub(crate) guessed_objects: Vec<Object>,
 }
 
 impl Cluster {
@@ -369,22 +380,27 @@ pub(crate) fn build<R: Send>(
     // Starts with clusters that wait for kustomize, as that takes the longest.
     let mut builds: Vec<(usize, ClusterBuild)> = builds.into_iter().enumerate().collect();
     builds.sort_by_key(|(_, build)| !build.needs_kustomize());
+    let guesser = Guesser::new(input);
     let mut built = parallel_map_waiting(builds, 4, |(index, mut build)| {
         build.run(input, &artifacts, &progress);
         let mut cluster = build.into_cluster();
-        if let Some(external) = input
-            .external
-            .without_defined(|object| cluster.defines(object))
-        {
-            let input = Input {
-                external: &external,
-                ..*input
-            };
-            let mut build =
-                ClusterBuild::start(&clusters[index], FluxVersion::default(), &input, &artifacts);
+        let rebuild = |external: &ExternalValues, flux: FluxVersion| {
+            let input = Input { external, ..*input };
+            let mut build = ClusterBuild::start(&clusters[index], flux, &input, &artifacts);
             build.run(&input, &artifacts, &progress);
-            cluster = build.into_cluster();
+            build.into_cluster()
+        };
+        let external = input
+            .external
+            .without_defined(|object| cluster.defines(object));
+        if let Some(external) = &external {
+            cluster = rebuild(external, FluxVersion::default());
         }
+        let cluster = guesser.complete(
+            cluster,
+            external.as_ref().unwrap_or(input.external),
+            rebuild,
+        );
         let result = input.renderer.run_on_free_core(|| process(&cluster));
         (index, cluster, result)
     });

@@ -61,7 +61,7 @@ pub(crate) fn process(
             changed[position] = Some(object.clone());
         }
         let object = changed[position].as_ref().unwrap_or(object);
-        if spec["postBuild"].is_null() || is_substitution_disabled(object) {
+        if is_substitution_disabled(object) {
             continue;
         }
         if let Some(collect) = collect_variables.take() {

@@ -226,8 +226,7 @@ pub(super) fn find_old<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         };
         let assumption = match removal {
             Flux(_) if is_removed && !cluster.flux.is_known() => {
-                " If the cluster has an older Flux, commit its FluxInstance or \
-                 `gotk-components.yaml`."
+                " If the cluster has an older Flux, set `flux` in `.flux-inferadb.yaml`."
             }
             _ => "",
         };

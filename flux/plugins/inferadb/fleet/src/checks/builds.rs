@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Checker, Subject, Violation, subjects};
 use crate::builder::{Applier, Cluster, source_of};
 use crate::error::Error;
-use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, Object, ObjectId};
+use crate::kubernetes::object::{Object, ObjectId};
 use crate::repository::tree::{is_within, join_secure};
 
 pub(super) fn find_failures<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
@@ -72,10 +72,7 @@ fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
         applier, object, ..
     } in subjects(cluster)
     {
-        let is_applier = object.is_helm_release()
-            || object.is_flux_kustomization()
-            || object.is(FLUX_OPERATOR_GROUP, "ResourceSet");
-        if !is_applier || built.contains(&object.id()) {
+        if !object.is_applier() || built.contains(&object.id()) {
             continue;
         }
         let reason = if applier.is_release() {
@@ -174,8 +171,16 @@ fn find<'c>(
                 let message = error.to_string();
                 // Findings start with the location already.
                 let prefix = format!("{}:{}: ", location.file, location.line);
-                let message = message.strip_prefix(&prefix).unwrap_or(&message).to_owned();
-                violations.push(Violation::of_applier(cluster, applier, location, message));
+                let lines = message.strip_prefix(&prefix).unwrap_or(&message).lines();
+                let message = lines.map(str::trim).collect::<Vec<_>>().join(" ");
+                let violation = Violation::of_applier(cluster, applier, location, message);
+                // The root is never skipped, but what it lacks is no more a mistake than elsewhere.
+                let is_unknown = matches!(error, Error::Remote { .. } | Error::Included { .. })
+                    && !checker.context.rules.is_strict;
+                violations.push(
+                    violation
+                        .unless(is_unknown.then_some("Until then, the cluster is not checked.")),
+                );
             }
         }
     }

@@ -12,7 +12,7 @@ use super::{Checker, Subject, Violation, schemas};
 use crate::error::{Error, Result};
 use crate::helm::{
     Candidate, ChartReference, Charts, SecretValues, chart_reference, compose_values,
-    has_default_values,
+    has_default_values, schema_validation,
 };
 use crate::repository::tree::Tree;
 
@@ -85,10 +85,24 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
                         .unknown_values
                         .push(checker.violation(subject, &path, message));
                 }
+                let validation = schema_validation(&subject.object.0["spec"]);
+                if validation == [false, false] {
+                    continue;
+                }
                 let errors = chart.schema_errors(subject);
                 if let Err(why) = &errors {
                     checker.not_checked("chart-schema", subject.cluster, subject.object, *why);
                 }
+                let doubt = match validation {
+                    [true, true] if has_helm_checked(subject) => continue,
+                    [true, true] => None,
+                    [true, false] => {
+                        Some("Only an install fails, because of `disableSchemaValidation`.")
+                    }
+                    [false, _] => {
+                        Some("Only an upgrade fails, because of `disableSchemaValidation`.")
+                    }
+                };
                 for (path, message) in errors.into_iter().flatten() {
                     let field = if path.is_empty() {
                         String::new()
@@ -97,13 +111,22 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
                     };
                     let message = format!(
                         "the release's values do not match the schema of chart {title}: \
-                         {field}{message}"
+                         {field}{message}."
                     );
                     let path = [parse_path("spec.values"), path].concat();
                     results
                         .invalid_values
-                        .push(checker.violation(subject, &path, message));
+                        .push(checker.violation(subject, &path, message).unless(doubt));
                 }
+            }
+            // The rule `build` reports that.
+            Ok(None)
+                if checker
+                    .context
+                    .charts
+                    .is_absent(subject.cluster, subject.object) =>
+            {
+                not_checked(&format!("its chart {title} does not exist"));
             }
             Ok(None) => {
                 not_checked(&format!(
@@ -122,6 +145,20 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
         }
     }
     results
+}
+
+/// Whether the rule `build` has Helm's own verdict on the values of a release.
+fn has_helm_checked(
+    Subject {
+        cluster, object, ..
+    }: Subject<'_>,
+) -> bool {
+    let mut releases = cluster.releases.iter();
+    let release = releases.find(|release| release.object.id() == object.id());
+    release.is_some_and(|release| {
+        let error = release.outcome.as_ref().err();
+        error.is_none_or(Error::is_about_values_schema)
+    })
 }
 
 struct ChartCache<'c> {

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::{Value, json};
+
 use super::{Checker, NotChecked, Rule, Violation};
 use crate::builder::Cluster;
 use crate::repository::location::Location;
@@ -21,6 +23,34 @@ pub(crate) struct Finding {
     pub(crate) waiver: Option<String>,
     /// Whether something that the plugin cannot see may resolve it.
     pub(crate) is_warning: bool,
+    /// Set if the API server refuses the object.
+    pub(crate) answer: Option<Answer>,
+}
+
+impl Finding {
+    pub(crate) fn to_json(&self) -> Value {
+        let mut value = json!({
+            "rule": self.rule,
+            "file": self.location.file,
+            "line": self.location.line,
+            "object": self.object,
+            "message": self.message,
+            "clusters": self.clusters,
+        });
+        if let Some(reason) = &self.waiver {
+            value["waived"] = json!(reason);
+        }
+        value
+    }
+}
+
+/// How the API server refuses an object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Answer {
+    /// It cannot decode the object, and so does not validate it.
+    Malformed,
+    /// Its validation fails. With `force`, Flux then deletes the existing object.
+    Invalid,
 }
 
 /// The result of all rules.
@@ -56,6 +86,7 @@ impl Findings {
             location,
             message,
             is_warning,
+            answer,
             ..
         } = violation;
         let cluster = cluster.map(|cluster| cluster.name.clone());
@@ -84,6 +115,7 @@ impl Findings {
                     clusters,
                     waiver,
                     is_warning,
+                    answer,
                 });
             }
         }

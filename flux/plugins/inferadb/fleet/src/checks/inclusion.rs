@@ -13,6 +13,7 @@ pub(super) fn find_unreached<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         is_strict: false,
         // Some teams apply such files by hand.
         is_warning: !checker.context.rules.is_strict,
+        answer: None,
     };
     checker.context.unreached.iter().map(violation).collect()
 }

@@ -18,11 +18,13 @@ mod network_policies;
 mod not_checked;
 mod order;
 mod ownership;
+mod patches;
 mod references;
 mod rules;
 mod schemas;
 mod selection;
 mod signatures;
+mod syntax;
 mod variables;
 mod versions;
 mod waivers;
@@ -42,7 +44,7 @@ use crate::render::variables::ExternalValues;
 use crate::repository::location::Location;
 use crate::repository::tree::Tree;
 use crate::schemas::Settings;
-pub(crate) use findings::{Finding, Report};
+pub(crate) use findings::{Answer, Finding, Report};
 pub(crate) use not_checked::NotChecked;
 pub use rules::Rule;
 pub(crate) use rules::all_rules;
@@ -62,6 +64,8 @@ pub(crate) struct Context<'c> {
     pub(crate) has_missing_downloads: bool,
     pub(crate) charts: &'c Charts,
     pub(crate) require_schemas: bool,
+    /// What the clusters serve besides their own definitions (`--api-versions`).
+    pub(crate) api_versions: &'c [String],
     pub(crate) settings: &'c Settings,
     /// Objects and variables that exist only in the clusters.
     pub(crate) external: &'c ExternalValues,
@@ -106,6 +110,7 @@ pub struct Violation<'c> {
     is_strict: bool,
     /// Whether something that the plugin cannot see may resolve it.
     is_warning: bool,
+    answer: Option<Answer>,
 }
 
 impl<'c> Violation<'c> {
@@ -124,6 +129,15 @@ impl<'c> Violation<'c> {
             message,
             is_strict: false,
             is_warning: false,
+            answer: None,
+        }
+    }
+
+    /// States that the API server refuses the object.
+    fn refused(self, answer: Answer) -> Self {
+        Violation {
+            answer: Some(answer),
+            ..self
         }
     }
 
@@ -186,6 +200,7 @@ impl<'c> Checker<'c> {
             message,
             is_strict: false,
             is_warning: false,
+            answer: None,
         }
     }
 }

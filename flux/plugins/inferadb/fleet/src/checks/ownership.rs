@@ -1,12 +1,13 @@
 //! Rules `duplicate-object` and `namespace`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inferadb_go_compat::field_path::parse_path;
 use serde_json::Value;
 
 use super::{Checker, Subject, Violation, subjects, unknown_origin};
 use crate::builder::Cluster;
+use crate::helm::ReleaseId;
 use crate::kubernetes::object::Object;
 use crate::kubernetes::scopes::{Scope, Scopes};
 use crate::secrets::placeholder::PLACEHOLDER;
@@ -18,6 +19,7 @@ pub(super) const BUILT_IN_NAMESPACES: [&str; 4] =
 pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
     for cluster in checker.context.clusters {
+        violations.extend(find_shared_releases(checker, cluster));
         for (id, appliers) in cluster.conflicting_objects() {
             let Some((first, others)) = appliers.split_first() else {
                 continue;
@@ -59,6 +61,43 @@ pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                 });
             }
         }
+    }
+    violations
+}
+
+/// Finds HelmReleases that manage the same Helm release.
+fn find_shared_releases<'c>(checker: &Checker<'c>, cluster: &'c Cluster) -> Vec<Violation<'c>> {
+    let mut owners: BTreeMap<(String, ReleaseId), &Object> = BTreeMap::new();
+    let mut violations = Vec::new();
+    for subject in subjects(cluster).filter(|subject| subject.object.is_helm_release()) {
+        let object = subject.object;
+        let release = ReleaseId::of(object);
+        let name = release.to_string();
+        let target = subject.applier.spec()["kubeConfig"].to_string();
+        let first = *owners.entry((target, release)).or_insert(object);
+        if first.id() == object.id() {
+            continue;
+        }
+        if name.contains(PLACEHOLDER) {
+            let reason = "only the cluster knows the name of its release";
+            checker.not_checked("duplicate-object", cluster, object, reason);
+            continue;
+        }
+        let message = format!(
+            "{} also manages the Helm release {name}. Each upgrades it to its own chart, so Helm \
+             deletes the objects of the other. Give one of them another `releaseName`.",
+            first.id()
+        );
+        let violation = checker.violation(subject, &parse_path("spec.releaseName"), message);
+        // Suspending the old one is how a HelmRelease is renamed without an uninstall.
+        let is_suspended = [first, object]
+            .iter()
+            .any(|one| one.0["spec"]["suspend"] == true);
+        violations.push(if is_suspended {
+            violation.strict()
+        } else {
+            violation
+        });
     }
     violations
 }

@@ -6,8 +6,8 @@
 use super::references::ReferenceType;
 use super::{
     Checker, Violation, api_versions, builds, chart_paths, charts, dependencies, dropped_files,
-    inclusion, kustomization_files, network_policies, order, ownership, references, schemas,
-    signatures, variables, versions, waivers,
+    inclusion, kustomization_files, network_policies, order, ownership, patches, references,
+    schemas, signatures, syntax, variables, versions, waivers,
 };
 
 /// A rule that objects must follow.
@@ -58,6 +58,12 @@ static RULES: &[Rule] = &[
         check: kustomization_files::find_mistakes,
     },
     Rule {
+        id: "patch",
+        requirement: "The `target` of each patch matches an object. This is a warning",
+        is_strict: false,
+        check: patches::find_unmatched,
+    },
+    Rule {
         id: "link",
         requirement: "Folders of manifests and charts have no symbolic links, which Flux leaves out. \
              Without `--strict`, this is a warning",
@@ -73,8 +79,9 @@ static RULES: &[Rule] = &[
     },
     Rule {
         id: "duplicate-object",
-        requirement: "Kustomizations do not apply conflicting versions of an object. With `--strict`, \
-             only one Kustomization applies each object",
+        requirement: "Kustomizations do not apply conflicting versions of an object, and only one \
+             HelmRelease manages each Helm release. With `--strict`, only one Kustomization applies \
+             each object",
         is_strict: false,
         check: ownership::find_conflicts,
     },
@@ -222,10 +229,16 @@ static RULES: &[Rule] = &[
     },
     Rule {
         id: "schema",
-        requirement: "Objects match the schema of their kind. The fields of Flux's kinds are checked \
-             without schemas too",
+        requirement: "The cluster serves the kind of each object, and objects match its schema. The fields \
+             of Flux's kinds are checked without schemas too",
         is_strict: false,
         check: schemas::find_invalid_objects,
+    },
+    Rule {
+        id: "syntax",
+        requirement: "CEL expressions and OCI digests in Flux's objects are well-formed",
+        is_strict: false,
+        check: syntax::find_errors,
     },
     Rule {
         id: "api-server",

@@ -97,25 +97,28 @@ pub(crate) enum GraphOutput {
 
 /// Show what a change does to each cluster.
 ///
-/// Compares the objects that Flux applies before and after the change. Deleted objects come first,
-/// starting with those that hold data. Values of Secrets are masked. Changed files whose effect is
-/// unknown are listed as not compared. Network access that the change opens or closes is listed
-/// after the objects.
+/// Compares the objects that Flux applies before and after the change. New findings of `validate`
+/// and updates that the API server rejects come first. Deleted objects follow, starting with those
+/// that hold data. Values of Secrets are masked. Changed files whose effect is unknown are listed as
+/// not compared. Network access that the change opens or closes is listed after the objects.
 ///
-/// Exit codes: 0 if everything was compared, 1 if there are changes and `--exit-code` is set, 2 if
-/// something was not compared or the command fails.
+/// One revision, or `OLD...NEW`, shows what a merge would do: the comparison starts at the merge
+/// base. Two revisions are compared as they are.
+///
+/// Exit codes: 1 for a new finding or a rejected update. Otherwise, 2 if something was not compared
+/// or the command fails, 1 if there are changes and `--exit-code` is set, and else 0.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  # Compare the working tree with the main branch
+  # Show what merging the working tree into the main branch does
   flux inferadb diff main
 
   # Also compare charts and other sources, and download what both revisions need
   flux inferadb diff main --download
 
-  # Compare two revisions, as a comment for a pull request
-  flux inferadb diff main HEAD --output markdown")]
+  # Show what merging a branch does, as a comment for a pull request
+  flux inferadb diff main...topic --output markdown")]
 pub struct DiffArgs {
-    /// Old revision: a commit, branch or tag
+    /// Old revision: a commit, branch or tag. Can also be `OLD...NEW` or `OLD..NEW`
     #[arg(value_name = "REVISION")]
     pub(crate) old: String,
     /// New revision: a commit, branch or tag [default: the working tree]
@@ -137,6 +140,9 @@ pub struct DiffArgs {
     /// Exit with code 1 if there are changes
     #[arg(long)]
     pub(crate) exit_code: bool,
+    /// Rule of `validate` to skip; can be repeated
+    #[arg(long, value_name = "RULE", value_delimiter = ',')]
+    pub(crate) skip_rule: Vec<String>,
     /// List each network connection that opens or closes, instead of a summary
     #[arg(long)]
     pub(crate) connections: bool,

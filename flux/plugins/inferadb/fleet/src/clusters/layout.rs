@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use inferadb_go_compat::yaml;
+
 use super::references::References;
 use super::{UnbuiltCluster, bootstrap, is_within, overlaps};
+use crate::render::kustomization::{is_kustomization_file, kustomization_files};
 use crate::repository::tree::{Tree, parent_of};
 
 /// Returns the clusters that are not among the `known` ones: folders that `flux bootstrap` writes
@@ -43,7 +46,7 @@ pub(super) fn find(tree: &Tree, known: &[UnbuiltCluster]) -> Vec<UnbuiltCluster>
     let references = References::read(tree);
     let in_clusters = in_clusters
         .into_iter()
-        .filter(|folder| !references.is_part(folder));
+        .filter(|folder| !references.is_part(folder) && may_be_synced(tree, folder));
     // Other tools have folders called `clusters` too.
     let has_flux = |folder: &&str| {
         let parent = parent_of(folder);
@@ -136,6 +139,25 @@ fn manifest_files(tree: &Tree) -> Vec<&str> {
         .into_iter()
         .filter(is_manifest)
         .collect()
+}
+
+/// Whether Flux could build a folder. One with settings of other tools or a component of
+/// kustomize only helps to set up clusters.
+fn may_be_synced(tree: &Tree, folder: &str) -> bool {
+    if let Some(file) = kustomization_files(tree, folder).next() {
+        let documents = tree
+            .text(&file)
+            .ok()
+            .and_then(|text| yaml::parse_one(&text).ok());
+        return documents.is_none_or(|node| node.to_json()["kind"] != "Component");
+    }
+    let has_objects = |file: &&str| {
+        let text = tree.text(file).unwrap_or_default();
+        is_kustomization_file(file) || text.trim().is_empty() || text.contains("apiVersion")
+    };
+    let mut files = tree.files_below(folder);
+    files.retain(|file| super::manifests::is_manifest(file));
+    files.iter().any(has_objects)
 }
 
 fn is_called_cluster(folder: &str) -> bool {

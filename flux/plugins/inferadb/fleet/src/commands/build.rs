@@ -8,7 +8,8 @@ use inferadb_terminal::Status;
 use inferadb_terminal::output::{escape_line, print, print_error, print_note, print_warning};
 use serde_json::{Value, json};
 
-use super::fleet_builder::{FleetBuilder, print_skipped};
+use super::fleet_builder::FleetBuilder;
+use super::notes::print_skipped;
 use super::only::Only;
 use super::schemas::{Needs, provide};
 use super::{releases, working_tree};

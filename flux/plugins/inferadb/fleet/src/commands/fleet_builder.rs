@@ -1,11 +1,11 @@
 //! Builds clusters with the options of a command.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 
-use inferadb_terminal::output::{print_note, print_warning};
+use inferadb_terminal::output::print_warning;
 
 use crate::analysis::locator::locate_failures;
 use crate::builder::{self, Cluster, Input};
@@ -19,7 +19,7 @@ use crate::render::kustomization::{Kustomize, Renderer};
 use crate::render::sources::{SourceFolder, SourceOverrides};
 use crate::render::variables::ExternalValues;
 use crate::repository::git::{enclosing_repository, is_committed};
-use crate::repository::settings_file::{is_source_name, source_folders};
+use crate::repository::settings_file::{FluxVersions, is_source_name, source_folders};
 use crate::repository::tree::Tree;
 use crate::runtime::cache::Cache;
 use crate::schemas::Pin;
@@ -31,7 +31,7 @@ pub(super) struct FleetBuilder<'a> {
     pub(super) cache: Cache,
     renderer: Renderer,
     /// Why pins could not be downloaded.
-    pub(super) failed_pins: Arc<Mutex<BTreeMap<Pin, String>>>,
+    pub(super) failed_pins: Arc<Mutex<BTreeMap<Pin, Error>>>,
     /// Read once, as a file may be a pipe.
     pub(super) external_values: ExternalValues,
 }
@@ -77,6 +77,15 @@ impl<'a> FleetBuilder<'a> {
     /// Returns nothing without `--download`.
     pub(super) fn downloads(&self) -> Option<&Arc<Downloads>> {
         self.renderer.downloads.as_ref()
+    }
+
+    /// Whether the server has answered that it does not have a pin.
+    pub(super) fn is_absent(&self, pin: &Pin) -> bool {
+        let failed = self
+            .failed_pins
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        failed.get(pin).is_some_and(Error::is_absent)
     }
 
     /// Finds all clusters. There may be none.
@@ -159,6 +168,8 @@ impl<'a> FleetBuilder<'a> {
             external: external_values,
             source_overrides,
             renderer: &self.renderer,
+            repository: &self.repository,
+            flux_versions: &FluxVersions::read(tree)?,
         };
         let (mut clusters, results): (Vec<_>, Vec<_>) =
             builder::build(unbuilt, &input, process).into_iter().unzip();
@@ -220,7 +231,12 @@ impl<'a> FleetBuilder<'a> {
     /// Finds options that change nothing, which may be misspelled.
     fn unused_options(&self, clusters: &[Cluster], input: &Input<'_>) -> BTreeMap<String, String> {
         // An option can look unused only because the part that needs it has failed to build.
-        if !clusters.iter().all(Cluster::is_complete) {
+        let is_complete = clusters.iter().all(Cluster::is_complete);
+        // A substitution that fails has read its source and its variables.
+        let mut incomplete = clusters.iter().flat_map(Cluster::incomplete_appliers);
+        if clusters.iter().any(Cluster::has_other_roots)
+            || !incomplete.all(|applier| matches!(applier.outcome, Err(Error::Envsubst { .. })))
+        {
             return BTreeMap::new();
         }
         let is_read = |name: &str| {
@@ -235,7 +251,7 @@ impl<'a> FleetBuilder<'a> {
             let why = match is_used {
                 false => "all ConfigMaps and Secrets in `substituteFrom` were found, and `--set` does \
                      not override their values",
-                true if !is_read(name) => "no object uses this variable",
+                true if is_complete && !is_read(name) => "no object uses this variable",
                 true => return None,
             };
             Some((format!("--set {name}"), why))
@@ -244,10 +260,9 @@ impl<'a> FleetBuilder<'a> {
             let mut options = self.args.source.iter();
             options.any(|option| option.split('=').next() == Some(key))
         };
-        let sources = input
-            .source_overrides
-            .iter()
-            .filter(|(key, source)| is_option(key) && !source.is_used.load(Ordering::Relaxed));
+        let sources = input.source_overrides.iter().filter(|(key, source)| {
+            is_complete && is_option(key) && !source.is_used.load(Ordering::Relaxed)
+        });
         let sources =
             sources.map(|(key, _)| (format!("--source {key}"), "nothing uses this source"));
         let warning = |(option, why): (String, &str)| {
@@ -299,67 +314,4 @@ pub fn find_repository(args: &RepositoryArgs) -> Result<PathBuf> {
         )));
     }
     Ok(folder)
-}
-
-/// Prints a note about everything that is not rendered or is incomplete. What has the same cause
-/// shares a note.
-pub(super) fn print_skipped(clusters: &[Cluster]) {
-    let mut notes: Vec<Note<'_>> = Vec::new();
-    for cluster in clusters {
-        for applier in cluster.appliers() {
-            let skipped = applier
-                .outcome
-                .as_ref()
-                .err()
-                .filter(|_| applier.is_skipped());
-            let skipped = skipped.map(|why| ("not rendered", why));
-            let gaps = applier
-                .gaps()
-                .iter()
-                .filter(|gap| !gap.is_about_variables());
-            for (state, why) in skipped
-                .into_iter()
-                .chain(gaps.map(|gap| ("not fully rendered", gap)))
-            {
-                let why = why.to_string();
-                let note = match notes
-                    .iter_mut()
-                    .find(|note| (note.state, &note.why) == (state, &why))
-                {
-                    Some(note) => note,
-                    None => notes.push_mut(Note {
-                        state,
-                        why,
-                        clusters: BTreeSet::new(),
-                        appliers: BTreeSet::new(),
-                    }),
-                };
-                note.clusters.insert(&cluster.name);
-                note.appliers.insert(applier.title());
-            }
-        }
-    }
-    for Note {
-        state,
-        why,
-        clusters,
-        appliers,
-    } in notes
-    {
-        let clusters: Vec<&str> = clusters.into_iter().collect();
-        let first = appliers.first().map_or("", String::as_str);
-        let who = match appliers.len() {
-            0 | 1 => format!("{first} is"),
-            count => format!("{first} and {} more are", count - 1),
-        };
-        print_note(&format!("{}: {who} {state}: {why}", clusters.join(", ")));
-    }
-    super::unknown_variables::print(clusters);
-}
-
-struct Note<'c> {
-    state: &'static str,
-    why: String,
-    clusters: BTreeSet<&'c str>,
-    appliers: BTreeSet<String>,
 }

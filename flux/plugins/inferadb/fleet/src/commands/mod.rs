@@ -4,11 +4,12 @@ mod build;
 mod diff;
 mod doctor;
 mod fleet_builder;
+mod fleet_checks;
 mod graph;
+mod notes;
 mod only;
 mod releases;
 mod schemas;
-mod unknown_variables;
 mod validate;
 mod working_tree;
 
@@ -20,7 +21,7 @@ pub use diff::GuardedSetting;
 pub use doctor::ExtraChecks;
 pub use fleet_builder::find_repository;
 
-/// Runs a command, and prints its error if it fails. `validate` also checks `extra_rules`,
+/// Runs a command, and prints its error if it fails. `validate` and `diff` also check `extra_rules`,
 /// `diff` warns about changes of `guarded`, and `doctor` also runs `extra_checks`.
 pub fn run(
     command: &Command,
@@ -32,7 +33,7 @@ pub fn run(
     let result = match command {
         Command::Build(args) => build::run(args),
         Command::Graph(args) => graph::run(args),
-        Command::Diff(args) => diff::run(args, guarded),
+        Command::Diff(args) => diff::run(args, extra_rules, guarded),
         Command::Validate(args) => validate::run(args, extra_rules),
         Command::Schemas(args) => schemas::run(args),
         Command::Doctor(args) => doctor::run(args, extra_checks),

@@ -8,7 +8,9 @@ use inferadb_terminal::process::path_from_env;
 use super::fleet_builder::FleetBuilder;
 use crate::cli::{KUBERNETES_VERSION, ReleaseArgs, RenderReleases};
 use crate::error::{Error, Result};
-use crate::helm::{Charts, Helm, ReleaseRenderer, Settings, VERSION, is_api_version, is_version};
+use crate::helm::{
+    Charts, Download, Helm, ReleaseRenderer, Settings, VERSION, is_api_version, is_version,
+};
 use crate::schemas::{SchemaFolder, chart_pin};
 
 /// Returns the charts that are available on this machine.
@@ -23,11 +25,14 @@ pub(super) fn local_charts(
         Some(folder) if folder.is_downloaded() || builder.downloads().is_some() => Charts::new(
             locations,
             Some(Box::new(move |cluster, release| {
-                let pin = chart_pin(cluster, release).map_err(|why| format!("{why}."))?;
+                let pin = chart_pin(cluster, release).map_err(Error::NotRendered)?;
                 let failed = failed_pins.lock().unwrap_or_else(PoisonError::into_inner);
                 match failed.get(&pin) {
-                    Some(why) => Err(why.clone()),
-                    None => Ok(folder.archive_of(&pin)),
+                    Some(error) => Err(error.duplicate()),
+                    None => Ok(Download {
+                        archive: folder.archive_of(&pin),
+                        digest: folder.digest_of(&pin),
+                    }),
                 }
             })),
         ),

@@ -7,7 +7,8 @@ use std::sync::{Arc, PoisonError};
 use inferadb_terminal::Status;
 use inferadb_terminal::output::{escape_line, print, print_error, print_message, print_warning};
 
-use super::fleet_builder::{FleetBuilder, print_skipped, start_downloads};
+use super::fleet_builder::{FleetBuilder, start_downloads};
+use super::notes::print_skipped;
 use super::{releases, working_tree};
 use crate::builder::{Applier, Cluster};
 use crate::cli::{ReleaseArgs, RenderReleases, SchemasArgs};
@@ -120,7 +121,11 @@ pub(super) fn provide(
         needs,
         announce: print_message,
     };
-    describe(&download.run(&pins)?).for_each(|failure| downloads.warn(&failure));
+    let mut failures = download.run(&pins)?;
+    // The release of a chart that does not exist fails, which is reported.
+    failures
+        .retain(|(_, error)| !error.is_absent() || options.releases == Some(RenderReleases::Never));
+    describe(&failures).for_each(|failure| downloads.warn(&failure));
     Ok(())
 }
 
@@ -175,7 +180,7 @@ impl PinDownload<'_> {
         }
         let causes = failures
             .iter()
-            .map(|(pin, error)| ((*pin).clone(), error.sentence()));
+            .map(|(pin, error)| ((*pin).clone(), error.duplicate()));
         let failed_pins = &self.builder.failed_pins;
         (failed_pins.lock().unwrap_or_else(PoisonError::into_inner)).extend(causes);
         if self.needs == Needs::ChartsAndSchemas && !templated.is_empty() {
@@ -284,6 +289,9 @@ fn download(
             .unwrap_or_default();
             let chart = unpack(&archive, &pin.title())?;
             if is_new {
+                if matches!(pin.origin, Origin::Oci { .. }) {
+                    folder.put_selected(pin, &select(downloads, pin)?)?;
+                }
                 folder.put_archive(pin, &archive)?;
                 downloaded();
             }

@@ -13,7 +13,7 @@ use inferadb_terminal::process::{self, Scratch, find_on_path};
 use super::versions::highest;
 use super::{Downloads, MAX_SOURCE_BYTES, Snapshot};
 use crate::error::{Error, Result};
-use crate::http::failed;
+use crate::http::{failed, without_credentials};
 
 const LIST: &str = "/info/refs?service=git-upload-pack";
 const CAPABILITIES: [&str; 4] = ["multi_ack", "no-progress", "ofs-delta", "shallow"];
@@ -58,10 +58,10 @@ impl Downloads {
             GitReference::Name(id) if is_object_id(id) => id.to_ascii_lowercase(),
             _ => self.advertisement(url)?.find(reference)?.ok_or_else(|| {
                 let (GitReference::Name(name) | GitReference::Range(name)) = reference;
-                let why = format!(
-                    "the repository has no `{name}`. Use a branch, a tag or a full commit ID."
-                );
-                failed(url, &why)
+                Error::Absent(format!(
+                    "{} has no `{name}`. Use a branch, a tag or a full commit ID.",
+                    without_credentials(url)
+                ))
             })?,
         };
         self.snapshot(url, &id, || {

@@ -11,8 +11,8 @@ use super::Downloads;
 use super::oci::{OciReference, repository_url};
 use super::store::{sha256, verify};
 use super::versions::{highest, is_exact};
-use crate::error::Result;
-use crate::http::failed;
+use crate::error::{Error, Result};
+use crate::http::{failed, without_credentials};
 
 /// The versions of each chart.
 pub(super) type Index = HashMap<String, Vec<Entry>>;
@@ -100,15 +100,13 @@ impl Downloads {
             .iter()
             .find(|entry| Some(&*entry.version) == version);
         entry.cloned().ok_or_else(|| {
-            let what = if is_exact(wanted) {
-                "does not have this version"
-            } else {
-                "has no version in this range"
+            let what = match entries {
+                [] => format!("has no chart `{name}`"),
+                _ if is_exact(wanted) => format!("does not have version {wanted} of `{name}`"),
+                _ => format!("has no version of `{name}` in the range `{wanted}`"),
             };
-            failed(
-                &url,
-                &format!("the repository {what}. Correct the HelmRelease."),
-            )
+            let repository = without_credentials(repository);
+            Error::Absent(format!("{repository} {what}. Correct the HelmRelease."))
         })
     }
 

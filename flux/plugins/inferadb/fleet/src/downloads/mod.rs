@@ -74,7 +74,8 @@ impl Downloads {
     }
 
     pub(crate) fn file(&self, url: &str) -> Result<Arc<[u8]>> {
-        self.answer(url, "*/*")
+        let download = || Ok(self.client.get(url, "*/*")?.body.into());
+        self.answers.get(url, download)
     }
 
     /// Prints a warning, unless it was printed before.
@@ -83,11 +84,6 @@ impl Downloads {
             print_warning(&escape_line(warning));
             Ok(())
         });
-    }
-
-    fn answer(&self, url: &str, accept: &str) -> Result<Arc<[u8]>> {
-        let download = || Ok(self.client.get(url, accept)?.body.into());
-        self.answers.get(url, download)
     }
 
     /// Returns the files of the tar archive that has this ID.

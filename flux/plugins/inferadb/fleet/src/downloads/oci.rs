@@ -12,8 +12,8 @@ use serde_json::Value;
 use super::store::{sha256, verify};
 use super::versions::{highest, is_exact};
 use super::{Downloads, MAX_SOURCE_BYTES, Snapshot, archive};
-use crate::error::Result;
-use crate::http::{api_url, failed};
+use crate::error::{Error, Result};
+use crate::http::{api_url, failed, without_credentials};
 
 const CHART_TYPE: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 const MAX_PAGES: usize = 200;
@@ -58,6 +58,18 @@ impl OciReference {
         }
     }
 
+    /// Whether a registry can have it.
+    pub(crate) fn is_valid(&self) -> bool {
+        let Self::Digest(digest) = self else {
+            return true;
+        };
+        let (algorithm, hash) = digest.split_once(':').unwrap_or_default();
+        matches!(
+            (algorithm, hash.len()),
+            ("sha256", 64) | ("sha384", 96) | ("sha512", 128)
+        ) && hash.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f'))
+    }
+
     /// Whether it is meant to select newer artifacts as they are pushed.
     pub(crate) fn is_moving(&self) -> bool {
         match self {
@@ -88,7 +100,14 @@ impl Downloads {
         };
         // Tags cannot contain `+`.
         let url = format!("{}/manifests/{}", api(repository)?, tag.replace('+', "_"));
-        let manifest = self.answer(&url, &manifest_types())?;
+        let download = || {
+            let answer = self.client.get(&url, &manifest_types());
+            Ok(answer
+                .map_err(|error| missing_manifest(error, repository, &tag))?
+                .body
+                .into())
+        };
+        let manifest = self.answers.get(&url, download)?;
         self.store.put(&manifest);
         Ok((tag, format!("sha256:{}", sha256(&manifest))))
     }
@@ -128,7 +147,12 @@ impl Downloads {
         media_types: &[Option<&str>],
     ) -> Result<String> {
         let (_, digest) = self.resolve(repository, reference)?;
-        let download = || Ok(self.by_digest(repository, "manifests", &digest)?.into());
+        let download = || {
+            let manifest = self.by_digest(repository, "manifests", &digest);
+            Ok(manifest
+                .map_err(|error| missing_manifest(error, repository, &digest))?
+                .into())
+        };
         let manifest = self
             .answers
             .get(&format!("{repository}@{digest}"), download)?;
@@ -154,10 +178,10 @@ impl Downloads {
         let tags = tags.iter().map(String::as_str);
         let tag = highest(range, tags.filter(|tag| filter.is_match(tag)))?;
         tag.map(str::to_owned).ok_or_else(|| {
-            failed(
-                repository,
-                &format!("no tag is in `{range}`. Correct the range."),
-            )
+            let repository = without_credentials(repository);
+            Error::Absent(format!(
+                "{repository} has no tag in `{range}`. Correct the range."
+            ))
         })
     }
 
@@ -180,6 +204,17 @@ impl Downloads {
             }
         }
         Err(failed(&list, "the list of tags does not end"))
+    }
+}
+
+/// Registries answer 401 or 403 for what is private, so 404 is definite.
+fn missing_manifest(error: Error, repository: &str, reference: &str) -> Error {
+    match error {
+        Error::HttpStatus { status: 404, .. } => Error::Absent(format!(
+            "{} does not have `{reference}`. Correct the version, or publish it.",
+            without_credentials(repository)
+        )),
+        other => other,
     }
 }
 

@@ -23,7 +23,7 @@ pub(crate) enum RemoteSource {
 }
 
 impl RemoteSource {
-    /// Returns nothing for other kinds, and for URLs that Flux refuses too.
+    /// Returns nothing for other kinds, and for URLs and digests that Flux refuses too.
     pub(crate) fn of(kind: &str, spec: &Value) -> Option<Self> {
         let url = spec["url"].as_str()?;
         match kind {
@@ -34,7 +34,8 @@ impl RemoteSource {
             }),
             "OCIRepository" if url.starts_with("oci://") => Some(RemoteSource::Oci {
                 url: repository_url(url, spec["insecure"] == true),
-                reference: OciReference::of_source(&spec["ref"]),
+                reference: Some(OciReference::of_source(&spec["ref"]))
+                    .filter(OciReference::is_valid)?,
                 media_type: spec["layerSelector"]["mediaType"]
                     .as_str()
                     .map(str::to_owned),

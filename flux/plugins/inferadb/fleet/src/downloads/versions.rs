@@ -21,7 +21,7 @@ pub(super) fn highest<'v>(
 ) -> Result<Option<&'v str>> {
     let alternatives: Option<Vec<Vec<Bound>>> = range.split("||").map(bounds).collect();
     let alternatives = alternatives.ok_or_else(|| {
-        Error::Usage(format!(
+        Error::Absent(format!(
             "`{range}` is neither a version nor a range. Correct it."
         ))
     })?;

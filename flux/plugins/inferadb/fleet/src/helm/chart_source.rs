@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::charts::{self, ChartOptions, Charts};
-use super::dependencies;
+use super::{chart_version, dependencies};
 use crate::builder::{Applier, Cluster, Input};
 use crate::downloads::OciReference;
 use crate::error::{Error, Result};
@@ -53,7 +53,14 @@ pub(crate) fn chart_reference(
             if name.is_empty() {
                 return Err(format!("OCIRepository {} has no `url`", source.name()));
             }
-            let version = match OciReference::of_source(&spec["ref"]) {
+            let reference = OciReference::of_source(&spec["ref"]);
+            if !reference.is_valid() {
+                return Err(format!(
+                    "OCIRepository {} has no valid digest",
+                    source.name()
+                ));
+            }
+            let version = match reference {
                 // A tag next to a digest says which version it is.
                 OciReference::Digest(digest) => {
                     let tag = spec["ref"]["tag"].as_str().filter(|tag| !tag.is_empty());
@@ -184,8 +191,33 @@ fn definition<'c>(
     }
 }
 
-/// Returns the files of a release's chart.
+/// Returns the files of a release's chart, with the version that Flux gives it.
 pub(super) fn find_chart(
+    cluster: &Cluster,
+    release: &Object,
+    charts: &Charts,
+    input: &Input<'_>,
+    artifacts: &Artifacts,
+) -> Result<Arc<Tree>> {
+    let chart = find_files(cluster, release, charts, input, artifacts)?;
+    let metadata = match definition(cluster, release).map_err(Error::NotRendered)? {
+        Definition::HelmChart { spec, .. } => chart_version::of_helm_chart(spec),
+        Definition::OciRepository(_) if cluster.flux.ignores_chart_digests => None,
+        Definition::OciRepository(source) => {
+            let downloaded = || charts.download(cluster, release)?.ok()?.digest;
+            let pinned = source.0["spec"]["ref"]["digest"]
+                .as_str()
+                .map(str::to_owned);
+            Some(chart_version::of_digest(
+                pinned.or_else(downloaded).as_deref(),
+            ))
+        }
+    };
+    let changed = metadata.and_then(|metadata| chart_version::with_metadata(&chart, &metadata));
+    Ok(changed.map_or(chart, Arc::new))
+}
+
+fn find_files(
     cluster: &Cluster,
     release: &Object,
     charts: &Charts,
@@ -240,9 +272,10 @@ pub(super) fn find_chart(
                     } else {
                         format!(" at {}", paths.join(", "))
                     };
-                    let advice = match charts.download_failure(cluster, release) {
-                        Some(failure) => format!(": {failure} You can also"),
-                        None => ". Pass `--download`, or".to_owned(),
+                    let advice = match charts.download(cluster, release) {
+                        Some(Err(error)) if error.is_absent() => return Err(error),
+                        Some(Err(error)) => format!(": {} You can also", error.sentence()),
+                        _ => ". Pass `--download`, or".to_owned(),
                     };
                     Err(Error::NotRendered(format!(
                         "its chart {name} {version} was not found{tried}{advice} set the location \

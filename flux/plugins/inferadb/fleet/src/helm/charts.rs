@@ -19,9 +19,16 @@ use crate::repository::tree::{Tree, join, join_secure};
 /// The maximum size of an unpacked chart.
 const MAX_BYTES: u64 = 100 << 20;
 
-/// Returns the downloaded archive for a release, which depends on where its chart comes from. The
-/// error says in whole sentences why there is none.
-type Downloads = Box<dyn Fn(&Cluster, &Object) -> Result<PathBuf, String> + Send + Sync>;
+/// Returns the download for a release, which depends on where its chart comes from. The error says
+/// why there is none.
+type Downloads = Box<dyn Fn(&Cluster, &Object) -> Result<Download> + Send + Sync>;
+
+/// A chart that is downloaded, or can be.
+pub(crate) struct Download {
+    pub(crate) archive: PathBuf,
+    /// That of its manifest, if it comes from an OCI registry.
+    pub(crate) digest: Option<String>,
+}
 
 /// Where the chart of a release may be.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -70,18 +77,21 @@ impl Charts {
                 .replace("{{.Version}}", version);
             [PathBuf::from(&path), PathBuf::from(format!("{path}.tgz"))]
         };
-        let downloaded = self
-            .downloads
-            .as_ref()
-            .and_then(|downloads| downloads(cluster, release).ok());
+        let downloaded = self.download(cluster, release).and_then(Result::ok);
+        let downloaded = downloaded.map(|download| download.archive);
         let candidate = |is_download| move |path| Candidate { path, is_download };
         let local = self.locations.iter().flat_map(paths).map(candidate(false));
         Ok(local.chain(downloaded.map(candidate(true))).collect())
     }
 
-    /// Returns why downloading again would not provide the chart of a release.
-    pub(super) fn download_failure(&self, cluster: &Cluster, release: &Object) -> Option<String> {
-        self.downloads.as_ref()?(cluster, release).err()
+    /// Fails if downloading again would not provide the chart of a release.
+    pub(super) fn download(&self, cluster: &Cluster, release: &Object) -> Option<Result<Download>> {
+        Some(self.downloads.as_ref()?(cluster, release))
+    }
+
+    /// Whether the server has answered that it does not have the chart of a release.
+    pub(crate) fn is_absent(&self, cluster: &Cluster, release: &Object) -> bool {
+        matches!(self.download(cluster, release), Some(Err(error)) if error.is_absent())
     }
 
     /// Returns the files of the first of the `candidates` that `is_usable` accepts. For a download,

@@ -31,7 +31,10 @@ pub(super) fn add(mut chart: Tree, downloads: Option<&Downloads>) -> Result<Tree
         } else {
             downloads.indexed_chart(url, name, version)
         };
-        let archive = archive.map_err(|error| Error::NotRendered(format!("{missing}: {error}")))?;
+        let archive = archive.map_err(|error| match error {
+            Error::Absent(why) => Error::Absent(format!("{missing}: {why}")),
+            error => Error::NotRendered(format!("{missing}: {error}")),
+        })?;
         // Helm takes the name and the version from the archive.
         archives.push((format!("charts/dependency-{}.tgz", archives.len()), archive));
     }

@@ -43,7 +43,7 @@ pub(super) fn process(
     let spec = &release.0["spec"];
     let documents = parse(output)?;
     let mut objects: Vec<Object> = Vec::new();
-    if spec["install"]["crds"] != "Skip" {
+    if spec["install"]["crds"] != "Skip" && spec["install"]["skipCRDs"] != true {
         let crds = documents
             .iter()
             .filter(|one| one.is_crd)

@@ -12,11 +12,12 @@ use super::chart_source;
 use super::chart_templates::Questions;
 use super::charts::Charts;
 use super::lookups;
-use super::names::{self, MAX_RELEASE_NAME};
+use super::names;
 use super::objects::{self, ReleaseObjects};
+use super::release_id::{release_name, release_namespace};
 use super::served_apis;
 use super::template::{Helm, Request};
-use super::values::{ComposedValues, SecretValues, compose_values};
+use super::values::{ComposedValues, SecretValues, compose_values, schema_validation};
 use crate::builder::{Applier, Built, Cluster, Input};
 use crate::error::{Error, Result};
 use crate::kubernetes::object::Object;
@@ -236,7 +237,7 @@ impl ReleaseRenderer {
             }
             objects::process(&output, release, &namespace, input.renderer, &apis.scopes)
         };
-        let checks_schema = spec["install"]["disableSchemaValidation"] != true;
+        let checks_schema = schema_validation(spec) == [true, true];
         if !is_secret {
             return render(&values, &values.integers, release, checks_schema).map(Rendered::plain);
         }
@@ -387,33 +388,6 @@ impl Rendered {
             uses_lookup: questions.uses_lookup,
         }
     }
-}
-
-/// Returns `spec.releaseName`, or the name that helm-controller generates.
-pub(crate) fn release_name(release: &Object) -> String {
-    let spec = &release.0["spec"];
-    let text = |field: &str| spec[field].as_str().filter(|text| !text.is_empty());
-    let name = match (text("releaseName"), text("targetNamespace")) {
-        (Some(name), _) => name.to_owned(),
-        (None, Some(namespace)) => format!("{namespace}-{}", release.name()),
-        (None, None) => release.name().to_owned(),
-    };
-    if name.len() <= MAX_RELEASE_NAME {
-        return name;
-    }
-    let hash = hex::encode(Sha256::digest(name.as_bytes()));
-    format!(
-        "{}-{}",
-        name.get(..MAX_RELEASE_NAME - 13).unwrap_or(&name),
-        &hash[..12]
-    )
-}
-
-pub(crate) fn release_namespace(release: &Object) -> String {
-    let target = release.0["spec"]["targetNamespace"]
-        .as_str()
-        .filter(|namespace| !namespace.is_empty());
-    target.unwrap_or(release.namespace()).to_owned()
 }
 
 fn cache_key(helm: &Helm, request: &Request<'_>) -> Result<String> {

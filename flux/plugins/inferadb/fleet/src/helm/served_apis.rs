@@ -135,7 +135,7 @@ const FLUX: [(&str, &str); 3] = [
 ];
 
 /// Returns what a cluster with Kubernetes 1.`minor` and Flux serves.
-pub(super) fn of_new_cluster(minor: u32) -> BTreeSet<String> {
+pub(crate) fn of_new_cluster(minor: u32) -> BTreeSet<String> {
     let served = BUILT_IN
         .iter()
         .filter(|(_, minors, _)| minors.contains(&minor));
@@ -150,8 +150,16 @@ pub(super) fn of_new_cluster(minor: u32) -> BTreeSet<String> {
     apis
 }
 
+/// Whether only Kubernetes itself can serve a group. That of a custom kind must contain a dot.
+pub(crate) fn is_built_in_group(group: &str) -> bool {
+    let mut groups = BUILT_IN
+        .iter()
+        .filter_map(|(version, ..)| version.split_once('/'));
+    !group.contains('.') || groups.any(|(known, _)| known == group)
+}
+
 /// Returns what the CustomResourceDefinitions and APIServices among some objects add.
-pub(super) fn added_by<'o>(objects: impl IntoIterator<Item = &'o Object>) -> BTreeSet<String> {
+pub(crate) fn added_by<'o>(objects: impl IntoIterator<Item = &'o Object>) -> BTreeSet<String> {
     let text = |value: &'o Value| value.as_str().unwrap_or_default();
     let mut apis = BTreeSet::new();
     for object in objects {

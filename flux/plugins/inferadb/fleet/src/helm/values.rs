@@ -159,3 +159,8 @@ fn set(
     };
     strvals::set(&format!("{path}={value}"), into, is_quoted)
 }
+
+/// Returns whether Helm compares the values with the chart's schema in an install, and in an upgrade.
+pub(crate) fn schema_validation(spec: &Value) -> [bool; 2] {
+    ["install", "upgrade"].map(|action| spec[action]["disableSchemaValidation"] != true)
+}

@@ -234,7 +234,7 @@ pub(crate) fn failed(url: &str, why: &str) -> Error {
 }
 
 /// The URL of a mirror may contain a password.
-fn without_credentials(url: &str) -> String {
+pub(crate) fn without_credentials(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else {
         return url.to_owned();
     };

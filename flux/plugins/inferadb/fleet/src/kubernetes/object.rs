@@ -27,7 +27,9 @@ pub struct ObjectId {
 impl fmt::Display for ObjectId {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.write_str(&self.kind)?;
-        if !self.group.is_empty() {
+        // Every reader knows the kinds of Flux.
+        let is_flux = self.group.ends_with(".fluxcd.io") || self.group == FLUX_OPERATOR_GROUP;
+        if !self.group.is_empty() && !is_flux {
             write!(out, ".{}", self.group)?;
         }
         if self.namespace.is_empty() {
@@ -82,6 +84,13 @@ impl Object {
 
     pub(crate) fn is_helm_release(&self) -> bool {
         self.is("helm.toolkit.fluxcd.io", "HelmRelease")
+    }
+
+    /// Whether it makes Flux apply other objects.
+    pub(crate) fn is_applier(&self) -> bool {
+        self.is_flux_kustomization()
+            || self.is_helm_release()
+            || self.is(FLUX_OPERATOR_GROUP, "ResourceSet")
     }
 
     pub(crate) fn id(&self) -> ObjectId {

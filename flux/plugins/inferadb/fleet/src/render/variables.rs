@@ -132,7 +132,11 @@ pub(crate) struct ExternalValues {
     from_options: usize,
     /// Variables that replace the ConfigMaps and Secrets that no Kustomization creates.
     pub(crate) variables: Vec<(String, String)>,
-    /// Whether a build used the variables.
+    /// Variables that every Kustomization gets, for example from a webhook.
+    pub(crate) common_variables: Vec<(String, String)>,
+    /// The sources among `objects` that have the URL of this repository.
+    pub(crate) own_sources: Vec<String>,
+    /// Whether a build used `variables`.
     pub(crate) is_used: Arc<AtomicBool>,
     /// The files with Secrets, each with its content after replacing the values with placeholders.
     /// If such a file is inside the repository, builds must only see the placeholders.
@@ -187,6 +191,8 @@ impl ExternalValues {
             from_options: self.objects.len(),
             objects: [self.objects.clone(), declared.objects].concat(),
             variables: [declared.variables, self.variables.clone()].concat(),
+            common_variables: settings_file::common_variables(repository)?,
+            own_sources: Vec::new(),
             is_used: Arc::default(),
             secret_files: Vec::new(),
         })
@@ -305,6 +311,16 @@ pub(crate) fn collect(
     } = Collected::default();
     // The controller removes line feeds, which could break the manifest.
     let one_line = |value: &str| value.replace('\n', "");
+    for (name, value) in &external.common_variables {
+        let value = one_line(value);
+        variables.insert(
+            name.clone(),
+            Variable {
+                value,
+                secret: false,
+            },
+        );
+    }
     for reference in references(spec) {
         if let Some(data) = config.data(reference.kind, namespace, reference.name) {
             for (name, variable) in data {

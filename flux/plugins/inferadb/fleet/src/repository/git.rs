@@ -163,6 +163,25 @@ pub(crate) fn check_unambiguous(repository: &Path, revision: &str) -> Result<()>
     Ok(())
 }
 
+/// Returns the URLs of the remotes. A folder that is no repository has none.
+pub(crate) fn remote_urls(repository: &Path) -> Vec<String> {
+    let arguments = ["config", "--get-regexp", r"^remote\..*\.url$"];
+    let listed = git(repository, &arguments, Stdio::null()).unwrap_or_default();
+    let url = |line: &str| {
+        let (_, url) = line.split_once(' ')?;
+        // Flux does not accept the short form `HOST:PATH`.
+        Some(if url.contains("://") {
+            url.to_owned()
+        } else {
+            format!("ssh://{}", url.replacen(':', "/", 1))
+        })
+    };
+    String::from_utf8_lossy(&listed)
+        .lines()
+        .filter_map(url)
+        .collect()
+}
+
 /// Whether a file of the checkout has the same content in `HEAD`.
 pub(crate) fn is_committed(repository: &Path, file: &Path) -> bool {
     let path = file.strip_prefix(repository).ok().and_then(Path::to_str);

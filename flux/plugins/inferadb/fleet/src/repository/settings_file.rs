@@ -1,5 +1,7 @@
 //! Reads `.flux-inferadb.yaml`, the settings of a repository.
 
+use std::collections::BTreeMap;
+
 use inferadb_go_compat::yaml::{self, Kind, Node};
 
 use crate::error::{Error, Result};
@@ -28,6 +30,8 @@ pub(crate) fn read(repository: &Tree) -> Result<Node> {
             "vars",
             "data-kinds",
             "sources",
+            "flux",
+            "substitute",
         ],
     )?;
     Ok(settings)
@@ -76,6 +80,64 @@ pub(crate) fn source_folders(repository: &Tree) -> Result<Vec<(String, String)>>
             .ok_or_else(|| invalid(entry.line, why))
     });
     folders.collect()
+}
+
+/// The minor versions of Flux 2 in `flux`.
+#[derive(Default)]
+pub(crate) struct FluxVersions(BTreeMap<String, u32>);
+
+impl FluxVersions {
+    /// Stands for all other clusters.
+    const DEFAULT: &str = "default";
+
+    pub(crate) fn read(repository: &Tree) -> Result<Self> {
+        let minor = |node: &Node| {
+            let version = node.text().map(|text| text.trim_start_matches('v'));
+            version
+                .and_then(|version| version.strip_prefix("2.")?.split('.').next()?.parse().ok())
+                .ok_or_else(|| {
+                    invalid(
+                        node.line,
+                        "expected a Flux version in quotes, such as \"2.8\"",
+                    )
+                })
+        };
+        let mut versions = BTreeMap::new();
+        match read(repository)?.at(&["flux"]) {
+            Some(Node {
+                kind: Kind::Map(entries),
+                ..
+            }) => {
+                for entry in entries {
+                    versions.insert(entry.key.clone(), minor(&entry.value)?);
+                }
+            }
+            Some(node) => _ = versions.insert(Self::DEFAULT.to_owned(), minor(node)?),
+            None => {}
+        }
+        Ok(FluxVersions(versions))
+    }
+
+    pub(crate) fn of(&self, cluster: &str) -> Option<u32> {
+        self.0.get(cluster).or(self.0.get(Self::DEFAULT)).copied()
+    }
+}
+
+/// Returns the variables in `substitute`.
+pub(crate) fn common_variables(repository: &Tree) -> Result<Vec<(String, String)>> {
+    let settings = read(repository)?;
+    let Some(entry) = settings.entry("substitute") else {
+        return Ok(Vec::new());
+    };
+    let why = "`substitute` must map the names of variables to strings";
+    let Kind::Map(entries) = &entry.value.kind else {
+        return Err(invalid(entry.line, why));
+    };
+    let variables = entries.iter().map(|entry| {
+        let value = entry.value.text().ok_or_else(|| invalid(entry.line, why))?;
+        Ok((entry.key.clone(), value.to_owned()))
+    });
+    variables.collect()
 }
 
 /// Whether a text has the format `KIND/NAMESPACE/NAME`.

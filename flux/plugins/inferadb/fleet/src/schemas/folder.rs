@@ -5,7 +5,7 @@
 //! | `pinned/KEY/`, `pinned/KEY.tgz` | the schemas and the chart of a pin. The folder appears last, and complete |
 //! | `pinned/KEY.rendered/REPOSITORY/` | the definitions in its templates. Values can put anything there, so fleets do not share them |
 //! | `pinned/KEY.rendered/RELEASES/` | the same by the hash of a cluster's releases, for other checkouts with equal releases |
-//! | `pinned/KEY.selected` | what a range or a tag such as `latest` has selected in the last download |
+//! | `pinned/KEY.selected` | what a range or a tag has selected in the last download |
 //! | `k8s/`, `crd-manifests/` | the schemas of the last fleet without their versions, for other tools |
 //!
 //! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds`,
@@ -223,9 +223,15 @@ impl SchemaFolder {
         Ok(staged)
     }
 
-    /// Records what a moving pin selects. It then stands for that pin.
+    /// Records what a pin selects. One that moves then stands for that pin.
     pub(crate) fn put_selected(&self, pin: &Pin, selected: &str) -> Result<()> {
         write(&self.selected_of(pin), selected.as_bytes())
+    }
+
+    /// Returns the digest of the manifest that the last download of an OCI chart has found.
+    pub(crate) fn digest_of(&self, pin: &Pin) -> Option<String> {
+        let selected = fs::read_to_string(self.selected_of(pin)).ok()?;
+        Some(selected.split_once('@')?.1.to_owned())
     }
 
     /// Returns the paths that a cleanup of the cache must keep for a pin.

@@ -4,7 +4,7 @@ use super::pins::{Origin, Pin};
 use crate::downloads::Downloads;
 use crate::error::Result;
 
-/// Returns what a moving pin selects now, in the format of [`Pin::selecting`].
+/// Returns what the pin of a chart selects now, in the format of [`Pin::selecting`].
 pub(crate) fn select(downloads: &Downloads, pin: &Pin) -> Result<String> {
     match &pin.origin {
         Origin::HelmRepository(url) => downloads.chart_version(url, &pin.name, &pin.version),

@@ -21,6 +21,8 @@ pub(super) struct Validation<'v> {
     refusals: RefCell<Vec<Refusal>>,
     /// Whether a whole list or mapping is not known, which any rule may depend on.
     has_unknown_part: Cell<bool>,
+    /// Whether a value has the wrong type, so that the server fails before its validation.
+    is_malformed: Cell<bool>,
     /// The fields of 32 bits that have a larger number. The server drops its highest bits.
     truncated: RefCell<Vec<Vec<PathSegment>>>,
 }
@@ -32,6 +34,7 @@ impl<'v> Validation<'v> {
             is_unknown,
             refusals: RefCell::default(),
             has_unknown_part: Cell::new(false),
+            is_malformed: Cell::new(false),
             truncated: RefCell::default(),
         }
     }
@@ -46,8 +49,11 @@ impl<'v> Validation<'v> {
 
     pub(super) fn into_refusals(self) -> Vec<Refusal> {
         let mut refusals = self.refusals.into_inner();
-        if self.has_unknown_part.get() {
-            for refusal in &mut refusals {
+        let is_for_apply = |refusal: &Refusal| refusal.condition == Condition::ServerSideApply;
+        let is_decoded = !self.is_malformed.get() && !refusals.iter().any(is_for_apply);
+        for refusal in &mut refusals {
+            refusal.is_invalid = is_decoded;
+            if self.has_unknown_part.get() {
                 refusal.condition = Condition::Unknown;
             }
         }
@@ -201,6 +207,7 @@ impl<'f> Field<'f> {
                 } else {
                     Condition::Unknown
                 },
+                is_invalid: true,
             });
         }
     }
@@ -224,12 +231,20 @@ impl<'f> Field<'f> {
         );
     }
 
+    /// Refuses a value that the server cannot decode.
+    pub(super) fn refuse_type(&self, message: &str) {
+        if self.is_known() {
+            self.validation.is_malformed.set(true);
+        }
+        self.refuse(message);
+    }
+
     /// Refuses a value that is not the expected list or mapping.
     pub(super) fn refuse_shape(&self, message: &str) {
         if self.value.is_string() && !self.is_known() {
             self.validation.has_unknown_part.set(true);
         }
-        self.refuse(message);
+        self.refuse_type(message);
     }
 
     pub(super) fn require(&self) -> &Self {

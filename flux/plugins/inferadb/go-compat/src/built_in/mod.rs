@@ -41,6 +41,8 @@ pub struct Refusal {
     pub message: String,
     /// When the server refuses the object.
     pub condition: Condition,
+    /// Whether the answer is `Invalid`. It is another one if the server cannot decode the object.
+    pub is_invalid: bool,
 }
 
 /// When an API server refuses an object.

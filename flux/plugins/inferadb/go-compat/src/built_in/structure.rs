@@ -105,10 +105,9 @@ pub(super) fn check(mapping: &Field<'_>, type_name: &str) {
 fn check_value(field: &Field<'_>, type_name: &str, definition: &Definition) {
     let value = field.value;
     let expect = |is_valid: bool, expected: &str| {
-        field.refuse_if(
-            !is_valid && !value.is_null(),
-            &format!("must be {expected}"),
-        );
+        if !is_valid && !value.is_null() {
+            field.refuse_type(&format!("must be {expected}"));
+        }
     };
     if let Some(item_type) = type_name.strip_prefix("[]") {
         if !value.is_array() && !value.is_null() {

@@ -93,6 +93,22 @@ pub(super) enum Outcome {
     Unsupported,
 }
 
+/// Whether the parser can read an expression with a stack of `STACK_SIZE`.
+pub(super) fn is_within_limits(text: &str) -> bool {
+    let mut depth = 0_usize;
+    for letter in text.bytes() {
+        match letter {
+            b'(' | b'[' | b'{' => depth += 1,
+            b')' | b']' | b'}' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        if depth > MAX_NESTING {
+            return false;
+        }
+    }
+    text.len() <= MAX_LENGTH
+}
+
 /// An environment with the functions of Kubernetes.
 pub(super) struct Engine {
     env: Arc<Env>,
@@ -123,18 +139,7 @@ impl Engine {
 
     /// Compiles an expression. Returns `None` if it is invalid or unsupported.
     pub(super) fn compile(&self, text: &str) -> Option<Program> {
-        let mut depth = 0_usize;
-        for letter in text.bytes() {
-            match letter {
-                b'(' | b'[' | b'{' => depth += 1,
-                b')' | b']' | b'}' => depth = depth.saturating_sub(1),
-                _ => {}
-            }
-            if depth > MAX_NESTING {
-                return None;
-            }
-        }
-        if text.len() > MAX_LENGTH {
+        if !is_within_limits(text) {
             return None;
         }
         let program = self.env.compile(text).ok()?;

@@ -78,7 +78,7 @@ fn builds_kustomizations_that_a_resource_set_creates() {
     let out = repo.run(&["validate"]).out;
     assert!(
         out.starts_with(
-            "clusters/one/tenants.yaml:12: build: Kustomization.kustomize.toolkit.fluxcd.io \
+            "clusters/one/tenants.yaml:12: build: Kustomization \
              flux-system/blue: path `./tenant/blue` does not exist"
         ),
         "{out}"

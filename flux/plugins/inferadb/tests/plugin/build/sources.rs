@@ -99,7 +99,7 @@ note: one: Kustomization flux-system/stable is not rendered: its source GitRepos
     let strict = repo.run(&["validate", "--strict"]);
     assert!(
         strict.out.contains(
-            "clusters/one/apps.yaml:12: offline: Kustomization.kustomize.toolkit.fluxcd.io \
+            "clusters/one/apps.yaml:12: offline: Kustomization \
              flux-system/other: "
         ),
         "{}",
@@ -265,7 +265,7 @@ fn rejects_sources_in_other_namespaces_if_the_cluster_forbids_them() {
         "clusters/one/instance.yaml",
         &INSTANCE.replace("  sync:", "  cluster: {multitenant: true}\n  sync:"),
     );
-    let finding = "clusters/one/tenant.yaml:8: build: Kustomization.kustomize.toolkit.fluxcd.io \
+    let finding = "clusters/one/tenant.yaml:8: build: Kustomization \
                    blue/blue: source GitRepository/flux-system/flux-system is in another \
                    namespace, and this cluster forbids such references. Use a source in the \
                    namespace `blue`. [one]\n";
@@ -334,7 +334,7 @@ fn rejects_sources_in_other_namespaces_if_the_cluster_forbids_them() {
     let out = repo.run(&["validate", "--skip-rule=chart-path"]).out;
     assert!(
         out.starts_with(
-            "clusters/one/tenant.yaml:9: source: HelmRelease.helm.toolkit.fluxcd.io blue/web: \
+            "clusters/one/tenant.yaml:9: source: HelmRelease blue/web: \
              GitRepository `flux-system/flux-system` is in another namespace"
         ),
         "{out}"

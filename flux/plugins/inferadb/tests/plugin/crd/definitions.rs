@@ -76,7 +76,8 @@ fn suggests_the_correct_kind() {
     let own = repo("apiVersion: v1\nkind: configMap\nmetadata: {name: a, namespace: default}\n");
     own.write("schemas/core/configmap_v1.json", "{}");
     let small =
-        "`kind`: unknown kind `configMap`. Built-in kinds start with a capital letter.".to_owned();
+        "`kind`: unknown kind `configMap` in v1 of Kubernetes 1.36. Did you mean `ConfigMap`?"
+            .to_owned();
     assert_eq!(
         findings(&own, &[schemas]),
         [("schema".to_owned(), 2, small)]

@@ -68,10 +68,15 @@ fn does_not_compare_objects_of_failed_kustomizations() {
     let repo = repo();
     repo.write("data/kustomization.yaml", "resources: [nowhere.yaml]\n");
     let ran = repo.run(&["diff", "HEAD"]);
-    assert_eq!(ran.code, 2);
+    assert_eq!(ran.code, 1);
+    let (findings, changes) = ran.out.split_once("cluster one\n").unwrap();
+    assert!(
+        findings.contains("data/kustomization.yaml:1: build"),
+        "{ran:?}"
+    );
     assert_eq!(
-        ran.out,
-        "cluster one\n  ! Kustomization flux-system/data fails to build in the new revision; 2 objects are not compared\n      changed: data/c.yaml, data/d.yaml, data/kustomization.yaml\n"
+        changes,
+        "  ! Kustomization flux-system/data fails to build in the new revision; 2 objects are not compared\n      changed: data/c.yaml, data/d.yaml, data/kustomization.yaml\n"
     );
     assert!(
         ran.err.starts_with(
@@ -117,11 +122,11 @@ fn does_not_compare_children_of_failed_kustomizations() {
         "resources: [nowhere.yaml]\n",
     );
     let ran = repo.run(&["diff", "HEAD"]);
-    assert_eq!(ran.code, 2);
+    assert_eq!(ran.code, 1);
     // Two Kustomizations, and three objects of theirs.
-    let start = "cluster one\n  ! Kustomization flux-system/flux-system fails to build in the new revision; 5 objects are not compared\n";
+    let line = "cluster one\n  ! Kustomization flux-system/flux-system fails to build in the new revision; 5 objects are not compared\n";
     assert!(
-        ran.out.starts_with(start) && !ran.out.contains("deleted"),
+        ran.out.contains(line) && !ran.out.contains("deleted"),
         "{}",
         ran.out
     );
@@ -143,7 +148,7 @@ fn does_not_report_objects_of_suspended_kustomizations() {
     let ran = repo.run(&["diff", "HEAD"]);
     assert!(
         ran.out
-            .contains("~ changed: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps"),
+            .contains("~ changed: Kustomization flux-system/apps"),
         "{}",
         ran.out
     );
@@ -197,7 +202,7 @@ fn warns_about_options_without_effect_on_either_side() {
             kustomization("data", "./data", "")
         ),
     );
-    repo.write("apps/a.yaml", &config_map("a", "{x: \"${X:=y}\"}"));
+    repo.write("apps/a.yaml", &config_map("a", "{x: \"a${X:=y}\"}"));
     let ran = repo.run(&["diff", "HEAD", "--set", "X=y", "--set", "Y=1"]);
     assert_eq!(ran.code, 0, "{}", ran.err);
     // Before the change, neither has an effect. After it, `X` has one.
@@ -222,7 +227,7 @@ fn refuses_clusters_that_exist_on_neither_side() {
     // A cluster may exist on one side only.
     repo.write(
         "clusters/two/all.yaml",
-        &kustomization("apps", "./apps", ""),
+        &kustomization("apps", "./apps", "  interval: 1h\n"),
     );
     let ran = repo.run(&["diff", "HEAD", "--cluster", "two"]);
     assert!(
@@ -238,14 +243,6 @@ fn refuses_clusters_that_exist_on_neither_side() {
 fn explains_how_to_name_a_revision() {
     let repo = repo();
     for (revision, advice) in [
-        (
-            "main..HEAD",
-            "Pass two revisions as two arguments: `diff main HEAD`.",
-        ),
-        (
-            "main...HEAD",
-            "Pass two revisions as two arguments: `diff main HEAD`.",
-        ),
         (
             "release",
             "run `git fetch origin release` and use `FETCH_HEAD`",

@@ -1,11 +1,12 @@
 //! Changes that Flux carries out by deleting, and the data that goes.
 
-use super::{CLAIM, assert_reports, config_map, diff_with, fleet, kustomization};
+use super::{
+    CLAIM, INCOMPLETE_OBJECTS, assert_reports, config_map, diff_with, fleet, kustomization,
+};
 use crate::repo::{Repo, helm, release};
 
 const RELEASE: &str = "apps/web.yaml";
-const REINSTALLED: &str =
-    "- REINSTALLED, MAY LOSE DATA: HelmRelease.helm.toolkit.fluxcd.io team/web (flux-system/apps; ";
+const REINSTALLED: &str = "- REINSTALLED, MAY LOSE DATA: HelmRelease team/web (flux-system/apps; ";
 const CLAIM_GOES: &str = "cluster one\n  - DELETED WITH ITS DATA: PersistentVolumeClaim x/d (";
 
 fn fleet_with_release(more: &str) -> Repo {
@@ -38,11 +39,19 @@ fn a_release_with_another_identity_is_uninstalled() {
     for (edit, part) in [
         ((RELEASE, "releaseName: web", "releaseName: shop"), "name"),
         (
-            (RELEASE, "interval: 1h", "storageNamespace: default"),
+            (
+                RELEASE,
+                "interval: 1h",
+                "interval: 1h\n  storageNamespace: default",
+            ),
             "storage namespace",
         ),
         (
-            (RELEASE, "interval: 1h", "targetNamespace: default"),
+            (
+                RELEASE,
+                "interval: 1h",
+                "interval: 1h\n  targetNamespace: default",
+            ),
             "target namespace",
         ),
         (
@@ -135,7 +144,7 @@ fn a_rejected_upgrade_can_end_in_an_uninstall() {
     let repo = fleet_with_release("  upgrade: {force: true, remediation: {retries: 1}}\n");
     let rejected = "! rejected by the API server: PersistentVolumeClaim x/d (HelmRelease \
                     team/web; spec.storageClassName is immutable, so the upgrade fails)";
-    assert_reports(&diff_with(&repo, edit, &render), 0, &[rejected]);
+    assert_reports(&diff_with(&repo, edit, &render), 1, &[rejected]);
     let repo = fleet_with_release("  upgrade: {remediation: {retries: 1, strategy: uninstall}}\n");
     assert_reports(
         &diff_with(&repo, edit, &render),
@@ -310,7 +319,7 @@ spec:
   volumeClaimTemplates: [{metadata: {name: data}}]
 ";
     let repo = fleet("", &[("apps/db.yaml", set)]);
-    let diff = |from, to| diff_with(&repo, ("apps/db.yaml", from, to), &[]);
+    let diff = |from, to| diff_with(&repo, ("apps/db.yaml", from, to), &[INCOMPLETE_OBJECTS]);
     assert_reports(
         &diff("name: db", "name: other"),
         0,
@@ -348,7 +357,7 @@ fn objects_of_other_clusters_are_other_objects() {
         let ran = diff_with(
             &repo,
             (&format!("{folder}/d.yaml"), "name: d", "name: e"),
-            &[],
+            &[INCOMPLETE_OBJECTS],
         );
         assert_reports(&ran, 0, &[&format!("{CLAIM_GOES}flux-system/{folder})")]);
     }

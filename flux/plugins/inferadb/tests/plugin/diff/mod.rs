@@ -4,6 +4,7 @@ mod changes;
 mod comment;
 mod deletions;
 mod encrypted;
+mod failures;
 mod inputs;
 mod mutations;
 mod network;
@@ -12,7 +13,10 @@ mod pruning;
 mod published;
 pub(crate) mod rejections;
 mod release_guide;
+mod repetitions;
+mod revisions;
 mod selection;
+mod storage;
 mod sync;
 mod unapplied;
 
@@ -47,6 +51,9 @@ spec: {path: ./clusters/one, prune: true, sourceRef: {kind: GitRepository, name:
 
 const CLAIM: &str = "apiVersion: v1\nkind: PersistentVolumeClaim\n\
                      metadata: {name: d, namespace: x}\nspec: {storageClassName: slow}\n";
+
+/// For tests whose new objects lack the fields that do not matter to them.
+pub(crate) const INCOMPLETE_OBJECTS: &str = "--skip-rule=api-server,schema";
 
 /// Creates and commits a cluster with the Kustomization `apps`, which has `more` in its spec.
 fn fleet(more: &str, files: &[(&str, &str)]) -> Repo {

@@ -71,7 +71,7 @@ fn repo(more: &str) -> Repo {
 
 /// Returns the lines about the network.
 fn access(repo: &Repo, options: &[&str]) -> Vec<String> {
-    let ran = repo.run(&[&["diff", "HEAD"], options].concat());
+    let ran = repo.run(&[&["diff", "HEAD", super::INCOMPLETE_OBJECTS], options].concat());
     assert_eq!(ran.code, 0, "{}", ran.err);
     let starts = [
         "  opens ",

@@ -59,7 +59,7 @@ fn reports_objects_of_orphaned_kustomizations() {
     assert_eq!(
         ran.out,
         "cluster one
-  - orphaned: Kustomization.kustomize.toolkit.fluxcd.io flux-system/data (flux-system/flux-system does not prune it)
+  - orphaned: Kustomization flux-system/data (flux-system/flux-system does not prune it)
   - orphaned: ConfigMap x/c (flux-system/data is removed from Git, but keeps running in the cluster and applying this object)
   - orphaned: PersistentVolumeClaim x/d (flux-system/data is removed from Git, but keeps running in the cluster and applying this object)
 "
@@ -87,8 +87,7 @@ fn reports_objects_of_orphaned_kustomizations() {
 #[test]
 #[ignore = "needs kustomize"]
 fn respects_the_deletion_policy() {
-    let id =
-        "Kustomization.kustomize.toolkit.fluxcd.io flux-system/data (flux-system/flux-system)\n";
+    let id = "Kustomization flux-system/data (flux-system/flux-system)\n";
     let claim = "PersistentVolumeClaim x/d";
     for (spec, prune, takes) in [
         ("", "true", true),

@@ -69,7 +69,15 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
         (
             "apps/v1 Deployment",
             format!("spec: {{{workload}}}"),
-            vec![selector, image],
+            vec![
+                selector,
+                image,
+                (
+                    "selector",
+                    "strategy: {type: Recreate, rollingUpdate: null}, selector",
+                    true,
+                ),
+            ],
         ),
         (
             "apps/v1 DaemonSet",
@@ -85,6 +93,11 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
             vec![
                 selector,
                 image,
+                (
+                    "serviceName",
+                    "updateStrategy: {type: OnDelete}, serviceName",
+                    true,
+                ),
                 ("Name: one", "Name: two", true),
                 ("2Gi", "3Gi", true),
                 ("2Gi", "2048Mi", false),
@@ -116,6 +129,14 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
             "batch/v1 Job",
             format!("spec: {{suspend: true, {job}}}"),
             vec![new_image, (node.0, node.1, false)],
+        ),
+        (
+            "batch/v1 Job",
+            format!(
+                "spec: {{{}}}",
+                job.replace("name: m", "resources: {limits: {memory: 1Gi}}, name: m")
+            ),
+            vec![("1Gi", "1024Mi", false), ("1Gi", "1G", true)],
         ),
         (
             "batch/v1 CronJob",
@@ -157,7 +178,11 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
         (
             "v1 Service",
             format!("spec: {{clusterIP: None, {service}}}"),
-            vec![("None", "10.0.0.9", true), ("clusterIP: None, ", "", false)],
+            vec![
+                ("None", "10.0.0.9", true),
+                ("clusterIP: None, ", "", false),
+                ("clusterIP: None", "type: LoadBalancer", true),
+            ],
         ),
         (
             "v1 Service",
@@ -317,7 +342,7 @@ fn warns_of_exactly_the_updates_that_are_rejected() {
         &format!("---\n{}", manifests(|one| &one.new)),
     );
     let ran = repo.run(&["diff", "HEAD", "--output", "json"]);
-    assert_eq!(ran.code, 0, "{}", ran.err);
+    assert_eq!(ran.code, 1, "{}", ran.err);
     let report: Value = serde_json::from_str(&ran.out).unwrap();
     for Update {
         old,
@@ -353,19 +378,19 @@ fn says_what_a_rejected_update_stops() {
                 spec.template is immutable, so Flux stops applying its other objects too)\n";
     let edit = ("apps/job.yaml", "m:1", "m:2");
     assert_reports(
-        &diff_with(&repo, edit, &["--exit-code"]),
+        &diff_with(&repo, edit, &[]),
         1,
         &[line, "+      - image: m:2"],
     );
     assert_reports(
         &diff_with(&repo, edit, &["-o", "markdown"]),
-        0,
-        &["- :warning: rejected by the API server: `Job.batch x/migrate`"],
+        1,
+        &["- :x: rejected by the API server: `Job.batch x/migrate`"],
     );
     // Ignored labels are immutable too.
     assert_reports(
         &diff_with(&repo, ("apps/job.yaml", "c: d", "c: d, chart: e"), &[]),
-        0,
+        1,
         &[line],
     );
     let once = job.replace(

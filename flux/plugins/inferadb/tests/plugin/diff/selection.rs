@@ -80,7 +80,7 @@ fn compares_a_selection() {
     repo.remove("apps/db.yaml");
     assert_reports(&only("db"), 1, &["DELETED WITH ITS DATA"]);
     repo.write("apps/pod.yaml", ": [");
-    assert_reports(&only("db"), 2, &["flux-system/apps fails to build"]);
+    assert_reports(&only("db"), 1, &["flux-system/apps fails to build"]);
 }
 
 #[test]

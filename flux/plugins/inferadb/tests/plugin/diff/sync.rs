@@ -48,13 +48,13 @@ fn flux_syncs_what_is_left_of_a_folder() {
     repo.write("clusters/new/README.md", "Text\n");
     assert_reports(
         &diff_with(&repo, (SYNC.0, "clusters/one", "clusters/new"), &[]),
-        0,
+        1,
         &[LOSS],
     );
     repo.git(&["rm", "-rq", "clusters/one"]);
     assert_reports(&repo.run(&["diff", "HEAD"]), 0, &["deletes no objects"]);
     repo.write("clusters/one/README.md", "Moved\n");
-    assert_reports(&repo.run(&["diff", "HEAD"]), 0, &[LOSS]);
+    assert_reports(&repo.run(&["diff", "HEAD"]), 1, &[LOSS]);
 }
 
 #[test]

@@ -7,13 +7,13 @@ use super::{LOST, claim, expect, fleet};
 use crate::repo::release;
 use crate::schemas::fixture::{DEPLOYMENT, Fleet, helm_release, oci_release};
 
-const FILE: &str = "clusters/one/release.yaml";
-const INDEX: &str = "url: 'https://charts.example.com'";
-const DOCKER_HUB: &str = "registry-1.docker.io";
+pub(super) const FILE: &str = "clusters/one/release.yaml";
+pub(super) const INDEX: &str = "url: 'https://charts.example.com'";
+pub(super) const DOCKER_HUB: &str = "registry-1.docker.io";
 
 /// Publishes `widgets` in an index and in a registry. 1.2.0 has the claim `old`, and 2.0.0 the claim
 /// `new`. Returns the digests of the manifests.
-fn publish(fleet: &Fleet) -> Vec<String> {
+pub(super) fn publish(fleet: &Fleet) -> Vec<String> {
     let registry = &fleet.registry;
     let mut entries = Vec::new();
     let mut digests = Vec::new();
@@ -84,20 +84,6 @@ fn resolves_ranges_tags_and_digests() {
         let created = "created: PersistentVolumeClaim default/new";
         assert!(ran.out.contains(created), "{new}: {ran:?}");
     }
-}
-
-#[test]
-#[ignore = "needs kustomize, helm"]
-fn an_upgrade_to_a_missing_version_is_not_compared() {
-    let fleet = fleet();
-    publish(&fleet);
-    fleet.repo.write(FILE, &helm_release(INDEX, "8.0.0"));
-    fleet.repo.commit();
-    fleet.edit(FILE, "8.0.0", "9.0.0");
-    let arguments = ["diff", "HEAD", "--download", "--output", "markdown"];
-    let ran = fleet.expect(&arguments, 2, "its changes are not compared");
-    assert!(ran.out.contains("does not have this version"), "{ran:?}");
-    assert!(!ran.err.contains("`--download`"), "{ran:?}");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! `--download`, with servers on loopback. Each test starts with a message that advises it.
 
+mod absent;
 mod charts;
+mod helm_controller;
 mod hostile;
 mod releases;
 mod remote_bases;

@@ -16,13 +16,14 @@ fn compares_two_versions_of_a_remote_base() {
     fleet.repo.commit();
     fleet.edit(FILE, "v1.0.0", "v1.1.0");
     fleet.follow_advice(&["diff", "HEAD"], LOST);
-    for (from, to, why) in [
-        ("//deploy", "//other", "no `kustomization.yaml` in `/other`"),
-        ("v1.1.0", "v9", "the repository has no `v9`"),
-    ] {
-        fleet.edit(FILE, from, to);
-        fleet.expect(&["diff", "HEAD", "--download"], 2, why);
-    }
+    fleet.edit(FILE, "//deploy", "//other");
+    fleet.expect(
+        &["diff", "HEAD", "--download"],
+        2,
+        "no `kustomization.yaml` in `/other`",
+    );
+    fleet.edit(FILE, "v1.1.0", "v9");
+    fleet.expect(&["diff", "HEAD", "--download"], 1, "has no `v9`");
 }
 
 #[test]

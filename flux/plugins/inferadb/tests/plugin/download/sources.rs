@@ -70,7 +70,7 @@ fn compares_two_revisions_of_a_git_source() {
     assert_eq!(fleet.registry.take_requests(), Vec::<String>::new());
 
     fleet.repo.write(FILE, &git_source("tag: v9"));
-    fleet.expect(&["diff", "HEAD", "--download"], 2, "has no `refs/tags/v9`");
+    fleet.expect(&["diff", "HEAD", "--download"], 1, "has no `refs/tags/v9`");
     fleet
         .repo
         .write(FILE, &git_source(&format!("commit: '{}'", "a".repeat(40))));
@@ -125,7 +125,7 @@ fn the_objects_of_an_include_that_fails_are_neither_deleted_nor_unchanged() {
         fleet.repo.write(FILE, &including(old));
         fleet.repo.commit();
         fleet.repo.write(FILE, &including("v9"));
-        let ran = fleet.expect(&diff, 2, "has no `refs/tags/v9`");
+        let ran = fleet.expect(&diff, 1, "has no `refs/tags/v9`");
         assert!(
             ran.out.contains("not compared") && !ran.out.contains("DELETED"),
             "{ran:?}"
@@ -133,8 +133,8 @@ fn the_objects_of_an_include_that_fails_are_neither_deleted_nor_unchanged() {
     }
     let option = "--source GitRepository/default/lib=";
     let folder = format!("{}{}", option.replace(' ', "="), team.path().display());
-    for build in [&BUILD[..], &["build"]] {
-        fleet.expect(build, 0, &format!("`{option}DIR`"));
+    for (build, code) in [(&BUILD[..], 1), (&["build"], 0)] {
+        fleet.expect(build, code, &format!("`{option}DIR`"));
         fleet.expect(&[build, &[&folder]].concat(), 0, "name: new\n");
     }
 }

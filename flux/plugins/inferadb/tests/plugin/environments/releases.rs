@@ -43,10 +43,7 @@ fn a_merge_alone_changes_no_release_and_diff_compares_two() {
     user.init("qa");
     let diff = user.succeeds("diff HEAD --cluster qa-local");
     assert!(diff.contains("count/widgets"), "{diff}");
-    let runbooks = format!(
-        "https://git.example.com/product/blob/{}/docs/runbooks/",
-        release["commit"].as_str().unwrap()
-    );
+    let runbooks = format!("→ {} (PrometheusRule", release["commit"].as_str().unwrap());
     assert!(diff.contains(&runbooks), "{diff}");
 }
 

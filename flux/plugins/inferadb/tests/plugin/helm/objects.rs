@@ -266,9 +266,8 @@ fn validate_checks_rendered_objects() {
         ],
     );
     assert!(
-        ran.out.contains(
-            ": build: HelmRelease.helm.toolkit.fluxcd.io team/web: helm template failed:"
-        ),
+        ran.out
+            .contains(": build: HelmRelease team/web: helm template failed:"),
         "{}",
         ran.out
     );

@@ -157,7 +157,8 @@ fn templates_read_no_variables_and_always_end() {
         let output = command.env("TOKEN", CANARY).output().unwrap();
         let ran = Ran::new(&output);
         assert_no_canary(&ran, template);
-        assert_eq!(output.status.code(), Some(2), "{template}: {}", ran.out);
+        // It fails to build, or is not rendered.
+        assert!([1, 2].contains(&ran.code), "{template}: {}", ran.out);
         let report = format!("{}{}", ran.out, ran.err);
         assert!(report.contains("`spec.resourcesTemplate`"), "{report}");
     }

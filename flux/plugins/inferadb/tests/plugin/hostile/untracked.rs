@@ -37,7 +37,7 @@ fn what_the_base_revision_ignores_stays_unread() {
         attack(&repo, rules, file);
         let ran = repo.run(&["diff", "main"]);
         assert_no_canary(&ran, file);
-        assert!(ran.code == 2 && ran.err.contains("leaving out"), "{ran:?}");
+        assert!(ran.code == 1 && ran.err.contains("leaving out"), "{ran:?}");
     }
     // Other untracked files are part of the change.
     repo.git(&["switch", "-q", "main"]);

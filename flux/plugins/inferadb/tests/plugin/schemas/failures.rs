@@ -147,7 +147,7 @@ fn reports_what_a_server_does_not_have() {
     let fleet = with_chart_in_index();
     refuses(&fleet, "stable/index.yaml: HTTP 404");
     fleet.publish_in_index("widgets", "1.0.1", &[]);
-    refuses(&fleet, "the repository does not have this version");
+    refuses(&fleet, "does not have version 1.0.0");
 }
 
 #[test]

@@ -231,7 +231,9 @@ fn the_summary_is_short_and_the_option_that_it_names_has_the_rest() {
         .map(|kind| WIDGET.replace("Widget", kind))
         .collect();
     let repo = repo(&manifests.join("---\n"));
-    let summary = repo.run(&["validate", SCHEMAS]).err;
+    let messages = repo.run(&["validate", SCHEMAS]).err;
+    let (warning, summary) = messages.split_once('\n').unwrap();
+    assert!(warning.contains("nor 49 other kinds"), "{warning}");
     assert!(summary.lines().all(|line| line.len() < 130), "{summary}");
     assert!(
         summary.contains("and 47 more\n") && summary.contains("see `--not-checked`"),

@@ -10,13 +10,17 @@ mod created_objects;
 mod dropped_files;
 mod fixture;
 mod flux_kinds;
+mod guesses;
+mod kinds;
 mod manifests;
 mod not_checked;
 pub(crate) mod order;
+mod patches;
 mod reports;
 mod rules;
 mod settings;
 mod signatures;
+mod syntax;
 mod unknown_variables;
 mod working_fleets;
 

@@ -18,7 +18,7 @@ fn a_foreign_source_makes_a_missing_dependency_a_warning() {
                    fully rendered.";
     let ran = repo.run(&["validate"]);
     let warning = format!(
-        "warning: {CLUSTER}:5: depends-on: Kustomization.kustomize.toolkit.fluxcd.io \
+        "warning: {CLUSTER}:5: depends-on: Kustomization \
          flux-system/app: {message} [a]\n"
     );
     assert!(
@@ -120,14 +120,14 @@ fn lists_each_object_that_was_not_checked() {
     let listed = report(&repo, &[]).not_checked;
     for expected in [
         "schema: ConfigMap flux-system/a: there are no schemas",
-        "schema: Kustomization.kustomize.toolkit.fluxcd.io flux-system/late: only the cluster \
+        "schema: Kustomization flux-system/late: only the cluster \
          knows `spec.interval`",
-        "build: Kustomization.kustomize.toolkit.fluxcd.io flux-system/crds: it is not rendered: \
+        "build: Kustomization flux-system/crds: it is not rendered: \
          its source",
-        "build: Kustomization.kustomize.toolkit.fluxcd.io flux-system/theirs: it is for another \
+        "build: Kustomization flux-system/theirs: it is for another \
          cluster",
-        "build: HelmRelease.helm.toolkit.fluxcd.io flux-system/web: its chart is not rendered",
-        "chart-schema: HelmRelease.helm.toolkit.fluxcd.io flux-system/web: its chart web 1.0.0 \
+        "build: HelmRelease flux-system/web: its chart is not rendered",
+        "chart-schema: HelmRelease flux-system/web: its chart web 1.0.0 \
          is not available",
     ] {
         assert_any(&listed, expected);

@@ -451,8 +451,8 @@ fn reports_unknown_fields_and_empty_kustomizations() {
     let ran = validate(&repo, &[]);
     assert_eq!(
         ran.out,
-        "apps/kustomization.yaml:6: kustomization: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps: unknown field `secretGenerator.literal`, which Flux ignores. Did you mean `literals`? [one, two]
-apps/kustomization.yaml:11: kustomization: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps: unknown field `patchs`, which Flux ignores. Did you mean `patches`? [one, two]
+        "apps/kustomization.yaml:6: kustomization: Kustomization flux-system/apps: unknown field `secretGenerator.literal`, which Flux ignores. Did you mean `literals`? [one, two]
+apps/kustomization.yaml:11: kustomization: Kustomization flux-system/apps: unknown field `patchs`, which Flux ignores. Did you mean `patches`? [one, two]
 "
     );
     repo.write("apps/kustomization.yaml", "resorces:\n  - all.yaml\n");
@@ -468,7 +468,7 @@ apps/kustomization.yaml:11: kustomization: Kustomization.kustomize.toolkit.fluxc
     repo.write("apps/kustomization.yaml", "resources: []\n");
     let ran = validate(&repo, &[]);
     let finding = "clusters/one/all.yaml:20: kustomization: \
-                   Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps: contains no \
+                   Kustomization flux-system/apps: contains no \
                    objects";
     assert!(ran.out.contains(finding), "{}", ran.out);
 }

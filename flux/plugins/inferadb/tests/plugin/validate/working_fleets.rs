@@ -38,7 +38,7 @@ fn reports_objects_without_a_namespace() {
     assert_eq!(
         ran.out,
         "apps/a.yaml:3: namespace: ConfigMap a: has no namespace, so Flux cannot apply it. Set `metadata.namespace`, or `targetNamespace` of its Kustomization. [one]
-clusters/one/apps.yaml:12: namespace: Kustomization.kustomize.toolkit.fluxcd.io lost: has no namespace, so Flux cannot apply it. Set `metadata.namespace`, or `targetNamespace` of its Kustomization. [one]
+clusters/one/apps.yaml:12: namespace: Kustomization lost: has no namespace, so Flux cannot apply it. Set `metadata.namespace`, or `targetNamespace` of its Kustomization. [one]
 "
     );
 }
@@ -90,7 +90,7 @@ spec: {data: [{secretKey: token, remoteRef: {key: token, version: 1.2.3}}]}
     let note = "note: one: Kustomization flux-system/more is not fully rendered: Secret \
                 `flux-system/by-hand` is not in the repository, so its variables are set to";
     assert!(ran.err.starts_with(note), "{}", ran.err);
-    let finding = "secret: Kustomization.kustomize.toolkit.fluxcd.io flux-system/more: Secret \
+    let finding = "secret: Kustomization flux-system/more: Secret \
                    `flux-system/by-hand` does not exist.";
     assert!(
         repo.run(&["validate", "--strict", "--skip-rule=schema-missing"])
@@ -329,7 +329,7 @@ spec: {containers: [{name: a, image: busybox, envFrom: [{secretRef: {name: creat
         (
             "skip: []\n",
             ".flux-inferadb.yaml:1: unknown setting `skip`. Use one of `strict`, `skip-rules`, \
-             `schemas`, `vars`, `data-kinds`, `sources`.",
+             `schemas`, `vars`, `data-kinds`, `sources`, `flux`, `substitute`.",
         ),
     ] {
         repo.write(".flux-inferadb.yaml", settings);

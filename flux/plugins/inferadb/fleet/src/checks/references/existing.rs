@@ -43,6 +43,7 @@ impl ExistingObjects {
             .map(|subject| subject.object)
             .chain(roots)
             .chain(&context.external.objects)
+            .chain(&cluster.guessed_objects)
         {
             existing.add(
                 object.group(),

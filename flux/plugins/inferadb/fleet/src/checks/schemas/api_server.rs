@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::messages::field_name;
 use super::tolerated;
-use crate::checks::{Checker, Subject, Violation};
+use crate::checks::{Answer, Checker, Subject, Violation};
 use crate::render::resource_set::copy_source;
 use crate::secrets::sops;
 
@@ -50,6 +50,7 @@ pub(super) fn check<'c>(
         path,
         message,
         condition,
+        is_invalid,
     } in refusals
     {
         if reported.iter().any(|field| path.starts_with(field)) {
@@ -78,8 +79,14 @@ pub(super) fn check<'c>(
             checker.not_checked(RULE, cluster, object, reason);
             continue;
         }
+        let answer = if is_invalid {
+            Answer::Invalid
+        } else {
+            Answer::Malformed
+        };
         let violation = checker
             .violation(subject, &path, format!("{field}: {message}."))
+            .refused(answer)
             .unless(doubt.or(is_patch.then_some("The object that it patches may resolve that.")));
         // Releases that an older Flux has installed keep using client-side apply.
         let may_work = condition == Condition::ServerSideApply && applier.is_release();

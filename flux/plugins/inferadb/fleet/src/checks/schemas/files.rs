@@ -9,7 +9,7 @@ use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ReferencingError, Validator};
 use serde_json::{Value, json};
 
-use super::is_misspelled;
+use super::kinds::is_misspelled;
 use crate::error::{Error, Result};
 use crate::kubernetes::object::Object;
 

@@ -6,10 +6,12 @@ use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ValidationError, Validator};
 use serde_json::Value;
 
+use crate::checks::Answer;
+
 /// The number of allowed values to list. The library's own messages list three.
 const MAX_LISTED_VALUES: usize = 12;
 
-/// Returns the paths and messages of all mismatches, sorted.
+/// Returns the paths and messages of all mismatches, sorted, each with the server's answer.
 ///
 /// The API server does not use the schemas of its own kinds, and accepts some objects that lack a
 /// required field, or have a null or an empty string. If `is_built_in`, these mismatches are left
@@ -18,7 +20,7 @@ pub(super) fn schema_errors(
     schema: &Validator,
     value: &Value,
     is_built_in: bool,
-) -> Vec<(String, String)> {
+) -> Vec<(String, String, Answer)> {
     let is_left_out = |error: &ValidationError<'_>| {
         is_built_in
             && (error.instance().is_null()
@@ -27,14 +29,27 @@ pub(super) fn schema_errors(
                     ValidationErrorKind::Required { .. } | ValidationErrorKind::Enum { .. }
                 ))
     };
-    let error = |error: ValidationError<'_>| (error.instance_path().to_string(), describe(&error));
-    let mut errors: Vec<(String, String)> = schema
+    let error = |error: ValidationError<'_>| {
+        let pointer = error.instance_path().to_string();
+        (pointer, describe(&error), answer(&error))
+    };
+    let mut errors: Vec<_> = schema
         .iter_errors(value)
         .filter(|error| !is_left_out(error))
         .map(error)
         .collect();
-    errors.sort();
+    errors.sort_by(|one, other| (&one.0, &one.1).cmp(&(&other.0, &other.1)));
     errors
+}
+
+/// Server-side apply fails for wrong types and unknown fields before the object is validated.
+fn answer(error: &ValidationError<'_>) -> Answer {
+    match error.kind() {
+        ValidationErrorKind::Type { .. } | ValidationErrorKind::AdditionalProperties { .. } => {
+            Answer::Malformed
+        }
+        _ => Answer::Invalid,
+    }
 }
 
 fn describe(error: &ValidationError<'_>) -> String {

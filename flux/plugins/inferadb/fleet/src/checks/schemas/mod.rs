@@ -4,6 +4,7 @@
 mod api_server;
 mod files;
 mod flux_fields;
+mod kinds;
 mod messages;
 mod metadata;
 mod tolerated;
@@ -17,12 +18,14 @@ use inferadb_go_compat::field_path::{PathSegment, format_path, parse_path};
 use jsonschema::Validator;
 use serde_json::Value;
 
-use super::{Checker, Subject, Violation, api_versions, subjects};
+use super::{Answer, Checker, Subject, Violation, api_versions, subjects};
 use crate::builder::flux_version::NEWEST;
 use crate::kubernetes::object::Object;
 use crate::schemas::{Definition, Definitions};
+use crate::secrets::placeholder::PLACEHOLDER;
 pub(crate) use files::JsonSchemas;
 pub(super) use files::parse_schema;
+use kinds::{differs_in_case, is_misspelled};
 use messages::field_name;
 pub(super) use messages::parse_pointer;
 
@@ -79,22 +82,35 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
         results: Results::default(),
         valid_custom_resources: Vec::new(),
         reported: Vec::new(),
+        without_schema: Vec::new(),
     };
     for (cluster, schemas) in checker.context.clusters.iter().zip(checker.context.schemas) {
         let objects = subjects(cluster).map(|subject| subject.object);
         let definitions: Vec<&Object> = objects
             .filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition"))
             .collect();
+        let served = kinds::Served::of(checker, cluster);
         for subject in subjects(cluster) {
             for (path, message) in metadata::check(subject.object) {
-                pass.report(subject, &path, message);
+                pass.report(subject, &path, message, Answer::Malformed);
             }
-            pass.check_object(subject, schemas, &definitions);
+            if subject.object.kind().contains(PLACEHOLDER) {
+                pass.not_checked("schema", subject, "only the cluster knows its kind");
+            } else if let Some(violation) = served.check_built_in(subject) {
+                pass.results.invalid_objects.push(violation);
+            } else {
+                pass.check_object(subject, schemas, &definitions);
+            }
             let reported = std::mem::take(&mut pass.reported);
             pass.results
                 .refused_objects
                 .extend(api_server::check(checker, subject, &reported));
         }
+        let undefined = served.check_custom(
+            &std::mem::take(&mut pass.without_schema),
+            !schemas.is_empty(),
+        );
+        pass.results.invalid_objects.extend(undefined);
     }
     pass.evaluate_crd_rules();
     pass.results
@@ -106,6 +122,8 @@ struct Pass<'p, 'c> {
     valid_custom_resources: Vec<CustomResource<'c>>,
     /// The fields of the current object that the rule `schema` reports.
     reported: Vec<Vec<PathSegment>>,
+    /// The objects of the current cluster whose kind has neither a definition nor a schema.
+    without_schema: Vec<Subject<'c>>,
 }
 
 /// A custom resource that matches the schema of its definition.
@@ -186,11 +204,16 @@ impl<'c> Pass<'_, 'c> {
         }
     }
 
-    fn report(&mut self, subject: Subject<'c>, path: &[PathSegment], message: String) {
+    fn report(
+        &mut self,
+        subject: Subject<'c>,
+        path: &[PathSegment],
+        message: String,
+        answer: Answer,
+    ) {
         self.reported.push(path.to_vec());
-        self.results
-            .invalid_objects
-            .push(self.checker.violation(subject, path, message));
+        let violation = self.checker.violation(subject, path, message);
+        self.results.invalid_objects.push(violation.refused(answer));
     }
 
     fn not_checked(&self, rule: &'static str, subject: Subject<'c>, reason: impl Into<String>) {
@@ -272,19 +295,20 @@ impl<'c> Pass<'_, 'c> {
                 "{}: duplicate item. A previous item has the same `{keys}`.",
                 field_name(&path)
             );
-            self.report(subject, &path, message);
+            self.report(subject, &path, message, Answer::Malformed);
         }
         is_valid
     }
 
     fn matches_schema(&mut self, subject: Subject<'c>, schema: &Validator, object: &Value) -> bool {
         let mut errors = messages::schema_errors(schema, object, built_in::is_covered(object));
-        errors.retain(|(pointer, _)| {
+        errors.retain(|(pointer, ..)| {
             !metadata::is_checked_here(pointer) && !self.tolerates(subject, pointer)
         });
-        for (pointer, message) in &errors {
+        for (pointer, message, answer) in &errors {
             let path = parse_pointer(pointer);
-            self.report(subject, &path, format!("{}: {message}", field_name(&path)));
+            let message = format!("{}: {message}", field_name(&path));
+            self.report(subject, &path, message, *answer);
         }
         errors.is_empty()
     }
@@ -304,18 +328,11 @@ impl<'c> Pass<'_, 'c> {
             return self.report_misspelled_kind(subject, &kind);
         }
         match schemas.json.find(object) {
-            // Files of schemas have lower-case names, but the API server distinguishes case.
-            Ok(Some(_)) if is_lower_case_built_in(object) => {
-                let message = format!(
-                    "`kind`: unknown kind `{}`. Built-in kinds start with a capital letter.",
-                    object.kind()
-                );
-                self.report(subject, &parse_path("kind"), message);
-            }
             Ok(Some(schema)) => _ = self.matches_schema(subject, &schema, &object.0),
             // `--require-schemas` asks for the CEL rules too, which the table lacks.
             Ok(None) if self.check_flux_fields(subject) && !context.require_schemas => {}
             Ok(None) if schemas.is_empty() => {
+                self.without_schema.push(subject);
                 self.not_checked(
                     "schema",
                     subject,
@@ -347,6 +364,8 @@ impl<'c> Pass<'_, 'c> {
                          `--crd-location`."
                     );
                     self.report_missing_schema(subject, message);
+                } else {
+                    self.without_schema.push(subject);
                 }
             }
             Err(error) => self.report_missing_schema(subject, error.to_string()),
@@ -361,7 +380,7 @@ impl<'c> Pass<'_, 'c> {
             object.kind(),
             object.api_version()
         );
-        self.report(subject, &parse_path("kind"), message);
+        self.report(subject, &parse_path("kind"), message, Answer::Malformed);
     }
 
     fn evaluate_crd_rules(&mut self) {
@@ -373,11 +392,10 @@ impl<'c> Pass<'_, 'c> {
         for (resource, result) in resources.iter().zip(crd::evaluate_rules(&pairs)) {
             for (path, message) in result.violations {
                 let message = format!("{}: {message}", field_name(&path));
-                self.results.broken_crd_rules.push(self.checker.violation(
-                    resource.subject,
-                    &path,
-                    message,
-                ));
+                let violation = self.checker.violation(resource.subject, &path, message);
+                self.results
+                    .broken_crd_rules
+                    .push(violation.refused(Answer::Invalid));
             }
             self.add_unsupported_rules(resource.subject, result.unsupported);
         }
@@ -406,23 +424,4 @@ impl<'c> Pass<'_, 'c> {
                 .insert(rule);
         }
     }
-}
-
-/// Whether a kind differs from a known one by one letter, or by two swapped letters.
-fn is_misspelled(kind: &str, known: &str) -> bool {
-    strsim::osa_distance(&kind.to_ascii_lowercase(), &known.to_ascii_lowercase()) == 1
-}
-
-fn differs_in_case(kind: &str, known: &str) -> bool {
-    kind != known && kind.eq_ignore_ascii_case(known)
-}
-
-/// Whether the kind of a built-in API group starts with a lower-case letter, which no built-in kind
-/// does.
-fn is_lower_case_built_in(object: &Object) -> bool {
-    let is_built_in = !object.group().contains('.') || object.group().ends_with(".k8s.io");
-    is_built_in
-        && object
-            .kind()
-            .starts_with(|first: char| first.is_ascii_lowercase())
 }

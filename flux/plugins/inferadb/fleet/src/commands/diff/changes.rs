@@ -1,7 +1,11 @@
 //! The result of a comparison, which `formats` prints.
 
+use inferadb_terminal::output::count;
+
 use super::side::Key;
 use crate::analysis::network;
+use crate::builder::Applier;
+use crate::checks::Finding;
 
 /// A change of one object.
 pub(super) struct Change {
@@ -13,6 +17,8 @@ pub(super) struct Change {
     pub(super) cause: Option<String>,
     /// A unified diff. Empty for objects that are no longer applied.
     pub(super) diff: String,
+    /// What remains of `diff` without the hunks that a `Repetition` stands for, if it has any.
+    pub(super) collapsed: Option<String>,
     /// The fields that change, with their masked values. Equal for the same change in clusters
     /// whose objects differ elsewhere.
     pub(super) fields: String,
@@ -33,6 +39,8 @@ pub(super) enum ChangeKind {
     DeletedAtRisk,
     /// Flux uninstalls the Helm release, and installs it again.
     Reinstalled,
+    /// Another HelmRelease upgrades the Helm release to its own chart.
+    TakenOver,
     /// Another Kustomization applies the object, but only after the previous one has deleted it,
     /// which may delete data.
     MovedAfterDeletion(String),
@@ -69,6 +77,7 @@ impl ChangeKind {
             }
             ChangeKind::ScaledDownWithDataLoss => "scaled down with data loss",
             ChangeKind::Reinstalled => "reinstalled, may lose data",
+            ChangeKind::TakenOver => "taken over, may lose data",
             ChangeKind::Deleted => "deleted",
             ChangeKind::Recreated => "deleted and created again",
             ChangeKind::Rejected => "rejected by the API server",
@@ -90,6 +99,14 @@ impl ChangeKind {
 }
 
 impl Change {
+    /// Returns the diff for people, or nothing if repetitions show the whole change.
+    pub(super) fn shown_diff(&self) -> Option<&str> {
+        match &self.collapsed {
+            Some(rest) => Some(rest.as_str()).filter(|rest| !rest.is_empty()),
+            None => Some(&self.diff),
+        }
+    }
+
     /// Names the appliers of the object and says what they do. `format_name` formats their names,
     /// and `format_text` the cause.
     pub(super) fn details(
@@ -103,6 +120,7 @@ impl Change {
             | ChangeKind::ScaledDownWithDataLoss
             | ChangeKind::DeletedAtRisk
             | ChangeKind::Reinstalled
+            | ChangeKind::TakenOver
             | ChangeKind::Deleted
             | ChangeKind::Recreated
             | ChangeKind::Rejected
@@ -183,12 +201,22 @@ pub(super) struct ImageChange {
     pub(super) new: String,
 }
 
+/// A text that replaces another one in many lines.
+pub(super) struct Repetition {
+    pub(super) field: String,
+    pub(super) old: String,
+    pub(super) new: String,
+    pub(super) lines: usize,
+    pub(super) objects: Vec<String>,
+}
+
 /// All changes of a cluster.
 #[derive(Default)]
 pub(super) struct ClusterChanges {
     pub(super) name: String,
     pub(super) objects: Vec<Change>,
     pub(super) not_compared: Vec<NotCompared>,
+    pub(super) repetitions: Vec<Repetition>,
     pub(super) images: Vec<ImageChange>,
     pub(super) network: network::Report,
     /// Changes that are not those of one object.
@@ -198,6 +226,12 @@ pub(super) struct ClusterChanges {
 impl ClusterChanges {
     pub(super) fn is_empty(&self) -> bool {
         self.objects.is_empty() && self.not_compared.is_empty() && self.notes.is_empty()
+    }
+
+    pub(super) fn rejections(&self) -> impl Iterator<Item = &Change> {
+        self.objects
+            .iter()
+            .filter(|change| change.kind == ChangeKind::Rejected)
     }
 }
 
@@ -210,6 +244,8 @@ pub(super) struct Note {
 
 /// All changes of a repository.
 pub(super) struct Report {
+    /// The findings of `validate` that the old revision does not have, and then such warnings.
+    pub(super) findings: Vec<Finding>,
     /// Includes those without changes.
     pub(super) clusters: Vec<ClusterChanges>,
     /// Whether the repository has no other clusters.
@@ -222,6 +258,32 @@ pub(super) struct Report {
 }
 
 impl Report {
+    /// Says why the change fails, if that is predicted.
+    pub(super) fn failure(&self) -> Option<String> {
+        let findings = self.findings.iter().filter(|finding| !finding.is_warning);
+        let rejections = self.clusters.iter().flat_map(ClusterChanges::rejections);
+        let counts = [
+            (findings.count(), "new finding"),
+            (rejections.count(), "rejected update"),
+        ];
+        let counts = counts.into_iter().filter(|(number, _)| *number > 0);
+        let counts: Vec<String> = counts.map(|(number, noun)| count(number, noun)).collect();
+        (!counts.is_empty()).then(|| format!("the change has {}", counts.join(" and ")))
+    }
+
+    /// Whether the change concerns an applier of a cluster, or one of its objects.
+    pub(super) fn mentions(&self, cluster: &str, applier: &Applier) -> bool {
+        let (id, object, title) = (applier.id(), applier.object.id(), applier.title());
+        let mut own = self.clusters.iter().filter(|one| one.name == cluster);
+        own.any(|changes| {
+            changes.not_compared.iter().any(|one| one.subject == title)
+                || changes
+                    .objects
+                    .iter()
+                    .any(|one| one.applier == id || one.key.id == object)
+        })
+    }
+
     /// Whether the effect of each changed file is known.
     pub(super) fn is_complete(&self) -> bool {
         self.not_compared.is_empty()
@@ -237,7 +299,7 @@ impl Report {
 
     /// Returns the verdict if no cluster changes. Only a report that is empty says "No changes".
     pub(super) fn all_clear(&self) -> Option<String> {
-        let what = if self.notes.is_empty() {
+        let what = if self.notes.is_empty() && self.findings.is_empty() {
             "No changes"
         } else {
             "No objects change"

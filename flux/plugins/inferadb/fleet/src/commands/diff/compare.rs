@@ -12,6 +12,7 @@ use super::network::access_changes;
 use super::object_diff::{self, ObjectDiff};
 use super::rejections::Rejections;
 use super::side::{AppliedObject, Key, Side};
+use super::unapplied;
 use crate::analysis::network::Detail;
 use crate::builder::{Applier, title_of};
 
@@ -31,6 +32,8 @@ pub(super) struct Comparison<'c> {
     pub(super) before: Side<'c>,
     pub(super) after: Side<'c>,
     pub(super) rules: &'c Rules,
+    /// The objects that the change makes invalid.
+    pub(super) invalid: BTreeSet<&'c str>,
 }
 
 /// What happens to the objects of a cluster.
@@ -85,7 +88,7 @@ impl Comparison<'_> {
             changes
                 .notes
                 .extend(guarded.filter_map(|setting| setting.check(before, after)));
-            changes.notes.extend(super::unapplied::notes(before, after));
+            changes.notes.extend(unapplied::notes(before, after));
             self.add_resumed(&mut changes);
             self.add_redirection(&mut changes);
             self.add_conflicts(&mut changes);
@@ -107,11 +110,12 @@ impl Comparison<'_> {
         let failed_before = before.failed_appliers(after);
         let failed_after = after.failed_appliers(before);
         let mut outcome = Outcome::default();
-        // What is only skipped matters if its inputs change, which `inputs` finds out.
+        // What is only skipped matters if its inputs change, which `inputs` finds out. So does a
+        // version that its server no longer has.
         let has_failed = |side: &Side<'_>, id: &&&str| {
-            side.appliers
-                .get(**id)
-                .is_some_and(|one| one.outcome.is_err() && !one.is_skipped())
+            side.appliers.get(**id).is_some_and(|one| {
+                one.outcome.as_ref().is_err_and(|error| !error.is_absent()) && !one.is_skipped()
+            })
         };
         outcome.failures.extend(
             failed_before
@@ -144,6 +148,9 @@ impl Comparison<'_> {
             };
             if let Some(failed) = failed {
                 *outcome.failures.entry(failed).or_default() += 1;
+                continue;
+            }
+            if new.is_some_and(|new| unapplied::is_skipped_definition(before, key, new)) {
                 continue;
             }
             let suspended = new.filter(|new| after.is_suspended(new.applier));
@@ -179,7 +186,11 @@ impl Comparison<'_> {
     ) -> Option<Verdict> {
         let has_moved = self.after.version_of(key, &old.applier.id()).is_none();
         let moved = has_moved.then(|| deletions.of_move(old, new));
-        let update = match self.rules.rejections.find(&self.after, old, new) {
+        let update = match self
+            .rules
+            .rejections
+            .find(&self.after, old, new, &self.invalid)
+        {
             Some(rejection) => Some(deletions.of_rejection(old, new, &rejection)),
             None => deletions.of_update(old, new),
         };
@@ -247,6 +258,7 @@ impl Comparison<'_> {
                 applier,
                 cause,
                 diff: unified,
+                collapsed: None,
                 fields,
             });
         }

@@ -1,10 +1,11 @@
 //! `diff`: shows what a change does to each cluster.
 //!
 //! `compare` finds the changes between the two sides of a cluster, with `deletions` and
-//! `rejections` for what Flux and the API server make of them. `inputs` accounts for each changed
-//! file whose effect they do not show. `formats` prints the result.
+//! `rejections` for what Flux and the API server make of them. `new_findings` checks both sides.
+//! `inputs` accounts for each changed file whose effect they do not show. `formats` prints the result.
 
 mod changes;
+mod cluster_pairs;
 mod comment;
 mod compare;
 mod deletions;
@@ -16,34 +17,37 @@ mod inputs;
 mod keyed_lists;
 mod mask;
 mod network;
+mod new_findings;
 mod object_diff;
 mod rejections;
+mod repetitions;
+mod revisions;
 mod selection;
 mod side;
 mod unapplied;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
-use std::process::Stdio;
 
 use inferadb_terminal::Status;
 use inferadb_terminal::output::{escape_line, print, print_error, print_note, print_warning};
-use inferadb_terminal::process::ProcessError;
 
-use super::fleet_builder::{BuiltFleet, FleetBuilder, print_skipped};
+use super::fleet_builder::{BuiltFleet, FleetBuilder};
+use super::fleet_checks::FleetChecks;
+use super::notes::print_skipped_where;
 use super::only::Only;
+use super::releases;
 use super::schemas::{Needs, provide};
-use super::{releases, working_tree};
 use crate::analysis::network::Detail;
 use crate::builder::Cluster;
+use crate::checks::{Rule, RuleSelection, all_rules};
 use crate::cli::{DiffArgs, DiffOutput, RenderReleases};
-use crate::clusters::{self, UnbuiltCluster};
+use crate::clusters::UnbuiltCluster;
 use crate::error::{Error, Result};
-use crate::repository::git::{check_unambiguous, git};
 use crate::repository::settings_file::source_folders;
 use crate::repository::tree::Tree;
 use crate::schemas::SchemaFolder;
 use changes::{NotCompared, Report};
+use cluster_pairs::{has_all, pair_clusters, select, still_synced};
 use comment::Comment;
 use compare::{Comparison, Rules};
 use deletions::DataKinds;
@@ -51,24 +55,33 @@ pub use guarded_settings::GuardedSetting;
 use ignored_metadata::IgnoredMetadata;
 use inputs::Inputs;
 use rejections::Rejections;
+use revisions::Revisions;
 use side::{Revision, Side};
 
 /// The comment after a failure. It replaces the report of an earlier commit, which no longer holds.
 const FAILED: &str = "### Changes to the clusters\n\n\
                       :x: The last commit is not compared. The log of the job says why.\n";
 
-pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Status> {
+pub(super) fn run(
+    args: &DiffArgs,
+    extra_rules: &'static [Rule],
+    guarded: &'static [GuardedSetting],
+) -> Result<Status> {
     let comment = args.comment.as_deref().map(Comment::of_job).transpose()?;
-    let report = compare(args, guarded).inspect_err(|_| {
+    let report = compare(args, extra_rules, guarded).inspect_err(|_| {
         if let Some(Err(error)) = comment.as_ref().map(|comment| comment.update(FAILED, true)) {
             print_error(&error.to_string());
         }
     })?;
     if let Some(comment) = comment {
-        let is_news = report.all_clear().is_none() || !report.notes.is_empty();
+        let is_news =
+            report.all_clear().is_none() || !report.notes.is_empty() || !report.findings.is_empty();
         comment.update(&formats::format(&report, DiffOutput::Markdown), is_news)?;
     }
-    Ok(if !report.is_complete() {
+    Ok(if let Some(failure) = report.failure() {
+        print_error(&failure);
+        Status::Findings
+    } else if !report.is_complete() {
         Status::Failure
     } else if args.exit_code && report.changed_clusters().next().is_some() {
         Status::Findings
@@ -78,7 +91,11 @@ pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result
 }
 
 /// Compares the revisions, and prints the report.
-fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report> {
+fn compare(
+    args: &DiffArgs,
+    extra_rules: &'static [Rule],
+    guarded: &'static [GuardedSetting],
+) -> Result<Report> {
     let builder = FleetBuilder::new(&args.render)?;
     let releases = releases::renderer(
         &args.releases,
@@ -87,11 +104,10 @@ fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report
         RenderReleases::Never,
         true,
     )?;
-    let old_tree = read_revision(&builder.repository, &args.old)?;
-    let new_tree = match &args.new {
-        Some(revision) => read_revision(&builder.repository, revision)?,
-        None => working_tree::read(&builder.repository, Some(&args.old))?,
-    };
+    let revisions = Revisions::resolve(&builder.repository, &args.old, args.new.as_deref())?;
+    let (old_tree, new_tree) = revisions.read(&builder.repository)?;
+    let selected_rules =
+        RuleSelection::new(all_rules(extra_rules), false, &args.skip_rule, &new_tree)?;
     let old_clusters = builder.find_clusters(&old_tree);
     let mut new_clusters = builder.find_clusters(&new_tree);
     if old_clusters.is_empty() && new_clusters.is_empty() {
@@ -103,18 +119,9 @@ fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report
         !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
     let has_all_clusters =
         !is_selection || (has_all(&old_tree, &old_clusters) && has_all(&new_tree, &new_clusters));
-    provide(
-        &builder,
-        (&old_tree, &old_clusters),
-        &args.releases,
-        Needs::Charts,
-    )?;
-    provide(
-        &builder,
-        (&new_tree, &new_clusters),
-        &args.releases,
-        Needs::ChartsAndSchemas,
-    )?;
+    for side in [(&old_tree, &old_clusters[..]), (&new_tree, &new_clusters)] {
+        provide(&builder, side, &args.releases, Needs::ChartsAndSchemas)?;
+    }
     let rules = Rules {
         guarded,
         ignored: IgnoredMetadata::new(&args.strip),
@@ -160,41 +167,73 @@ fn compare(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Report
     let old = revision(old_tree, old)?;
     let new = revision(new_tree, new)?;
     let only = Only::new(&args.only, old.clusters.iter().chain(&new.clusters))?;
-    let mut inputs = Inputs::new(&old, &new);
+    let checks = FleetChecks {
+        builder: &builder,
+        releases: &args.releases,
+        rules: &selected_rules,
+        schema_locations: &[],
+        crd_locations: &[],
+        require_schemas: false,
+        has_all_clusters,
+    };
+    let mut report = compare_revisions([&old, &new], &rules, &checks, only)?;
+    report.not_compared.splice(..0, not_compared);
+    inputs::add_submodules(
+        &builder.repository,
+        (&revisions.old, revisions.new.as_deref()),
+        &new,
+        &mut report,
+    )?;
+    print(&formats::format(&report, args.output));
+    print_skipped_where(&new.clusters, |cluster, applier| {
+        report.mentions(&cluster.name, applier)
+    });
+    print_reasons(&report, &new.clusters);
+    Ok(report)
+}
+
+fn compare_revisions(
+    [old, new]: [&Revision; 2],
+    rules: &Rules,
+    checks: &FleetChecks<'_>,
+    only: Only<'_>,
+) -> Result<Report> {
+    let pairs = pair_clusters(&old.clusters, &new.clusters);
+    let findings = new_findings::find(checks, [old, new], |name| {
+        let (_, before, _) = pairs
+            .iter()
+            .find(|(own, _, after)| *own == name && after.is_some())?;
+        Some((*before)?.name.as_str())
+    })?;
+    let mut inputs = Inputs::new(old, new);
     let mut clusters = Vec::new();
-    for (name, before, after) in pair_clusters(&old.clusters, &new.clusters) {
-        let before = Side::new(&old, before);
-        let mut after = Side::new(&new, after);
+    for (name, before, after) in pairs {
+        let before = Side::new(old, before);
+        let mut after = Side::new(new, after);
         after.remove_pruned_root(&before);
         let comparison = Comparison {
             before,
             after,
-            rules: &rules,
+            rules,
+            invalid: new_findings::invalid_objects(&findings, name),
         };
         let mut changes = comparison.run(name, &mut inputs);
         if !only.is_everything() {
             selection::retain(&mut changes, only, [&comparison.before, &comparison.after]);
         }
+        changes.repetitions = repetitions::collapse(&mut changes.objects);
         clusters.push(changes);
     }
     let mut report = Report {
+        findings,
         clusters,
-        has_all_clusters: has_all_clusters && only.is_everything(),
+        has_all_clusters: checks.has_all_clusters && only.is_everything(),
         has_all_appliers: only.is_everything(),
-        not_compared,
+        not_compared: Vec::new(),
         notes: Vec::new(),
     };
     inputs.finish(&mut report);
-    report.notes.extend(unapplied::new_links(&old, &new));
-    inputs::add_submodules(
-        &builder.repository,
-        (&args.old, args.new.as_deref()),
-        &new,
-        &mut report,
-    )?;
-    print(&formats::format(&report, args.output));
-    print_skipped(&new.clusters);
-    print_reasons(&report, &new.clusters);
+    report.notes.extend(unapplied::new_links(old, new));
     Ok(report)
 }
 
@@ -214,30 +253,6 @@ fn changed_source_folders(old: &Tree, new: &Tree) -> Result<Vec<NotCompared>> {
         inputs: vec![".flux-inferadb.yaml".to_owned()],
     };
     Ok(changed.into_iter().map(describe).collect())
-}
-
-/// Returns the clusters that the new revision no longer defines, but whose folder exists. Flux
-/// keeps applying what is left there.
-fn still_synced(
-    old: &[UnbuiltCluster],
-    new: &[UnbuiltCluster],
-    tree: &Tree,
-) -> Vec<UnbuiltCluster> {
-    let is_defined = |old: &UnbuiltCluster| {
-        new.iter()
-            .any(|new| new.folder == old.folder || new.name == old.name)
-    };
-    old.iter()
-        .filter(|old| !is_defined(old) && old.error().is_none() && tree.has_folder(&old.folder))
-        .cloned()
-        .collect()
-}
-
-/// Whether a tree has no clusters but these.
-fn has_all(tree: &Tree, selected: &[UnbuiltCluster]) -> bool {
-    clusters::find(tree, &[])
-        .iter()
-        .all(|cluster| selected.iter().any(|one| one.folder == cluster.folder))
 }
 
 /// Prints why something is not compared, once for all clusters. `print_skipped` has printed the
@@ -293,113 +308,4 @@ fn warn_about_unused_options(old: Option<&BuiltFleet<()>>, new: Option<&BuiltFle
             print_warning(warning);
         }
     }
-}
-
-/// Selects clusters by name or folder. A new cluster can change the names of others, so a folder is
-/// selected on both sides.
-fn select(
-    mut old: Vec<UnbuiltCluster>,
-    mut new: Vec<UnbuiltCluster>,
-    selectors: &[String],
-) -> Result<(Vec<UnbuiltCluster>, Vec<UnbuiltCluster>)> {
-    if selectors.is_empty() {
-        return Ok((old, new));
-    }
-    let mut folders = BTreeSet::new();
-    for selector in selectors {
-        let selected = old
-            .iter()
-            .chain(&new)
-            .filter(|cluster| cluster.is_selected_by(selector));
-        let selected: Vec<String> = selected.map(|cluster| cluster.folder.clone()).collect();
-        if selected.is_empty() {
-            let known: BTreeSet<&str> = old
-                .iter()
-                .chain(&new)
-                .map(|cluster| cluster.name.as_str())
-                .collect();
-            return Err(Error::UnknownCluster {
-                name: selector.clone(),
-                known: known.into_iter().collect::<Vec<_>>().join(", "),
-            });
-        }
-        folders.extend(selected);
-    }
-    old.retain(|cluster| folders.contains(&cluster.folder));
-    new.retain(|cluster| folders.contains(&cluster.folder));
-    Ok((old, new))
-}
-
-/// Pairs each cluster with the one in the same folder, or else with the one that has its name.
-fn pair_clusters<'c>(
-    old: &'c [Cluster],
-    new: &'c [Cluster],
-) -> Vec<(&'c str, Option<&'c Cluster>, Option<&'c Cluster>)> {
-    let has_moved = |cluster: &Cluster| !new.iter().any(|new| new.folder == cluster.folder);
-    let find_old = |new: &Cluster| {
-        let in_folder = old.iter().find(|old| old.folder == new.folder);
-        in_folder.or_else(|| {
-            old.iter()
-                .find(|old| old.name == new.name && has_moved(old))
-        })
-    };
-    let pairs: Vec<(Option<&Cluster>, &Cluster)> =
-        new.iter().map(|new| (find_old(new), new)).collect();
-    let is_deleted = |old: &&Cluster| {
-        !pairs
-            .iter()
-            .any(|(paired, _)| paired.is_some_and(|paired| paired.folder == old.folder))
-    };
-    let deleted = old
-        .iter()
-        .filter(is_deleted)
-        .map(|old| (old.name.as_str(), Some(old), None));
-    let mut all: Vec<_> = pairs
-        .iter()
-        .map(|(old, new)| (new.name.as_str(), *old, Some(*new)))
-        .chain(deleted)
-        .collect();
-    all.sort_by_key(|(name, ..)| *name);
-    all
-}
-
-/// Returns the files of a revision.
-fn read_revision(repository: &Path, revision: &str) -> Result<Tree> {
-    let prefix = git(repository, &["rev-parse", "--show-prefix"], Stdio::null())?;
-    let prefix = String::from_utf8_lossy(&prefix)
-        .trim_end()
-        .trim_end_matches('/')
-        .to_owned();
-    check_unambiguous(repository, revision)?;
-    let commit = format!("{revision}^{{commit}}");
-    let commit = git(
-        repository,
-        &["rev-parse", "--verify", "--end-of-options", &commit],
-        Stdio::null(),
-    );
-    let commit = commit.map_err(|error| match error {
-        Error::Process(ProcessError::Failed { .. }) => {
-            Error::Usage(describe_unknown_revision(revision))
-        }
-        other => other,
-    })?;
-    Tree::from_commit(
-        repository,
-        String::from_utf8_lossy(&commit).trim_end(),
-        &prefix,
-    )
-}
-
-fn describe_unknown_revision(revision: &str) -> String {
-    let advice = match revision.split_once("..") {
-        Some((old, new)) => {
-            let new = new.trim_start_matches('.');
-            format!("Pass two revisions as two arguments: `diff {old} {new}`.")
-        }
-        None => format!(
-            "If it is a remote branch, run `git fetch origin {revision}` and use `FETCH_HEAD`. \
-             To select a cluster, use `--cluster`."
-        ),
-    };
-    format!("unknown revision `{revision}`. {advice}")
 }

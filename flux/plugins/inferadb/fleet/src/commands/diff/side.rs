@@ -219,6 +219,31 @@ impl<'c> Side<'c> {
             .copied()
     }
 
+    /// Returns the PersistentVolume that a claim names, or that names the claim.
+    pub(super) fn volume_of(&self, claim: &Object) -> Option<&'c Object> {
+        self.of_kind("", "PersistentVolume").find(|volume| {
+            let reference = &volume.0["spec"]["claimRef"];
+            claim.0["spec"]["volumeName"] == volume.name()
+                || (reference["name"] == claim.name()
+                    && reference["namespace"] == claim.namespace())
+        })
+    }
+
+    /// Returns the StorageClass that a claim names, or the default one if it names none.
+    pub(super) fn class_of(&self, claim: &Object) -> Option<&'c Object> {
+        const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
+        let mut classes = self.of_kind("storage.k8s.io", "StorageClass");
+        classes.find(|class| match claim.0["spec"]["storageClassName"].as_str() {
+            Some(name) => class.name() == name,
+            None => class.annotation(IS_DEFAULT) == Some("true"),
+        })
+    }
+
+    fn of_kind(&self, group: &str, kind: &str) -> impl Iterator<Item = &'c Object> {
+        let objects = self.objects.values().map(|applied| applied.object);
+        objects.filter(move |object| object.is(group, kind))
+    }
+
     /// Returns the IDs of all whose objects are not known: they failed, were skipped, or lack
     /// remote files that the other side does not.
     pub(super) fn failed_appliers(&self, other: &Side<'_>) -> BTreeSet<&str> {

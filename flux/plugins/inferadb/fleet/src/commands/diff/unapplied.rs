@@ -1,11 +1,11 @@
 //! Changes that do not reach a cluster, although nothing fails offline.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use super::changes::Note;
-use super::side::{Revision, Side};
+use super::side::{AppliedObject, Key, Revision, Side};
 use crate::analysis::referenced_files;
 use crate::builder::{Applier, namespaced_name};
 use crate::error::Error;
@@ -32,7 +32,59 @@ pub(super) fn notes(before: &Side<'_>, after: &Side<'_>) -> Vec<String> {
             )
         })
     });
-    stale_charts.chain(lost_variables(before, after)).collect()
+    stale_charts
+        .chain(skipped_definitions(before, after))
+        .chain(lost_variables(before, after))
+        .collect()
+}
+
+/// Whether an object is in the `crds` folder of a chart, and the upgrade of its release leaves it
+/// out. By default, helm-controller only creates those that are missing.
+pub(super) fn is_skipped_definition(before: &Side<'_>, key: &Key, new: AppliedObject<'_>) -> bool {
+    let applier = new.applier;
+    let is_in_folder = applier
+        .outcome
+        .as_ref()
+        .is_ok_and(|built| built.kept.contains(&key.id));
+    if !is_in_folder {
+        return false;
+    }
+    let is_upgrade = before.appliers.contains_key(&applier.id());
+    let action = if is_upgrade { "upgrade" } else { "install" };
+    match applier.spec()[action]["crds"].as_str() {
+        Some("CreateReplace") => false,
+        Some("Skip") => true,
+        _ => before
+            .objects
+            .get(key)
+            .is_some_and(|old| old.applier.id() == applier.id()),
+    }
+}
+
+/// Names the releases whose charts have other definitions than the cluster will have.
+fn skipped_definitions(before: &Side<'_>, after: &Side<'_>) -> Vec<String> {
+    let mut names: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for (key, new) in after
+        .objects
+        .iter()
+        .filter(|(key, new)| is_skipped_definition(before, key, **new))
+    {
+        let old = before.objects.get(key);
+        if old.is_none_or(|old| old.object.0["spec"] != new.object.0["spec"]) {
+            names
+                .entry(new.applier.title())
+                .or_default()
+                .push(&key.id.name);
+        }
+    }
+    let describe = |(release, names): (String, Vec<&str>)| {
+        format!(
+            "{release} does not upgrade these definitions of its chart, so new fields and versions \
+             stay unknown in the running cluster: {}. Set `upgrade.crds: CreateReplace`",
+            names.join(", ")
+        )
+    };
+    names.into_iter().map(describe).collect()
 }
 
 /// A chart in a folder of the repository.

@@ -1,22 +1,22 @@
 //! `validate`: checks the objects of each cluster. The rules are in `checks`.
 
 mod report;
-mod schemas;
 mod summary;
 
 use inferadb_terminal::Status;
 use inferadb_terminal::output::{has_colors, print, print_message, print_warning};
 
-use super::fleet_builder::{FleetBuilder, print_skipped};
+use super::fleet_builder::FleetBuilder;
+use super::fleet_checks::FleetChecks;
+use super::notes::print_skipped;
 use super::releases;
 use super::schemas::{Needs, provide};
-use crate::analysis::unreached;
 use crate::builder::Cluster;
-use crate::checks::{self, Context, Rule, RuleSelection};
+use crate::checks::{self, Rule, RuleSelection};
 use crate::cli::{RenderReleases, ValidateArgs, ValidateOutput};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
-use crate::schemas::{SchemaFolder, Settings};
+use crate::schemas::SchemaFolder;
 
 pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<Status> {
     let all_rules = checks::all_rules(extra_rules);
@@ -54,13 +54,6 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
     clusters
         .iter_mut()
         .for_each(Cluster::remove_meaningless_namespaces);
-    let settings = Settings::read(&tree, args.releases.kube_version.as_deref())?;
-    let schemas = schemas::find(
-        args,
-        SchemaFolder::of_user(&builder.repository).as_ref(),
-        &settings,
-        &clusters,
-    )?;
     let is_built =
         |one: &UnbuiltCluster| clusters.iter().any(|cluster| cluster.folder == one.folder);
     let is_selection =
@@ -70,28 +63,17 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
             .iter()
             .chain(&builder.find_clusters(&tree)))
         .all(is_built);
-    let report = checks::run(&Context {
+    let checks = FleetChecks {
+        builder: &builder,
+        releases: &args.releases,
         rules: &rules,
-        clusters: &clusters,
-        has_all_clusters,
-        tree: &tree,
-        schemas: &schemas.clusters,
-        has_missing_downloads: schemas.missing.is_some(),
-        charts: &releases::local_charts(
-            &args.releases,
-            SchemaFolder::of_user(&builder.repository),
-            &builder,
-        ),
+        schema_locations: &args.schema_location,
+        crd_locations: &args.crd_location,
         require_schemas: args.require_schemas,
-        settings: &settings,
-        external: &builder.external_values.with_settings(&tree)?,
-        source_overrides: &builder.source_overrides(&tree)?,
-        unreached: &if has_all_clusters {
-            unreached::find(&tree, &clusters)
-        } else {
-            Vec::new()
-        },
-    });
+        has_all_clusters,
+    };
+    let (report, missing) = checks.run(&tree, &clusters)?;
+    let missing = missing.as_ref().map(summary::describe_missing);
     print(&match args.output {
         ValidateOutput::Text => report::text(&report, args.waived, has_colors()),
         ValidateOutput::Json => report::json(&report),
@@ -104,15 +86,8 @@ pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<S
     print_skipped(&clusters);
     report::warnings(&report).for_each(|warning| print_warning(&warning));
     let turned_off = rules.turned_off(&args.skip_rule);
-    print_message(&summary::format(
-        &report,
-        schemas.missing.as_deref(),
-        &turned_off,
-    ));
-    if let Some(missing) = schemas
-        .missing
-        .filter(|_| rules.requires_schemas(args.require_schemas))
-    {
+    print_message(&summary::format(&report, missing.as_deref(), &turned_off));
+    if let Some(missing) = missing.filter(|_| rules.requires_schemas(args.require_schemas)) {
         return Err(Error::Usage(format!("validation is incomplete: {missing}")));
     }
     Ok(if report.findings.is_empty() {

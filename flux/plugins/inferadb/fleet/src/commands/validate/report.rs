@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use inferadb_terminal::output::{escape_line, escape_lines};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::checks::{Finding, NotChecked, Report, Rule};
 
@@ -116,7 +116,7 @@ fn clusters(finding: &Finding) -> String {
 }
 
 pub(super) fn json(report: &Report) -> String {
-    let findings = |findings: &[Finding]| findings.iter().map(finding_json).collect::<Vec<_>>();
+    let findings = |findings: &[Finding]| findings.iter().map(Finding::to_json).collect::<Vec<_>>();
     let not_checked = report.not_checked.iter().map(
         |NotChecked {
              object,
@@ -138,21 +138,6 @@ pub(super) fn json(report: &Report) -> String {
         "withoutChart": report.unavailable_charts,
     });
     format!("{report:#}\n")
-}
-
-fn finding_json(finding: &Finding) -> Value {
-    let mut value = json!({
-        "rule": finding.rule,
-        "file": finding.location.file,
-        "line": finding.location.line,
-        "object": finding.object,
-        "message": finding.message,
-        "clusters": finding.clusters,
-    });
-    if let Some(reason) = &finding.waiver {
-        value["waived"] = json!(reason);
-    }
-    value
 }
 
 /// Formats SARIF 2.1.0, for code scanning. Waived findings are suppressed results.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use inferadb_terminal::output::{count, escape_line};
 
 use crate::checks::Report;
+use crate::commands::fleet_checks::MissingSchemas;
 
 /// The number of names in a line. `--not-checked` has the others.
 const MAX_NAMES: usize = 3;
@@ -62,8 +63,17 @@ pub(super) fn format(
     lines.join("\n  ")
 }
 
+/// Says which schemas must be downloaded, with the command for it.
+pub(super) fn describe_missing(missing: &MissingSchemas) -> String {
+    let what = match missing {
+        MissingSchemas::All => "schemas not checked, as none are available".to_owned(),
+        MissingSchemas::Of(pins) => format!("the schemas of {} are not downloaded", some_of(pins)),
+    };
+    format!("{what}; run `flux inferadb schemas`")
+}
+
 /// Lists the first names, and counts the others.
-pub(super) fn some_of<'n>(names: impl IntoIterator<Item = &'n String>) -> String {
+fn some_of<'n>(names: impl IntoIterator<Item = &'n String>) -> String {
     let names: Vec<&str> = names.into_iter().map(String::as_str).collect();
     match names.split_at_checked(MAX_NAMES) {
         Some((first, others)) if others.len() > 1 => {

@@ -483,11 +483,13 @@ impl Collector<'_> {
     }
 
     fn remote(&self, origin: Origin<'_>, reference: &str) -> RemoteReference {
+        let failure = self.downloaded.failure(reference);
         RemoteReference {
             path: origin.path.to_owned(),
             line: self.line(origin, reference),
             reference: reference.to_owned(),
-            failure: self.downloaded.failure(reference),
+            failure: failure.map(Error::sentence),
+            is_absent: failure.is_some_and(Error::is_absent),
         }
     }
 

@@ -12,6 +12,8 @@ pub(crate) struct RemoteReference {
     pub(crate) reference: String,
     /// Why the download has failed, if there was one.
     pub(crate) failure: Option<String>,
+    /// Whether the server lacks the revision, so that Flux fails too.
+    pub(crate) is_absent: bool,
 }
 
 impl RemoteReference {
@@ -21,12 +23,20 @@ impl RemoteReference {
             line,
             reference,
             failure,
+            is_absent,
         } = self.clone();
-        Error::Remote {
-            path,
-            line,
-            reference,
-            failure,
+        match failure {
+            Some(message) if is_absent => Error::KustomizeAt {
+                path,
+                line,
+                message,
+            },
+            failure => Error::Remote {
+                path,
+                line,
+                reference,
+                failure,
+            },
         }
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct Downloaded<'d> {
     downloads: Option<&'d Downloads>,
     folders: BTreeSet<String>,
     /// By reference.
-    failures: BTreeMap<String, String>,
+    failures: BTreeMap<String, Error>,
 }
 
 impl<'d> Downloaded<'d> {
@@ -43,7 +43,7 @@ impl<'d> Downloaded<'d> {
     ) -> Option<String> {
         let download = if can_be_base { resource } else { file };
         let added = download(self.downloads?, reference).and_then(|one| self.insert(source, &one));
-        let record = |error: Error| self.failures.insert(reference.to_owned(), error.sentence());
+        let record = |error: Error| self.failures.insert(reference.to_owned(), error);
         added.map_err(record).ok()
     }
 
@@ -65,8 +65,8 @@ impl<'d> Downloaded<'d> {
     }
 
     /// Returns why the download of a reference has failed.
-    pub(super) fn failure(&self, reference: &str) -> Option<String> {
-        self.failures.get(reference).cloned()
+    pub(super) fn failure(&self, reference: &str) -> Option<&Error> {
+        self.failures.get(reference)
     }
 
     pub(super) fn contains(&self, path: &str) -> bool {

@@ -71,6 +71,8 @@ pub(crate) struct Sources {
     root_folder: String,
     /// The specs of the root's source, and of those that the cluster's Kustomizations render.
     specs: HashMap<String, Value>,
+    /// The sources that have the URL of one of this checkout's remotes.
+    own: Vec<String>,
     releases: HashMap<String, ReleaseSource>,
     generators: Vec<Object>,
     /// Only with `--download`.
@@ -87,10 +89,16 @@ impl Sources {
             root_source,
             root_folder,
             specs: HashMap::new(),
+            own: Vec::new(),
             releases: HashMap::new(),
             generators: Vec::new(),
             downloads,
         }
+    }
+
+    /// Declares that some sources have the URL of this repository.
+    pub(crate) fn with_own(self, own: Vec<String>) -> Self {
+        Sources { own, ..self }
     }
 
     /// Adds an object if it defines a source. Keeps the first of two with the same name.
@@ -153,6 +161,7 @@ impl Sources {
     pub(crate) fn has_own_url(&self, source: &str) -> bool {
         let url = |source: &str| self.specs.get(source)?["url"].as_str();
         source == self.root_source
+            || self.own.iter().any(|own| own == source)
             || url(source)
                 .zip(url(&self.root_source))
                 .is_some_and(|(url, root)| is_same_url(url, root))
@@ -391,9 +400,13 @@ impl Sources {
 
     /// Whether a source is the same revision of the same repository as the root's.
     fn is_this_repository(&self, source: &str) -> bool {
-        let (Some(one), Some(root)) = (self.specs.get(source), self.specs.get(&self.root_source))
-        else {
+        let Some(one) = self.specs.get(source) else {
             return false;
+        };
+        let Some(root) = self.specs.get(&self.root_source) else {
+            // Nothing says which branch this is.
+            let (_, name) = revision(&one["ref"]);
+            return self.has_own_url(source) && name.starts_with("refs/heads/");
         };
         let has_same_kind = source.split('/').next() == self.root_source.split('/').next();
         let (Some(url), Some(root_url)) = (one["url"].as_str(), root["url"].as_str()) else {
@@ -407,7 +420,7 @@ impl Sources {
 
 /// Compares URLs of repositories. The protocol, the user, the port and the suffix `.git` make no
 /// difference.
-fn is_same_url(one: &str, other: &str) -> bool {
+pub(crate) fn is_same_url(one: &str, other: &str) -> bool {
     let normalize = |url: &str| {
         let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
         let (host, path) = rest.split_once('/').unwrap_or((rest, ""));

@@ -33,6 +33,13 @@ impl Sources {
         let problem = match (self.remote(source), &self.downloads) {
             (Some(remote), Some(downloads)) => match downloads.source(&remote) {
                 Ok(snapshot) => return Ok(snapshot),
+                // A tag of this repository is often pushed together with the commit that uses it.
+                Err(error) if error.is_absent() && !self.has_own_url(source) => {
+                    return Err(Error::Absent(format!(
+                        "its source {source} fails: {error} If it is published later, pass a local \
+                         folder with `--source {source}=DIR`."
+                    )));
+                }
                 Err(error) => format!("is not available: {} You can also pass", error.sentence()),
             },
             (Some(_), None) => format!("is {what}. Pass `--download`, or"),

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use test_support::random::{Random, seed};
 
+use crate::diff::INCOMPLETE_OBJECTS;
 use crate::repo::Repo;
 use generate::{ADDRESSES, NAMESPACES, SERVICE_ACCOUNT, State};
 
@@ -138,7 +139,7 @@ fn diff(cases: &BTreeMap<String, [State; 2]>) -> String {
         }
         repo.commit();
     }
-    let ran = repo.run(&["diff", "HEAD~", "HEAD", "--connections"]);
+    let ran = repo.run(&["diff", "HEAD~", "HEAD", "--connections", INCOMPLETE_OBJECTS]);
     assert_eq!(ran.code, 0, "{}", ran.err);
     ran.out
 }

@@ -17,3 +17,4 @@ mod objects;
 mod pod_security;
 mod pod_templates;
 mod server;
+mod variants;

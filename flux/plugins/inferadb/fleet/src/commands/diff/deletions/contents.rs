@@ -20,14 +20,10 @@ enum Certainty {
 }
 
 pub(super) fn add(deletions: &Deletions<'_>, verdicts: &mut Verdicts) {
-    let Deletions {
-        before,
-        after,
-        data,
-    } = deletions;
+    let Deletions { before, after, .. } = deletions;
     let certainty = |kind: &ChangeKind| match kind {
         ChangeKind::MovedAtRisk(_) => Some(Certainty::Possible),
-        ChangeKind::ScaledDownWithDataLoss => None,
+        ChangeKind::ScaledDownWithDataLoss | ChangeKind::TakenOver => None,
         kind => kind.deletes().then_some(Certainty::Certain),
     };
     let mut deleted: BTreeMap<Key, Certainty> = verdicts
@@ -80,7 +76,7 @@ pub(super) fn add(deletions: &Deletions<'_>, verdicts: &mut Verdicts) {
                 continue;
             }
             let kind = match certainty {
-                Certainty::Possible if data.loss(inner.object) == DataLoss::None => continue,
+                Certainty::Possible if deletions.loss(*inner) == DataLoss::None => continue,
                 Certainty::Possible => ChangeKind::DeletedAtRisk,
                 // Without its Namespace or its definition, it cannot be created again.
                 Certainty::Certain if returns && after.objects.contains_key(inner_key) => {

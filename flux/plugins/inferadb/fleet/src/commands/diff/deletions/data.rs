@@ -3,6 +3,7 @@
 use inferadb_go_compat::yaml::Kind;
 
 use super::pruning::prunes_when_deleted;
+use crate::commands::diff::side::Side;
 use crate::error::Result;
 use crate::kubernetes::object::{FLUX_KUSTOMIZE_GROUP, FLUX_OPERATOR_GROUP, Object};
 use crate::repository::settings_file;
@@ -140,6 +141,30 @@ fn read_kinds(tree: &Tree) -> Result<Vec<String>> {
             .ok_or_else(|| settings_file::invalid(item.line, EXPECTED))
     });
     names.map(|name| name.map(str::to_owned)).collect()
+}
+
+/// Whether an object is a volume or a claim whose storage outlives it, by the policy in the
+/// repository.
+pub(super) fn is_retained(object: &Object, before: &Side<'_>, after: &Side<'_>) -> bool {
+    const VOLUME_POLICY: &str = "persistentVolumeReclaimPolicy";
+    let retains = |volume: &Object| {
+        volume.0["spec"][VOLUME_POLICY]
+            .as_str()
+            .is_none_or(|policy| policy == "Retain")
+    };
+    if object.is("", "PersistentVolume") {
+        return retains(object);
+    }
+    if !object.is("", "PersistentVolumeClaim") {
+        return false;
+    }
+    if let Some(volume) = before.volume_of(object) {
+        // The change can also replace the policy.
+        return retains(volume) && after.volume_of(object).is_none_or(retains);
+    }
+    let class = before.class_of(object);
+    object.0["spec"]["volumeName"].is_null()
+        && class.is_some_and(|class| class.0["reclaimPolicy"] == "Retain")
 }
 
 /// Whether an update removes pods of a StatefulSet together with their claims.

@@ -1,20 +1,22 @@
 //! Predicts what Flux deletes, and which data goes with it.
 //!
 //! Flux deletes an object that is no longer applied (`pruning`), the objects of a Helm release that
-//! it installs again (`reinstalls`), and an object whose update is rejected, with `force`. A
+//! it installs again (`reinstalls`) or gives another chart (`takeovers`), and an object whose update is rejected, with `force`. A
 //! deleted object takes others with it (`contents`).
 
 mod contents;
 mod data;
 mod pruning;
 mod reinstalls;
+mod takeovers;
 
 use std::collections::BTreeMap;
 
 use super::changes::ChangeKind;
+use super::rejections::{Refusal, Rejection};
 use super::side::{AppliedObject, Key, Side};
 pub(super) use data::DataKinds;
-use data::DataLoss;
+use data::{DataLoss, is_retained};
 use pruning::{Fate, fate, hook_events};
 
 /// What happens to an object.
@@ -42,6 +44,14 @@ impl Deletions<'_> {
     /// For an object that is no longer applied.
     pub(super) fn of_removal(&self, old: AppliedObject<'_>) -> Verdict {
         Verdict::from(match fate(old, self.before, self.after) {
+            Fate::Deleted if is_retained(old.object, self.before, self.after) => {
+                return Verdict {
+                    kind: ChangeKind::DeletedAtRisk,
+                    cause: Some(
+                        "the policy Retain keeps the data, but it is no longer in use".to_owned(),
+                    ),
+                };
+            }
             Fate::Deleted => self.deletion(old, ChangeKind::Deleted),
             Fate::Orphaned => ChangeKind::Orphaned,
             Fate::OrphanedWithApplier => ChangeKind::OrphanedWithApplier,
@@ -53,7 +63,7 @@ impl Deletions<'_> {
     /// new one applies it first.
     pub(super) fn of_move(&self, old: AppliedObject<'_>, new: AppliedObject<'_>) -> Verdict {
         let from = old.applier.id();
-        let loss = self.data.loss(old.object);
+        let loss = self.loss(old);
         Verdict::from(match fate(old, self.before, self.after) {
             Fate::OrphanedWithApplier => ChangeKind::Conflicting(from),
             Fate::Deleted
@@ -79,13 +89,22 @@ impl Deletions<'_> {
         &self,
         old: AppliedObject<'_>,
         new: AppliedObject<'_>,
-        rejection: &str,
+        Rejection { reason, refusal }: &Rejection,
     ) -> Verdict {
-        if is_forced(old, new) {
-            return self.recreation(
-                old,
-                format!("{rejection}, so force deletes the object and creates it again"),
-            );
+        match refusal {
+            Refusal::InvalidObject if is_forced(old, new) => {
+                let cause =
+                    format!("{reason}, so force deletes the object and cannot create it again");
+                return Verdict {
+                    kind: self.deletion(old, ChangeKind::Deleted),
+                    cause: Some(cause),
+                };
+            }
+            Refusal::InvalidUpdate if is_forced(old, new) => {
+                let cause = format!("{reason}, so force deletes the object and creates it again");
+                return self.recreation(old, cause);
+            }
+            _ => {}
         }
         let consequence = if new.applier.is_release() {
             "the upgrade fails"
@@ -94,7 +113,7 @@ impl Deletions<'_> {
         };
         Verdict {
             kind: ChangeKind::Rejected,
-            cause: Some(format!("{rejection}, so {consequence}")),
+            cause: Some(format!("{reason}, so {consequence}")),
         }
     }
 
@@ -152,7 +171,15 @@ impl Deletions<'_> {
                 },
             );
         }
+        takeovers::add(self, verdicts);
         contents::add(self, verdicts);
+    }
+
+    fn loss(&self, old: AppliedObject<'_>) -> DataLoss {
+        if is_retained(old.object, self.before, self.after) {
+            return DataLoss::Possible;
+        }
+        self.data.loss(old.object)
     }
 
     fn recreation(&self, old: AppliedObject<'_>, cause: String) -> Verdict {
@@ -163,7 +190,7 @@ impl Deletions<'_> {
     }
 
     fn deletion(&self, old: AppliedObject<'_>, without_data: ChangeKind) -> ChangeKind {
-        match self.data.loss(old.object) {
+        match self.loss(old) {
             DataLoss::Certain => ChangeKind::DeletedWithData,
             DataLoss::Possible => ChangeKind::DeletedAtRisk,
             DataLoss::None => without_data,

@@ -69,7 +69,7 @@ pub(super) fn prunes_when_deleted(spec: &Value) -> bool {
 }
 
 /// Whether an object is excluded from pruning.
-fn is_protected(
+pub(super) fn is_protected(
     AppliedObject {
         object, applier, ..
     }: AppliedObject<'_>,

@@ -4,7 +4,7 @@ use super::pruning::hook_events;
 use crate::analysis::referenced_files::documents;
 use crate::builder::Applier;
 use crate::commands::diff::side::Side;
-use crate::helm::{self, ChartOrigin};
+use crate::helm::{self, ChartOrigin, ReleaseId};
 use crate::kubernetes::object::Object;
 use crate::repository::tree::{join, join_secure};
 
@@ -29,20 +29,17 @@ pub(super) fn changed_target(old: Release<'_>, new: Release<'_>) -> Option<&'sta
 
 /// Whether two HelmReleases manage the same release.
 pub(super) fn is_same_release(one: &Applier, other: &Applier) -> bool {
-    one.is_release() && other.is_release() && identity(&one.object) == identity(&other.object)
+    one.is_release()
+        && other.is_release()
+        && ReleaseId::of(&one.object) == ReleaseId::of(&other.object)
 }
 
 fn identity(release: &Object) -> [(&'static str, String); 3] {
-    let storage = release.0["spec"]["storageNamespace"]
-        .as_str()
-        .filter(|namespace| !namespace.is_empty());
+    let id = ReleaseId::of(release);
     [
-        (
-            "storage namespace",
-            storage.unwrap_or(release.namespace()).to_owned(),
-        ),
+        ("storage namespace", id.storage_namespace),
         ("target namespace", helm::release_namespace(release)),
-        ("name", helm::release_name(release)),
+        ("name", id.name),
     ]
 }
 

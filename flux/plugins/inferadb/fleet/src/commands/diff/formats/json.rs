@@ -2,10 +2,21 @@
 
 use serde_json::{Value, json};
 
+use crate::checks::Finding;
 use crate::commands::diff::changes::{Change, ClusterChanges, NotCompared, Report};
 
 pub(super) fn format(report: &Report) -> String {
+    let findings = |is_warning: bool| {
+        let findings = report
+            .findings
+            .iter()
+            .filter(|one| one.is_warning == is_warning);
+        findings.map(Finding::to_json).collect::<Value>()
+    };
     let value = json!({
+        "fails": report.failure().is_some(),
+        "findings": findings(false),
+        "warnings": findings(true),
         "changed": report.changed_clusters().next().is_some() || !report.is_complete(),
         "complete": report.is_complete(),
         "clusters": report.clusters.iter().map(cluster).collect::<Value>(),

@@ -4,13 +4,18 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use inferadb_terminal::output::{escape_line, escape_lines};
+use inferadb_terminal::output::escape_lines;
 
-use super::shorten;
+use super::markup::{code, code_fence, escape_html, escape_markdown, escape_message};
+use super::{describe_repetition, shorten};
+use crate::checks::Finding;
 use crate::commands::diff::changes::{Change, ChangeKind, ClusterChanges, NotCompared, Report};
 
 /// GitHub allows 65,536 characters in a comment.
 const MAX_LENGTH: usize = 60_000;
+
+/// The part of it for findings and rejections, which must leave room for deletions.
+const MAX_FAILURES_LENGTH: usize = 20_000;
 
 /// The order of entries. If the comment is too long, the last ones are left out.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,8 +70,18 @@ impl<'r> Entries<'r> {
         for note in &cluster.notes {
             add_line(Rank::Warning, format!("- {}\n", escape_markdown(note)));
         }
-        for (rank, line) in cluster.objects.iter().filter_map(change_line) {
+        let accepted = cluster
+            .objects
+            .iter()
+            .filter(|change| change.kind != ChangeKind::Rejected);
+        for (rank, line) in accepted.filter_map(change_line) {
             add_line(rank, line);
+        }
+        for repetition in &cluster.repetitions {
+            add_line(
+                Rank::Summary,
+                format!("- {}\n", describe_repetition(repetition, code)),
+            );
         }
         for change in &cluster.network.changes {
             let from = code(&change.from);
@@ -94,17 +109,20 @@ impl<'r> Entries<'r> {
                 ),
             );
         }
-        for change in cluster
-            .objects
-            .iter()
-            .filter(|change| !change.diff.is_empty())
-        {
+        for change in &cluster.objects {
+            let Some(diff) = change.shown_diff().filter(|diff| !diff.is_empty()) else {
+                continue;
+            };
             let identity = format!(
-                "{:?} {:?} {} {}",
-                change.kind, change.key, change.applier, change.fields
+                "{:?} {:?} {} {} {}",
+                change.kind,
+                change.key,
+                change.applier,
+                change.fields,
+                change.collapsed.is_some()
             );
             self.add(&cluster.name, Rank::Diff, identity, || {
-                collapsible_diff(change)
+                collapsible_diff(change, diff)
             });
         }
     }
@@ -112,6 +130,7 @@ impl<'r> Entries<'r> {
 
 pub(super) fn format(report: &Report) -> String {
     let mut out = String::from("### Changes to the clusters\n");
+    out.push_str(&failures(report));
     out.push_str(
         &report
             .all_clear()
@@ -172,6 +191,66 @@ pub(super) fn format(report: &Report) -> String {
     out + &notes
 }
 
+/// Lists the rejections, and the new findings and warnings.
+fn failures(report: &Report) -> String {
+    let mut rejections = Entries::default();
+    for cluster in &report.clusters {
+        for (rank, line) in cluster.rejections().filter_map(change_line) {
+            rejections.add(&cluster.name, rank, line.clone(), || line);
+        }
+    }
+    let rejections = rejections.all.into_iter();
+    let mut lines = rejections
+        .map(|entry| {
+            format!(
+                "{}{}\n",
+                entry.text.trim_end(),
+                in_clusters(&entry.clusters)
+            )
+        })
+        .chain(report.findings.iter().map(finding_line))
+        .peekable();
+    let mut out = match report.failure() {
+        Some(failure) => format!("\n**The check fails: {failure}.**\n\n"),
+        None if lines.peek().is_some() => "\n".to_owned(),
+        None => String::new(),
+    };
+    while let Some(line) = lines.next_if(|line| out.len() + line.len() <= MAX_FAILURES_LENGTH) {
+        out.push_str(&line);
+    }
+    match lines.count() {
+        0 => out,
+        more => format!("{out}- {more} more. To see them, run `flux inferadb diff`.\n"),
+    }
+}
+
+fn finding_line(finding: &Finding) -> String {
+    let symbol = if finding.is_warning {
+        ":warning:"
+    } else {
+        ":x:"
+    };
+    let clusters: Vec<&str> = finding.clusters.iter().map(String::as_str).collect();
+    let message = escape_message(&finding.message);
+    format!(
+        "- {symbol} {}: {}: {}: {message}{}\n",
+        code(&format!(
+            "{}:{}",
+            finding.location.file, finding.location.line
+        )),
+        finding.rule,
+        code(&finding.object),
+        in_clusters(&clusters)
+    )
+}
+
+fn in_clusters(clusters: &[&str]) -> String {
+    if clusters.is_empty() {
+        return String::new();
+    }
+    escape_markdown(&format!(" [{}]", clusters.join(", ")))
+}
+
 fn heading(clusters: &[&str]) -> String {
     let names = if clusters.is_empty() {
         "Outside of the clusters".to_owned()
@@ -226,6 +305,7 @@ fn count(cluster: &ClusterChanges) -> [usize; 6] {
             | ChangeKind::MovedWithDataLoss(_)
             | ChangeKind::MovedAfterDeletion(_)
             | ChangeKind::MovedAtRisk(_)
+            | ChangeKind::TakenOver
             | ChangeKind::Conflicting(_) => moved += 1,
             ChangeKind::Deleted
             | ChangeKind::DeletedWithData
@@ -268,7 +348,7 @@ fn change_line(change: &Change) -> Option<(Rank, String)> {
     let (rank, label) = match &change.kind {
         kind if kind.may_lose_data() => (Rank::DataLoss, format!(":warning: **{label}**")),
         kind if kind.deletes() => (Rank::Deletion, label.to_owned()),
-        ChangeKind::Rejected => (Rank::Warning, format!(":warning: {label}")),
+        ChangeKind::Rejected => (Rank::Warning, format!(":x: {label}")),
         _ if change.diff.is_empty() => (Rank::Summary, label.to_owned()),
         _ => return None,
     };
@@ -282,7 +362,7 @@ fn change_line(change: &Change) -> Option<(Rank, String)> {
     ))
 }
 
-fn collapsible_diff(change: &Change) -> String {
+fn collapsible_diff(change: &Change, diff: &str) -> String {
     let id = escape_html(&change.key.id.to_string());
     let summary = match change_line(change) {
         Some(_) => id,
@@ -292,57 +372,7 @@ fn collapsible_diff(change: &Change) -> String {
             change.details(escape_html, escape_html)
         ),
     };
-    let diff = escape_lines(&change.diff);
+    let diff = escape_lines(diff);
     let fence = code_fence(&diff);
     format!("\n<details><summary>{summary}</summary>\n\n{fence}diff\n{diff}{fence}\n\n</details>\n")
-}
-
-/// Returns a fence that is longer than any sequence of backticks in the text.
-fn code_fence(text: &str) -> String {
-    "`".repeat(longest_backticks(text).max(2) + 1)
-}
-
-fn longest_backticks(text: &str) -> usize {
-    text.split(|c| c != '`').map(str::len).max().unwrap_or(0)
-}
-
-/// Formats text as inline code.
-fn code(text: &str) -> String {
-    let text = escape_line(text);
-    match longest_backticks(&text) {
-        0 => format!("`{text}`"),
-        longest => {
-            let fence = "`".repeat(longest + 1);
-            format!("{fence} {text} {fence}")
-        }
-    }
-}
-
-/// Escapes text for HTML inside of Markdown.
-fn escape_html(text: &str) -> String {
-    let is_special = |c: char| matches!(c, '&' | '<' | '>' | '"' | '*' | '`');
-    escape_line(text)
-        .chars()
-        .map(|c| {
-            if is_special(c) {
-                format!("&#{};", u32::from(c))
-            } else {
-                c.to_string()
-            }
-        })
-        .collect()
-}
-
-fn escape_markdown(text: &str) -> String {
-    let is_special = |c: char| "\\`*_[]<>|~&#".contains(c);
-    escape_line(text)
-        .chars()
-        .map(|c| {
-            if is_special(c) {
-                format!("\\{c}")
-            } else {
-                c.to_string()
-            }
-        })
-        .collect()
 }

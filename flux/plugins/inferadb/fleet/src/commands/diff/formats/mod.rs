@@ -2,11 +2,12 @@
 
 mod json;
 mod markdown;
+mod markup;
 mod terminal;
 
-use inferadb_terminal::output::has_colors;
+use inferadb_terminal::output::{count, has_colors};
 
-use super::changes::Report;
+use super::changes::{Repetition, Report};
 use crate::cli::DiffOutput;
 
 /// The number of files or objects that a list names. JSON has all.
@@ -18,6 +19,26 @@ pub(super) fn format(report: &Report, output: DiffOutput) -> String {
         DiffOutput::Markdown => markdown::format(report),
         DiffOutput::Json => json::format(report),
     }
+}
+
+/// `format` formats each text from the repository.
+fn describe_repetition(repetition: &Repetition, format: impl Fn(&str) -> String) -> String {
+    let Repetition {
+        field,
+        old,
+        new,
+        lines,
+        objects,
+    } = repetition;
+    let text = |text: &str| format(if text.is_empty() { "\"\"" } else { text });
+    format!(
+        "changed in {}: {}: {} → {} ({})",
+        count(*lines, "line"),
+        text(field),
+        text(old),
+        text(new),
+        shorten(objects, &format)
+    )
 }
 
 fn shorten<T: AsRef<str>>(items: &[String], format: impl Fn(&str) -> T) -> String {

@@ -4,9 +4,10 @@ use std::fmt::Write as _;
 
 use inferadb_terminal::output::escape_line;
 
-use super::shorten;
+use super::{describe_repetition, shorten};
 use crate::analysis::network::Effect;
-use crate::commands::diff::changes::{Change, ChangeKind, NotCompared, Report};
+use crate::checks::Finding;
+use crate::commands::diff::changes::{Change, ChangeKind, ClusterChanges, NotCompared, Report};
 
 const RED: &str = "\x1b[31m";
 const GREEN: &str = "\x1b[32m";
@@ -23,9 +24,12 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
         }
     };
     let write_change = |out: &mut String, change: &Change| {
+        let Some(diff) = change.shown_diff() else {
+            return;
+        };
         let (color, heading) = heading(change);
         let _ = writeln!(out, "  {}", paint(color, &escape_line(&heading)));
-        for line in change.diff.split_terminator('\n') {
+        for line in diff.split_terminator('\n') {
             let color = match line.as_bytes().first() {
                 Some(b'+') => GREEN,
                 Some(b'-') => RED,
@@ -47,11 +51,22 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
             let _ = writeln!(out, "      changed: {}", shorten(&one.inputs, escape_line));
         }
     };
-    let mut out = report
-        .all_clear()
-        .map(|verdict| verdict + "\n")
-        .unwrap_or_default();
-    for cluster in report.changed_clusters() {
+    let mut out = String::new();
+    if !report.findings.is_empty() {
+        let _ = writeln!(out, "{}", paint(BOLD, "new findings"));
+    }
+    for finding in &report.findings {
+        let color = if finding.is_warning { YELLOW } else { RED };
+        let _ = writeln!(
+            out,
+            "  {}",
+            paint(color, &escape_line(&finding_line(finding)))
+        );
+    }
+    out.extend(report.all_clear().map(|verdict| verdict + "\n"));
+    let mut clusters: Vec<&ClusterChanges> = report.changed_clusters().collect();
+    clusters.sort_by_key(|cluster| cluster.rejections().next().is_none());
+    for cluster in clusters {
         let _ = writeln!(
             out,
             "{}",
@@ -60,8 +75,9 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
         let (deletions, others): (Vec<&Change>, Vec<&Change>) = cluster
             .objects
             .iter()
+            .filter(|change| change.kind != ChangeKind::Rejected)
             .partition(|change| change.kind.deletes());
-        for change in deletions {
+        for change in cluster.rejections().chain(deletions) {
             write_change(&mut out, change);
         }
         for one in &cluster.not_compared {
@@ -72,6 +88,10 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
         }
         for change in others {
             write_change(&mut out, change);
+        }
+        for repetition in &cluster.repetitions {
+            let line = format!("~ {}", describe_repetition(repetition, escape_line));
+            let _ = writeln!(out, "  {}", paint(YELLOW, &line));
         }
         for change in &cluster.network.changes {
             let color = if change.effect == Effect::Opens {
@@ -119,6 +139,25 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
     out
 }
 
+fn finding_line(finding: &Finding) -> String {
+    let Finding {
+        location,
+        rule,
+        object,
+        message,
+        ..
+    } = finding;
+    let level = if finding.is_warning { "warning:" } else { "!" };
+    let clusters = match finding.clusters.join(", ") {
+        names if names.is_empty() => names,
+        names => format!(" [{names}]"),
+    };
+    format!(
+        "{level} {}:{}: {rule}: {object}: {message}{clusters}",
+        location.file, location.line
+    )
+}
+
 /// Also escapes `::` at the start of a line, which GitHub Actions would read as a command.
 fn escape_diff_line(line: &str) -> String {
     let text = line.trim_start();
@@ -137,12 +176,12 @@ fn heading(change: &Change) -> (&'static str, String) {
         | ChangeKind::Deleted
         | ChangeKind::ScaledDownWithDataLoss
         | ChangeKind::Reinstalled
+        | ChangeKind::TakenOver
         | ChangeKind::Recreated => ('-', RED),
-        ChangeKind::Rejected => ('!', YELLOW),
         ChangeKind::MovedWithDataLoss(_)
         | ChangeKind::MovedAfterDeletion(_)
         | ChangeKind::MovedAtRisk(_) => ('>', RED),
-        ChangeKind::Conflicting(_) => ('!', RED),
+        ChangeKind::Rejected | ChangeKind::Conflicting(_) => ('!', RED),
         ChangeKind::Orphaned | ChangeKind::OrphanedWithApplier => ('-', YELLOW),
         ChangeKind::Moved(_) => ('>', YELLOW),
         ChangeKind::Created => ('+', GREEN),

@@ -1,11 +1,12 @@
 //! The immutable fields of Kubernetes' own kinds, from the functions `Validate…Update` in
-//! `pkg/apis/*/validation` of Kubernetes 1.36. The test `immutable_fields` compares them with a
-//! real API server.
+//! `pkg/apis/*/validation` of Kubernetes 1.36. The tests `immutable_fields` and `variants`
+//! compare them with a real API server.
 
 use inferadb_go_compat::built_in::parse_quantity;
 use inferadb_go_compat::field_path::{parse_path, value_at};
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use super::normalization::{normalize, parse_default, secret_data, without};
 use crate::kubernetes::object::Object;
 
 /// The kinds, and their immutable fields as `PATH` or `PATH=DEFAULT`.
@@ -17,7 +18,6 @@ const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
         &[
             "spec.accessModes",
             "spec.selector",
-            "spec.resources.limits",
             "spec.volumeMode=Filesystem",
             "spec.dataSource",
             "spec.dataSourceRef",
@@ -28,7 +28,6 @@ const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
         &["PersistentVolume"],
         &[
             "spec.volumeMode=Filesystem",
-            "spec.csi",
             "spec.nfs",
             "spec.hostPath",
             "spec.local",
@@ -111,30 +110,6 @@ const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
     ),
 ];
 
-/// Defaults that manifests often state in some revisions only, wherever the field is.
-const DEFAULTS: [(&str, &str); 20] = [
-    ("enableServiceLinks", "true"),
-    ("hostIPC", "false"),
-    ("hostNetwork", "false"),
-    ("hostPID", "false"),
-    ("imagePullPolicy", "IfNotPresent"),
-    ("preemptionPolicy", "PreemptLowerPriority"),
-    ("readOnly", "false"),
-    ("restartPolicy", "Always"),
-    ("stdin", "false"),
-    ("stdinOnce", "false"),
-    ("terminationGracePeriodSeconds", "30"),
-    ("tty", "false"),
-    ("volumeMode", "Filesystem"),
-    ("kind", "PersistentVolumeClaim"),
-    ("apiVersion", "v1"),
-    ("protocol", "TCP"),
-    ("dnsPolicy", "ClusterFirst"),
-    ("schedulerName", "default-scheduler"),
-    ("terminationMessagePath", "/dev/termination-log"),
-    ("terminationMessagePolicy", "File"),
-];
-
 /// Says which fields of an update are rejected.
 pub(super) fn find(old: &Object, new: &Object) -> Vec<String> {
     let update = Update { old, new };
@@ -178,12 +153,10 @@ impl Update<'_> {
         let new = &self.new.0["spec"];
         let is_set = |value: &Value| normalize(value).is_some();
         let conditions: &[(&'static str, bool)] = match (self.new.group(), self.new.kind()) {
-            ("", "ConfigMap" | "Secret") if self.old.0["immutable"] == true => &[
-                ("immutable", true),
-                ("data", true),
-                ("binaryData", true),
-                ("stringData", true),
-            ],
+            ("", "Secret") if self.old.0["immutable"] == true => &[("immutable", true)],
+            ("", "ConfigMap") if self.old.0["immutable"] == true => {
+                &[("immutable", true), ("data", true), ("binaryData", true)]
+            }
             // The cluster assigns these if the manifest does not, and the new value may be the
             // assigned one.
             ("", "PersistentVolumeClaim") => &[
@@ -206,13 +179,7 @@ impl Update<'_> {
                     old["type"] == "LoadBalancer" && new["type"] == "LoadBalancer",
                 ),
             ],
-            ("batch", "Job") => &[
-                ("spec.template", old["suspend"] != true),
-                (
-                    "spec.completions=1",
-                    new["completionMode"] != "Indexed" || new["completions"] != new["parallelism"],
-                ),
-            ],
+            ("batch", "Job") => &[("spec.template", old["suspend"] != true)],
             _ => &[],
         };
         conditions
@@ -224,6 +191,21 @@ impl Update<'_> {
 
     fn special_case(&self) -> Option<&'static str> {
         match (self.new.group(), self.new.kind()) {
+            ("", "Secret") if self.old.0["immutable"] == true => {
+                (secret_data(self.old) != secret_data(self.new)).then_some("data is immutable")
+            }
+            ("", "PersistentVolume") => {
+                // It can be set once.
+                let late = ["controllerExpandSecretRef"];
+                let is_unset = self.old.0["spec"]["csi"][late[0]].is_null();
+                self.changes_besides("spec.csi", if is_unset { &late } else { &[] })
+                    .then_some("spec.csi is immutable")
+            }
+            ("", "PersistentVolumeClaim")
+                if self.changes_besides("spec.resources", &["requests"]) =>
+            {
+                Some("spec.resources.limits is immutable")
+            }
             ("", "PersistentVolumeClaim") => {
                 let [old, new] = self
                     .values("spec.resources.requests.storage")
@@ -264,48 +246,5 @@ impl Update<'_> {
     fn changes_besides(&self, path: &str, mutable: &[&str]) -> bool {
         let [old, new] = self.values(path).map(|value| without(value, mutable));
         old != new
-    }
-}
-
-/// Reads JSON, or a string without quotes.
-fn parse_default(text: &str) -> Value {
-    serde_json::from_str(text).unwrap_or_else(|_| json!(text))
-}
-
-/// Returns a value without empty parts and defaults, or nothing if it is empty.
-fn normalize(value: &Value) -> Option<Value> {
-    without(value, &[])
-}
-
-fn without(value: &Value, left_out: &[&str]) -> Option<Value> {
-    match value {
-        Value::Null => None,
-        Value::String(text) if text.is_empty() => None,
-        Value::Array(items) if items.is_empty() => None,
-        Value::Array(items) => Some(
-            items
-                .iter()
-                .map(|item| without(item, left_out).unwrap_or_default())
-                .collect(),
-        ),
-        Value::Object(map) => {
-            let is_default = |key: &str, value: &Value| {
-                DEFAULTS
-                    .iter()
-                    .any(|(name, default)| *name == key && *value == parse_default(default))
-            };
-            let kept = map.iter().filter(|(key, value)| {
-                !left_out.contains(&key.as_str()) && !is_default(key, value)
-            });
-            let field = |(key, value): (&String, &Value)| match parse_quantity(value)
-                .filter(|_| key == "storage")
-            {
-                Some(bytes) => Some((key.clone(), json!(bytes))),
-                None => Some((key.clone(), without(value, left_out)?)),
-            };
-            let map: serde_json::Map<_, _> = kept.filter_map(field).collect();
-            (!map.is_empty()).then_some(Value::Object(map))
-        }
-        other => Some(other.clone()),
     }
 }

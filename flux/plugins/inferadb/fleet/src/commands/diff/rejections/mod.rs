@@ -1,11 +1,14 @@
 //! Predicts which updates the API server rejects: those of immutable fields in Kubernetes' own
-//! kinds (`built_in`), and those that break a transition rule of a CustomResourceDefinition, such
-//! as `self == oldSelf`.
+//! kinds (`built_in`), those that contradict what only the live object has (`live_state`), those that
+//! break a transition rule of a CustomResourceDefinition, such as `self == oldSelf`, and those to an
+//! invalid object.
 
 mod built_in;
+mod live_state;
+mod normalization;
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inferadb_go_compat::crd;
 use inferadb_go_compat::field_path::format_path;
@@ -15,6 +18,21 @@ use super::side::{AppliedObject, Side};
 use crate::kubernetes::object::Object;
 use crate::repository::tree::Tree;
 use crate::schemas::{Definition, Definitions, Locations, SchemaFolder, Settings, pins_of};
+
+pub(super) struct Rejection {
+    /// Contains no values, which may be secret.
+    pub(super) reason: String,
+    pub(super) refusal: Refusal,
+}
+
+/// What the API server answers. With `force`, Flux deletes the object after `Invalid`.
+pub(super) enum Refusal {
+    /// `Invalid`, also for a creation.
+    InvalidObject,
+    /// `Invalid`, but only for an update.
+    InvalidUpdate,
+    Forbidden,
+}
 
 pub(super) struct Rejections {
     /// Invalid settings and schemas are for `validate` to report.
@@ -38,22 +56,39 @@ impl Rejections {
         }
     }
 
-    /// Says why an update is rejected, without values.
+    /// Says why an update is rejected. `invalid` are the objects that `validate` reports as such.
     pub(super) fn find(
         &self,
         after: &Side<'_>,
         old: AppliedObject<'_>,
         new: AppliedObject<'_>,
-    ) -> Option<String> {
+        invalid: &BTreeSet<&str>,
+    ) -> Option<Rejection> {
         if old.object == new.object || !is_updated(old, new) {
             return None;
         }
+        let rejection = |reason: &str, refusal| Rejection {
+            reason: reason.to_owned(),
+            refusal,
+        };
+        if invalid.contains(new.object.id().to_string().as_str()) {
+            return Some(rejection(
+                "the new version is invalid",
+                Refusal::InvalidObject,
+            ));
+        }
         let mut reasons = built_in::find(old.object, new.object);
+        reasons.extend(live_state::find_contradiction(old.object, new).map(str::to_owned));
         reasons.extend(
             self.broken_rules(after, old.object, new.object)
                 .unwrap_or_default(),
         );
-        (!reasons.is_empty()).then(|| reasons.join(" and "))
+        if !reasons.is_empty() {
+            return Some(rejection(&reasons.join(" and "), Refusal::InvalidUpdate));
+        }
+        // Admission comes after validation.
+        live_state::find_forbidden_growth(after, old.object, new.object)
+            .map(|reason| rejection(reason, Refusal::Forbidden))
     }
 
     fn broken_rules(&self, after: &Side<'_>, old: &Object, new: &Object) -> Option<Vec<String>> {

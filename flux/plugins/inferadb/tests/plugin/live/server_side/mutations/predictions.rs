@@ -132,7 +132,7 @@ fn validate(repo: &Repo) -> Vec<Value> {
 
 fn rejections(repo: &Repo) -> BTreeMap<usize, String> {
     let ran = repo.run(&["diff", "HEAD", "--output=json"]);
-    assert_eq!(ran.code, 0, "{}", ran.err);
+    assert_eq!(ran.code, 1, "{}", ran.err);
     let report: Value = serde_json::from_str(&ran.out).unwrap();
     let clusters = report["clusters"].as_array().unwrap();
     let changes = clusters

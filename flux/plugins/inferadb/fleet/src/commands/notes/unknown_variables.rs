@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use inferadb_terminal::output::{escape_line, print_note, print_warning};
 use serde_json::Value;
 
-use crate::builder::Cluster;
+use crate::builder::{Applier, Cluster};
 use crate::error::Error;
 use crate::secrets::placeholder::PLACEHOLDER;
 
@@ -22,26 +22,24 @@ struct Users<'c> {
 }
 
 /// Prints each object, with a manifest that has all variables that it may define.
-pub(super) fn print(clusters: &[Cluster]) {
+pub(super) fn print(appliers: &[(&Cluster, &Applier)]) {
     let mut objects: BTreeMap<[&str; 3], Users<'_>> = BTreeMap::new();
-    for cluster in clusters {
-        for applier in cluster.appliers() {
-            for gap in applier.gaps() {
-                if let Error::UnknownVariables {
-                    kind,
-                    namespace,
-                    name,
-                    variables,
-                } = gap
-                {
-                    let users = objects
-                        .entry([kind, namespace, name].map(String::as_str))
-                        .or_default();
-                    users.message = gap.to_string();
-                    users.clusters.insert(&cluster.name);
-                    users.appliers.insert(applier.title());
-                    users.variables.extend(variables.iter().map(String::as_str));
-                }
+    for (cluster, applier) in appliers {
+        for gap in applier.gaps() {
+            if let Error::UnknownVariables {
+                kind,
+                namespace,
+                name,
+                variables,
+            } = gap
+            {
+                let users = objects
+                    .entry([kind, namespace, name].map(String::as_str))
+                    .or_default();
+                users.message = gap.to_string();
+                users.clusters.insert(&cluster.name);
+                users.appliers.insert(applier.title());
+                users.variables.extend(variables.iter().map(String::as_str));
             }
         }
     }
