@@ -1,9 +1,9 @@
 # For any Flux repository: docs/operate/pull-request-comments.md
 name: Flux diff
-description: Shows what a pull request changes in each cluster, in one comment. Needs flux-inferadb, kustomize and helm on PATH.
+description: Shows what a pull request changes in each cluster, in one comment. Fails if the change would.
 inputs:
   base:
-    description: The old revision. Defaults to the first parent of the merge commit that actions/checkout checks out.
+    description: The revision to merge into. Defaults to the first parent of the merge commit that actions/checkout checks out.
     default: HEAD^1
   name:
     description: The name of the comment. Jobs with different names have their own comments.
@@ -17,7 +17,11 @@ inputs:
 runs:
   using: composite
   steps:
-    - run: flux-inferadb diff "$BASE" HEAD --repo "$FOLDER" --download --output markdown ${NAME:+"--comment=$NAME"} >>"$GITHUB_STEP_SUMMARY"
+    - run: bash "$GITHUB_ACTION_PATH/install.sh"
+      shell: bash
+      env:
+        INFERADB_RELEASES: ${{ github.server_url }}/${{ github.action_repository || github.repository }}/releases/download
+    - run: flux-inferadb diff "$BASE...HEAD" --repo "$FOLDER" --download --output markdown ${NAME:+"--comment=$NAME"} >>"$GITHUB_STEP_SUMMARY"
       shell: bash
       env:
         BASE: ${{ inputs.base }}

@@ -22,6 +22,7 @@ const SOURCE_TAG: &str = "spec/ref/tag";
 const CHART_VERSION: &str = "spec/chart/spec/version";
 const IMAGE_TAG: &str = "spec/values/image/tag";
 const CI_INSTALLER: &str = "flux/plugins/inferadb/environment/src/ci/templates/install.sh.tmpl";
+const ACTION_INSTALLER: &str = ".github/actions/diff/install.sh";
 const WORKFLOWS: &str = ".github/**/*.yaml";
 const FDB_OPERATOR_RELEASE: &str = "flux/infrastructure/**/foundationdb-operator/helmrelease.yaml";
 const TOOLS: &str = "tools.yaml";
@@ -140,6 +141,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[
             Key(TOOLS, "kustomize/version"),
             Text(CI_INSTALLER, "^kustomize_version={version}"),
+            Text(ACTION_INSTALLER, "^kustomize_version={version}"),
             Text(
                 "flux/plugins/inferadb/fleet/src/**/kustomize.rs",
                 r#"const VERSION: &str = "{version}""#,
@@ -152,6 +154,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[
             Key(TOOLS, "helm/version"),
             Text(CI_INSTALLER, "^helm_version={version}"),
+            Text(ACTION_INSTALLER, "^helm_version={version}"),
             Text(
                 "flux/plugins/inferadb/fleet/src/helm/template.rs",
                 r#"const VERSION: &str = "{version}""#,

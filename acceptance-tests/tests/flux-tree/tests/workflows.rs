@@ -22,7 +22,7 @@ fn steps() -> Vec<(String, Json)> {
     let mut all = Vec::new();
     for name in files(".github")
         .into_keys()
-        .filter(|name| name.contains('/'))
+        .filter(|name| name.contains('/') && !name.ends_with("/install.sh"))
     {
         let file = yaml(&format!(".github/{name}"));
         let jobs = file["jobs"]
@@ -205,6 +205,10 @@ fn steps_run_existing_make_targets_and_scripts() {
             ),
             ["cargo", "xtask", ..] | [".build/packaging/xtask" | "flux-inferadb" | "gh", ..] => {}
             _ if PREPARATIONS.iter().any(|start| command.starts_with(start)) => {}
+            ["bash", r#""$GITHUB_ACTION_PATH/install.sh""#] => {
+                let script = format!(".github/{}", file.replace("action.yaml", "install.sh"));
+                assert!(read(&script).starts_with("#!"), "{file}: {command}");
+            }
             [script, ..] => assert!(read(script).starts_with("#!"), "{file}: {command}"),
             [] => panic!("{file}: empty step"),
         }

@@ -41,7 +41,7 @@ impl Job {
         let (text, pointer) = if self.is_github {
             (
                 read(".github/actions/diff/action.yaml"),
-                "/runs/steps/0/run",
+                "/runs/steps/1/run",
             )
         } else {
             let page = read("docs/operate/pull-request-comments.md");

@@ -1,5 +1,7 @@
 //! `flux inferadb diff`, on small repositories.
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod action;
 mod changes;
 mod comment;
 mod deletions;

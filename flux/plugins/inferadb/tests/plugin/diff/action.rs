@@ -1,0 +1,81 @@
+//! The step of the GitHub Action that installs its programs.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use mirror::registry::{archive, sha256};
+use serde_json::Value;
+use test_support::repository;
+
+use crate::repo::{Ran, Repo};
+
+/// Answers with the file in `served` whose name is the end of the URL.
+const CURL: &str = r#"#!/bin/bash
+for file in "$SERVED"/*; do
+  case ${*: -1} in *"${file##*/}") exec cp "$file" "${*: -2:1}" ;; esac
+done
+exit 22
+"#;
+
+#[test]
+fn installs_the_programs_that_have_their_checksums() {
+    let read = |name: &str| {
+        std::fs::read_to_string(repository().join(".github/actions/diff").join(name)).unwrap()
+    };
+    let installer = read("install.sh");
+    let runner = Repo::new(&[
+        ("action/.github/actions/diff/install.sh", &installer),
+        // The tests of releases run the real one.
+        ("action/scripts/install.sh", r#"touch "$1/flux-inferadb""#),
+        ("bin/curl", CURL),
+    ]);
+    let path = |name: &str| runner.path().join(name);
+    std::fs::set_permissions(path("bin/curl"), std::fs::Permissions::from_mode(0o755)).unwrap();
+    let version = |program: &str| {
+        let start = format!("{program}_version=");
+        installer
+            .lines()
+            .find_map(|line| line.strip_prefix(&start))
+            .unwrap()
+    };
+    let kustomize = format!("kustomize_v{}_linux_amd64.tar.gz", version("kustomize"));
+    let helm = format!("helm-v{}-linux-amd64.tar.gz", version("helm"));
+    let packed = |folder, program| archive(folder, &[(program, "program")]);
+    for (name, checksums, content) in [
+        (&kustomize, "checksums.txt", packed(".", "kustomize")),
+        (&helm, "gz.sha256sum", packed("linux-amd64", "helm")),
+    ] {
+        runner.write(
+            &format!("served/{checksums}"),
+            &format!("{}  {name}\n", sha256(&content)),
+        );
+        std::fs::write(path("served").join(name), content).unwrap();
+    }
+    let action: Value = serde_saphyr::from_str(&read("action.yaml")).unwrap();
+    let run = || {
+        let mut step = Command::new("bash");
+        step.args([
+            "-eo",
+            "pipefail",
+            "-c",
+            action["runs"]["steps"][0]["run"].as_str().unwrap(),
+        ]);
+        step.env("PATH", format!("{}:/usr/bin:/bin", path("bin").display()));
+        step.env("GITHUB_ACTION_PATH", path("action/.github/actions/diff"));
+        step.env("GITHUB_PATH", path("path"))
+            .env("RUNNER_TEMP", path("temp"));
+        Ran::new(&step.env("SERVED", path("served")).output().unwrap())
+    };
+    let ran = run();
+    assert_eq!(ran.code, 0, "{ran:?}");
+    let folder = std::fs::read_to_string(path("path")).unwrap();
+    for program in ["flux-inferadb", "helm", "kustomize"] {
+        assert!(path(folder.trim_end()).join(program).is_file(), "{program}");
+    }
+    runner.write(&format!("served/{helm}"), "another archive");
+    let ran = run();
+    assert!(
+        ran.code == 1 && ran.err.contains("published checksum"),
+        "{ran:?}"
+    );
+}
