@@ -40,10 +40,7 @@ fn a_merge_alone_changes_no_release_and_plan_compares_two() {
     let diff = user.succeeds("plan qa --offline --base HEAD");
     assert!(diff.contains("release: "), "{diff}");
     assert!(diff.contains("count/widgets"), "{diff}");
-    let runbooks = format!(
-        "https://git.example.com/product/blob/{}/docs/runbooks/",
-        release["commit"].as_str().unwrap()
-    );
+    let runbooks = format!("→ {} (PrometheusRule", release["commit"].as_str().unwrap());
     assert!(diff.contains(&runbooks), "{diff}");
 }
 
