@@ -12,6 +12,7 @@ use super::talos_in_place::{
     wait_until_ready,
 };
 use crate::harness::kubernetes;
+use crate::harness::running::Running;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
@@ -94,6 +95,10 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
             "{place}: a node with the new version was installed again"
         );
         assert!(killed || again.is_empty(), "{place}");
+        for id in &upgraded {
+            let fallback = nodes.fallback_version(id);
+            assert_eq!(fallback.as_deref(), Some(PREVIOUS_TALOS), "{place}");
+        }
         assert_eq!(
             all(&versions(&world, &workspace).await),
             [TALOS].into(),
@@ -111,6 +116,27 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
         "only {kills} of {points} applies were killed"
     );
     finish(&world, &workspace).await;
+}
+
+/// The provider does not learn the installer's result: on one node because it is killed, and on the
+/// other because the connection breaks.
+#[acceptance]
+async fn keeps_the_running_version_if_an_installer_may_have_run(kind: Kind) {
+    let cluster = Running::create(kind, |it| it.workers = 1).await;
+    let world = &cluster.world;
+    cluster.configure(|it| TALOS.clone_into(&mut it.talos_version));
+    world
+        .kill_provider_at(&cluster.workspace, Matcher::node("install"))
+        .await;
+    let upgrade = Matcher::talos("Upgrade").on(cluster.instance("general-0"));
+    world.ledger().on_answer(upgrade, true, |_| async {});
+    cluster.apply().await.succeeds();
+
+    let nodes = world.nodes().unwrap();
+    for id in ["control-plane-0", "general-0"].map(|node| cluster.instance(node)) {
+        assert_eq!(nodes.talos_version(id).as_deref(), Some(TALOS));
+        assert_eq!(nodes.fallback_version(id).as_deref(), Some(PREVIOUS_TALOS));
+    }
 }
 
 #[acceptance(slow)]

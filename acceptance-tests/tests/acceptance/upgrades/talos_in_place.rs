@@ -183,6 +183,8 @@ async fn upgrades_one_minor_version_after_the_other(kind: Kind) {
             ["control-plane-0", "control-plane-1", "control-plane-2"]
         );
         assert_eq!(order.len(), 7, "{order:?}");
+        let with_kexec = Matcher::node("boot").with("kexec", "true");
+        assert_eq!(world.ledger().count(&with_kexec), 0);
         let state = cluster(&workspace).await;
         assert_eq!(state["nodes"]["general-3"]["talos_version"], version);
         assert_eq!(
@@ -241,11 +243,8 @@ async fn stops_if_an_installer_refuses(kind: Kind, from: &str, to: &str, reason:
     world.ledger().withdraw(injection);
     let before = world.ledger().newest();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(
-        installed_after(&world, before).len(),
-        4,
-        "the first node is not upgraded again"
-    );
+    let installed = BTreeSet::from_iter(installed_after(&world, before));
+    assert_eq!(installed.len(), 4, "the first node is not upgraded again");
     assert_eq!(all(&versions(&world, &workspace).await), [to].into());
     finish(&world, &workspace).await;
 }
@@ -311,10 +310,23 @@ async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
         "the node accepts pods again"
     );
 
-    nodes.with_kubernetes(&instances["general-0"], |kubernetes, _| {
+    let worker = &instances["general-0"];
+    assert_eq!(nodes.images_in_memory(worker), BTreeSet::new());
+
+    nodes.with_kubernetes(worker, |kubernetes, _| {
         kubernetes.remove_disruption_budgets("default");
     });
     workspace.apply().await.unwrap().succeeds();
+    assert_eq!(
+        world.ledger().count(&Matcher::node("install").on(worker)),
+        1
+    );
+    assert_eq!(
+        nodes.fallback_version(worker).as_deref(),
+        Some(PREVIOUS_TALOS)
+    );
+    let with_kexec = Matcher::node("boot").with("kexec", "true");
+    assert_eq!(world.ledger().count(&with_kexec), 0);
     assert_eq!(nodes.interrupted_pods(), Vec::<String>::new());
     finish(&world, &workspace).await;
 }

@@ -17,6 +17,8 @@ pub(crate) const CONTRACT_TAG: &str = "inferadb.com/contract";
 /// Tag of machines with the boot ID in which an installer was started for the next boot. Talos does
 /// not tell what the next boot starts: that is in the boot loader's partition. While the boot ID is
 /// the same, the node can boot another version or other extensions than it runs.
+///
+/// After the installer has succeeded, the value is `INSTALLATION@BOOT_ID`.
 pub(crate) const INSTALLS_TAG: &str = "inferadb.com/installs";
 
 /// Tag of machines with a [`DiskTag`].

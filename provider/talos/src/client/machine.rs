@@ -44,6 +44,15 @@ pub enum ApplyMode {
     Staged,
 }
 
+/// How a node reboots.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RebootMode {
+    /// With kexec where the platform allows it, which skips the firmware and the boot loader.
+    Default,
+    /// Through the firmware and the boot loader.
+    PowerCycle,
+}
+
 impl From<wire::ServiceInfo> for Service {
     fn from(service: wire::ServiceInfo) -> Self {
         const RUNNING: &str = "Running";
@@ -190,14 +199,16 @@ impl Client {
     }
 
     /// Starts a reboot.
-    pub async fn reboot(&self) -> Result<(), Error> {
+    pub async fn reboot(&self, mode: RebootMode) -> Result<(), Error> {
         const CALL: &str = "Reboot";
+        let mode = match mode {
+            RebootMode::Default => wire::reboot_request::Mode::Default,
+            RebootMode::PowerCycle => wire::reboot_request::Mode::Powercycle,
+        };
         let response = self
             .machine(CALL, Retry::No, |mut api| async move {
-                Ok(api
-                    .reboot(self.request(wire::RebootRequest::default()))
-                    .await?
-                    .into_inner())
+                let request = wire::RebootRequest { mode: mode.into() };
+                Ok(api.reboot(self.request(request)).await?.into_inner())
             })
             .await?;
         self.single_message(CALL, response.messages).map(drop)

@@ -28,7 +28,7 @@ pub use error::{Error, ErrorKind};
 pub use etcd::{EtcdMember, EtcdStatus};
 pub use identity::{Identity, IdentityError};
 pub use images::ImageUser;
-pub use machine::{ApplyMode, Service, Timestamp};
+pub use machine::{ApplyMode, RebootMode, Service, Timestamp};
 pub use node::Client;
 pub use resource::{EtcdSpec, MachineStatus, Stage, UnmetCondition};
 pub use snapshots::{EtcdSnapshot, SnapshotUpload};

@@ -54,7 +54,8 @@ impl Client {
     }
 
     /// Upgrades Talos. Once the node has pulled the image, it responds, drains itself, runs the
-    /// installer and reboots. If the installer fails, it reboots into the old version.
+    /// installer and reboots through its firmware. If the installer fails, it reboots into the old
+    /// version.
     ///
     /// For nodes up to v1.12. Later ones have [`Client::pull_installer`] and
     /// [`Client::run_installer`].
@@ -64,6 +65,7 @@ impl Client {
             .machine(CALL, Retry::No, |mut api| {
                 let request = wire::UpgradeRequest {
                     image: image.to_owned(),
+                    reboot_mode: wire::upgrade_request::RebootMode::Powercycle.into(),
                     ..wire::UpgradeRequest::default()
                 };
                 async move { Ok(api.upgrade(self.request(request)).await?.into_inner()) }
@@ -139,10 +141,11 @@ impl Client {
     }
 }
 
-/// The containerd that also has the images of etcd and the kubelet.
+/// The containerd that also has the images of etcd and the kubelet, as `talosctl` selects it. The
+/// other one would keep the installer in memory until the next reboot.
 fn system_containerd() -> ContainerdInstance {
     ContainerdInstance {
-        driver: ContainerDriver::Containerd.into(),
+        driver: ContainerDriver::Cri.into(),
         namespace: ContainerdNamespace::NsSystem.into(),
     }
 }

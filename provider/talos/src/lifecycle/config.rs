@@ -6,7 +6,7 @@ use tokio::{sync::Mutex, time::Instant};
 
 use super::{Error, Operation, wait::Check};
 use crate::{
-    client::{self, ApplyMode, Client, Stage},
+    client::{self, ApplyMode, Client, RebootMode, Stage},
     yaml::{self, Value},
 };
 
@@ -56,7 +56,8 @@ impl Operation<'_> {
         const STEP: &str = "Rebooting the node";
         let boot_id = self.boot_id(node).await?;
         (self.progress)(&format!("{STEP}: `{node}` reboots"));
-        self.reboot(STEP, &self.talos.node(node), &boot_id).await
+        self.reboot(STEP, &self.talos.node(node), &boot_id, RebootMode::Default)
+            .await
     }
 
     /// Returns the kernel's boot ID of a node, which changes with every reboot.
@@ -93,6 +94,7 @@ impl Operation<'_> {
         step: &'static str,
         node: &Client,
         boot_id: &str,
+        mode: RebootMode,
     ) -> Result<(), Error> {
         let requested = &Mutex::new(None::<Instant>);
         self.poll_node(step, || async move {
@@ -103,7 +105,7 @@ impl Operation<'_> {
             let mut requested = requested.lock().await;
             let overdue = requested.is_none_or(|at| at.elapsed() > REBOOT_START_TIMEOUT);
             if overdue && reader.machine_status().await?.stage != Stage::Rebooting {
-                node.reboot().await?;
+                node.reboot(mode).await?;
                 *requested = Some(Instant::now());
             }
             Ok(Check::Pending(format!(

@@ -35,6 +35,7 @@ use tokio::time::Instant;
 pub use self::{
     bootstrap::Bootstrap, drain::Drained, error::Error, etcd_health::EtcdHealth, images::Images,
     kubernetes::NodeReadiness, learners::is_stranded_learner, upgrade::Installation,
+    upgrade::InstallerRuns,
 };
 use crate::{client::Clients, kubernetes::KubernetesClient};
 

@@ -16,7 +16,7 @@ use super::{
     wait::{CALL_TIMEOUT, Check, RetryPolicy},
 };
 use crate::{
-    client::{self, Client, ErrorKind, Stage},
+    client::{self, Client, ErrorKind, RebootMode, Stage},
     version::TalosVersion,
 };
 
@@ -27,8 +27,9 @@ const REBOOT_STEP: &str = "Rebooting into the new version of Talos";
 /// an image when it is requested for the first time.
 const INSTALL_TIMEOUT: Duration = Duration::from_mins(15);
 
-/// How long a node may take from the request until it runs another version.
-const REBOOT_TIMEOUT: Duration = Duration::from_mins(15);
+/// How long a node may take from the request until it runs another version. The firmware of
+/// bare-metal instances takes longest.
+const REBOOT_TIMEOUT: Duration = Duration::from_mins(30);
 
 /// An upgrade that has not begun after this time is requested again.
 const START_TIMEOUT: Duration = Duration::from_mins(1);
@@ -56,6 +57,16 @@ pub struct Installation {
     /// The ID of the Image Factory's schematic, which lists the extensions. `None` if the image is
     /// not from there.
     pub schematic: Option<String>,
+}
+
+/// How often installers ran. Talos keeps two boot entries, and each run replaces the one that is
+/// not the default. So a second run before a reboot deletes the running version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum InstallerRuns {
+    /// Exactly one.
+    One,
+    /// Possibly more: a response was lost, or another installer was running.
+    Several,
 }
 
 impl fmt::Display for Installation {
@@ -94,7 +105,7 @@ impl Operation<'_> {
     /// already runs, for example that of an interrupted upgrade, waits for it first.
     ///
     /// Only for nodes that [install without a reboot](TalosVersion::installs_for_next_boot).
-    pub async fn install_talos(&self, node: &str, image: &str) -> Result<(), Error> {
+    pub async fn install_talos(&self, node: &str, image: &str) -> Result<InstallerRuns, Error> {
         let operation = &self.with_deadline(self.deadline.min(Instant::now() + INSTALL_TIMEOUT));
         let client = &self.talos.node(node).with_timeout(CALL_TIMEOUT);
         let boot_id = &operation
@@ -123,36 +134,40 @@ impl Operation<'_> {
                 }
             })
             .await?;
+        let mut next_attempt = InstallerRuns::One;
         operation
-            .wait_until(INSTALL_STEP, || async move {
-                let silent = client.for_silent_calls(INSTALL_TIMEOUT);
-                match unless_node_goes_down(
-                    client,
-                    boot_id,
-                    "LifecycleService/Upgrade",
-                    Box::pin(silent.run_installer(image)),
-                )
-                .await
-                {
-                    Ok(result) if result.exit_code == 0 => Ok(Check::Ready(())),
-                    Ok(result) => Err(Error::Installer {
-                        node: node.to_owned(),
-                        image: image.to_owned(),
-                        reason: format!("exit code {}\n{}", result.exit_code, result.output),
-                    }),
-                    Err(error) => match &error.kind {
-                        ErrorKind::FailedPrecondition(reason)
-                            if reason.contains("already in progress") =>
-                        {
-                            Ok(Check::Pending(format!(
-                                "`{node}` still runs another installer"
-                            )))
-                        }
-                        ErrorKind::FailedPrecondition(_) => {
-                            Err(installer_error(node, image, &error))
-                        }
-                        _ => retry_or_fail(INSTALL_STEP, error, &mut *retry.lock().await),
-                    },
+            .wait_until(INSTALL_STEP, || {
+                let runs = std::mem::replace(&mut next_attempt, InstallerRuns::Several);
+                async move {
+                    let silent = client.for_silent_calls(INSTALL_TIMEOUT);
+                    match unless_node_goes_down(
+                        client,
+                        boot_id,
+                        "LifecycleService/Upgrade",
+                        Box::pin(silent.run_installer(image)),
+                    )
+                    .await
+                    {
+                        Ok(result) if result.exit_code == 0 => Ok(Check::Ready(runs)),
+                        Ok(result) => Err(Error::Installer {
+                            node: node.to_owned(),
+                            image: image.to_owned(),
+                            reason: format!("exit code {}\n{}", result.exit_code, result.output),
+                        }),
+                        Err(error) => match &error.kind {
+                            ErrorKind::FailedPrecondition(reason)
+                                if reason.contains("already in progress") =>
+                            {
+                                Ok(Check::Pending(format!(
+                                    "`{node}` still runs another installer"
+                                )))
+                            }
+                            ErrorKind::FailedPrecondition(_) => {
+                                Err(installer_error(node, image, &error))
+                            }
+                            _ => retry_or_fail(INSTALL_STEP, error, &mut *retry.lock().await),
+                        },
+                    }
                 }
             })
             .await
@@ -188,7 +203,10 @@ impl Operation<'_> {
         };
         (self.progress)(&format!("{REBOOT_STEP}: `{node}` {change}"));
         if current.version.installs_for_next_boot() {
-            operation.reboot(REBOOT_STEP, client, boot_id).await?;
+            // After kexec, a version that cannot boot would look healthy until a cold boot.
+            operation
+                .reboot(REBOOT_STEP, client, boot_id, RebootMode::PowerCycle)
+                .await?;
         } else {
             operation.upgrade_and_reboot(client, boot_id, image).await?;
         }

@@ -13,7 +13,7 @@ use proto::{
     },
 };
 use talos::{
-    lifecycle::{Error, Installation, Operation},
+    lifecycle::{Error, Installation, InstallerRuns, Operation},
     version::TalosVersion,
 };
 use tokio::sync::Notify;
@@ -242,10 +242,11 @@ async fn waits_for_an_installer_that_already_runs() {
     .await;
     let lines = Mutex::new(Vec::new());
     let progress = |line: &str| lines.lock().unwrap().push(line.to_owned());
-    node_operation(&ca, &progress)
+    let runs = node_operation(&ca, &progress)
         .install_talos(&node.address, IMAGE)
         .await
         .unwrap();
+    assert_eq!(runs, InstallerRuns::Several);
     let machine = machine.lock().unwrap();
     assert_eq!((machine.installed, machine.boots), (1, 1));
     assert!(

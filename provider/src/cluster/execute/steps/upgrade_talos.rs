@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use planner::ConfigChange;
+use sha2::{Digest, Sha256};
 use talos::lifecycle;
-use talos::lifecycle::Installation;
+use talos::lifecycle::{Installation, InstallerRuns};
 use talos::validate::reserved_arguments;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, path};
@@ -16,6 +17,9 @@ use crate::cluster::spec::extensions::Schematic;
 
 /// How long to wait for a node that completes an upgrade or a reboot.
 const SETTLE_TIMEOUT: Duration = Duration::from_mins(15);
+
+/// How often an installation is repeated whose result is in doubt.
+const MAX_INSTALLATIONS: u32 = 3;
 
 /// Returns the installer image for a schematic, or for that of the official images, and what it
 /// installs.
@@ -78,17 +82,7 @@ pub(crate) async fn upgrade_talos(
     // Where Talos allows it, the installer runs before the drain. If it fails, no pod was evicted
     // for nothing.
     if running.version.installs_for_next_boot() {
-        let boot_id = cx
-            .within(RESPONSE_TIMEOUT)
-            .boot_id(address)
-            .await
-            .map_err(failed)?;
-        // The tag comes first, because no API shows what the next boot starts. Without it, a
-        // reverted upgrade would stay on the disk unnoticed.
-        cx.run.tag(node.machine, INSTALLS_TAG, &boot_id).await?;
-        Box::pin(cx.operation.install_talos(address, &image))
-            .await
-            .map_err(failed)?;
+        Box::pin(install(cx, node, &running, &image)).await?;
     }
     while_drained(
         cx,
@@ -108,6 +102,47 @@ pub(crate) async fn upgrade_talos(
     );
     cx.run.recorder.count_reboot(node.machine);
     Ok(())
+}
+
+/// Installs an image for the next boot, and keeps what the node runs as its other boot entry.
+async fn install(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    running: &Installation,
+    image: &str,
+) -> Result<(), Diagnostics> {
+    let address = &node.address()?;
+    let failed = |error| Diagnostics::from(explain(cx, node, Some(running), &error));
+    let boot_id = cx.within(RESPONSE_TIMEOUT).boot_id(address).await;
+    let boot_id = &boot_id.map_err(failed)?;
+    // A hash, because DigitalOcean's tags are too short for the image.
+    let installed = format!("{}@{boot_id}", hex::encode(&Sha256::digest(image)[..8]));
+    let tag = node.machine.tags.get(INSTALLS_TAG);
+    if tag == Some(&installed) {
+        return Ok(());
+    }
+    let mut may_have_run = tag.is_some_and(|tag| tag.ends_with(boot_id));
+    // The tag comes first, because no API shows what the next boot starts. Without it, a reverted
+    // upgrade would stay on the disk unnoticed.
+    cx.run.tag(node.machine, INSTALLS_TAG, boot_id).await?;
+    for _ in 0..MAX_INSTALLATIONS {
+        // An installer keeps only the default boot entry, which an earlier run may have changed.
+        if may_have_run {
+            let (current, _) = installer(cx, running.schematic.as_deref(), &running.version)?;
+            let restored = Box::pin(cx.operation.install_talos(address, &current)).await;
+            restored.map_err(failed)?;
+        }
+        let runs = Box::pin(cx.operation.install_talos(address, image)).await;
+        if runs.map_err(failed)? == InstallerRuns::One {
+            return cx.run.tag(node.machine, INSTALLS_TAG, &installed).await;
+        }
+        may_have_run = true;
+    }
+    Err(failed(lifecycle::Error::Installer {
+        node: address.clone(),
+        image: image.to_owned(),
+        reason: format!("its call was interrupted {MAX_INSTALLATIONS} times"),
+    }))
 }
 
 /// Makes sure that the next boot of a node starts what it runs.
@@ -132,6 +167,11 @@ pub(crate) async fn keep_installation(
         .await
         .map_err(failed)?;
     let (image, _) = installer(cx, running.schematic.as_deref(), &running.version)?;
+    // From here on, the tag must not say that the next boot starts the reverted installation.
+    let tag = node.machine.tags.get(INSTALLS_TAG);
+    if let Some((_, boot_id)) = tag.and_then(|tag| tag.split_once('@')) {
+        cx.run.tag(node.machine, INSTALLS_TAG, boot_id).await?;
+    }
     Box::pin(cx.operation.install_talos(address, &image))
         .await
         .map_err(failed)?;

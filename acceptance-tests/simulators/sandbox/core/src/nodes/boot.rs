@@ -44,15 +44,13 @@ async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
 
 /// Records a reboot. A fault keeps the node from coming back.
 async fn comes_back(runtime: &Runtime, id: &str) -> bool {
-    let talos = runtime
-        .state
-        .read()
-        .nodes
-        .get(id)
-        .map(|node| node.system.talos.clone());
+    let detail = runtime.state.update(|state| {
+        let node = state.nodes.get_mut(id)?;
+        Some(json!({ "talos": node.system.talos, "kexec": std::mem::take(&mut node.uses_kexec) }))
+    });
     let ticket = runtime
         .ledger
-        .begin(Plane::Node, id, "boot", json!({ "talos": talos }));
+        .begin(Plane::Node, id, "boot", detail.unwrap_or_default());
     let fault = ticket.fault().await;
     match &fault {
         None => ticket.ok(),

@@ -1,5 +1,6 @@
 //! Runs cloud instances as Talos nodes.
 
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -126,6 +127,18 @@ impl NodeHost {
     /// Returns the version of Talos that an instance runs.
     pub fn talos_version(&self, instance_id: &str) -> Option<String> {
         self.read(instance_id, |node| node.system.talos.clone())
+    }
+
+    /// Returns the version of Talos that `talosctl rollback` would start.
+    pub fn fallback_version(&self, instance_id: &str) -> Option<String> {
+        self.read(instance_id, |node| node.disk.fallback.clone())?
+            .map(|system| system.talos)
+    }
+
+    /// Returns the images that occupy an instance's memory until it reboots.
+    pub fn images_in_memory(&self, instance_id: &str) -> BTreeSet<String> {
+        self.read(instance_id, |node| node.images_in_memory.clone())
+            .unwrap_or_default()
     }
 
     /// Returns the Image Factory's schematic that an instance runs.

@@ -101,7 +101,7 @@ impl Installer {
         runtime.state.update(|state| {
             let node = state.in_boot(id, boot).ok_or("the node has shut down")?;
             versions::check_upgrade(&node.system.talos, &self.system.talos)?;
-            node.disk.system = self.system.clone();
+            node.disk.install(self.system.clone());
             if self.platform != node.instance.platform.name() {
                 let text = format!(
                     "instance `{id}` got an installer for the platform `{}`",

@@ -205,8 +205,17 @@ async fn the_lifecycle_service_installs_for_the_next_boot() {
         Some("v1.13.9")
     );
 
+    // As on a VM with systemd-boot, the second run has replaced the entry of the running version.
+    assert_eq!(
+        cluster.host.fallback_version(&id(10)).as_deref(),
+        Some("v1.14.1")
+    );
+    assert_eq!(cluster.host.images_in_memory(&id(10)), [image].into());
+
     cluster.reboot(10).await;
     assert_eq!(cluster.version_after_reboot().await, "v1.14.1");
+    let with_kexec = Matcher::node("boot").with("kexec", "true");
+    assert_eq!(cluster.ledger.count(&with_kexec), 1);
     assert_eq!(cluster.host.violations(), Vec::<String>::new());
 }
 

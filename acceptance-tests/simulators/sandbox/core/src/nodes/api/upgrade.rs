@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use prost::Message;
 use proto::talos::common::{ContainerDriver, ContainerdInstance, ContainerdNamespace};
+use proto::talos::machine::upgrade_request::RebootMode;
 use proto::talos::machine::{
     self as wire, image_service_pull_response, lifecycle_service_install_progress,
 };
@@ -38,6 +39,7 @@ pub(super) async fn upgrade(call: &Call) -> Result<Reply, Status> {
             Status::unknown(format!("error validating etcd for upgrade: {error}"))
         })?;
     }
+    call.update(|node| node.uses_kexec = request.reboot_mode() != RebootMode::Powercycle);
     let runtime = Arc::clone(&call.runtime);
     let id = call.id.clone();
     let boot = call.boot;
@@ -120,7 +122,7 @@ async fn run_sequence(runtime: &Arc<Runtime>, id: &str, boot: u64, installer: &I
 }
 
 /// `ContainerdInstanceHelper` in `internal/app/internal/ctrhelper/ctrhelper.go` of Talos.
-fn check_containerd(instance: Option<ContainerdInstance>) -> Result<(), Status> {
+fn select_containerd(instance: Option<ContainerdInstance>) -> Result<ContainerDriver, Status> {
     let instance = instance.unwrap_or_default();
     match (instance.driver(), instance.namespace()) {
         (_, ContainerdNamespace::NsUnknown) => Err(Status::invalid_argument(
@@ -129,19 +131,19 @@ fn check_containerd(instance: Option<ContainerdInstance>) -> Result<(), Status> 
         (ContainerDriver::Containerd, ContainerdNamespace::NsCri) => Err(Status::invalid_argument(
             "cannot use CRI namespace with containerd driver",
         )),
-        _ => Ok(()),
+        (driver, _) => Ok(driver),
     }
 }
 
 /// `Pull` in `internal/app/images/images.go` of Talos v1.13.
 pub(super) async fn pull(call: &Call) -> Result<Reply, Status> {
     let request: wire::ImageServicePullRequest = call.decode()?;
-    check_containerd(request.containerd)?;
+    let driver = select_containerd(request.containerd)?;
     tokio::time::sleep(call.runtime.timing.boot / 4).await;
     Installer::pull(&request.image_ref, &call.runtime.schematics)
         .map_err(|error| Status::not_found(format!("error pulling image: {error}")))?;
     call.update(|node| {
-        node.images.insert(request.image_ref.clone());
+        node.images_mut(driver).insert(request.image_ref.clone());
     });
     let repository = request
         .image_ref
@@ -170,9 +172,7 @@ pub(super) async fn pull(call: &Call) -> Result<Reply, Status> {
 pub(super) fn install(call: &Call) -> Result<Reply, Status> {
     let request: wire::LifecycleServiceUpgradeRequest = call.decode()?;
     let image = request.source.unwrap_or_default().image_name;
-    let (is_installing, is_pulled) =
-        call.read(|node| (node.installing, node.images.contains(&image)))?;
-    if is_installing {
+    if call.read(|node| node.installing)? {
         return Err(Status::failed_precondition(
             "another installation/upgrade is already in progress",
         ));
@@ -180,7 +180,9 @@ pub(super) fn install(call: &Call) -> Result<Reply, Status> {
     if image.is_empty() {
         return Err(Status::invalid_argument("installer image name is required"));
     }
-    check_containerd(request.containerd)?;
+    let driver = select_containerd(request.containerd)?;
+    let mut is_pulled = false;
+    call.update(|node| is_pulled = node.images_mut(driver).contains(&image));
     let installer = Installer::pull(&image, &call.runtime.schematics)
         .ok()
         .filter(|_| is_pulled)

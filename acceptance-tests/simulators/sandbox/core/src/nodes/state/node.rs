@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use proto::talos::common::ContainerDriver;
 use rustls::ServerConfig;
 use rustls_pki_types::CertificateDer;
 use tokio::sync::watch;
@@ -28,10 +29,20 @@ pub(crate) struct Disk {
     pub(crate) kubelet_ca: Option<CertificateDer<'static>>,
     /// What the next boot starts.
     pub(crate) system: System,
+    /// The other boot entry, which `talosctl rollback` selects.
+    pub(crate) fallback: Option<System>,
     /// Container images that were pulled.
     pub(crate) images: BTreeSet<String>,
     /// The snapshot that was uploaded for a recovery of etcd (`/var/lib/etcd.snapshot`).
     pub(crate) snapshot: Option<bytes::Bytes>,
+}
+
+impl Disk {
+    /// Adds a boot entry and makes it the default. The previous default replaces the other entry,
+    /// even if that one runs (`Upgrade` in `bootloader/sdboot` and `bootloader/grub` of Talos).
+    pub(crate) fn install(&mut self, system: System) {
+        self.fallback = Some(std::mem::replace(&mut self.system, system));
+    }
 }
 
 /// An installed Talos.
@@ -104,8 +115,10 @@ pub(crate) struct Node {
     pub(crate) system: System,
     /// Whether an installer runs that a client has started through the lifecycle service.
     pub(crate) installing: bool,
-    /// References of the images that were pulled.
-    pub(crate) images: BTreeSet<String>,
+    /// References of the images in the containerd that keeps them in memory.
+    pub(crate) images_in_memory: BTreeSet<String>,
+    /// Whether the reboot that has begun skips the firmware and the boot loader.
+    pub(crate) uses_kexec: bool,
     /// Number of the current boot, from 1. Tasks of earlier boots must not change the node.
     pub(crate) boot: u64,
     /// Boot ID of the kernel.
@@ -169,7 +182,8 @@ impl Node {
             },
             system,
             installing: false,
-            images: BTreeSet::new(),
+            images_in_memory: BTreeSet::new(),
+            uses_kexec: false,
             boot: 0,
             boot_id: String::new(),
             node_id: node_id(),
@@ -208,6 +222,7 @@ impl Node {
         self.boot_id = uuid();
         self.system = self.disk.system.clone();
         self.installing = false;
+        self.images_in_memory.clear();
         self.stage = Stage::Booting;
         self.powered_off = false;
         self.rebooting = false;
@@ -226,6 +241,14 @@ impl Node {
         self.resources = Resources::default();
         self.events.clear();
         self.boot
+    }
+
+    /// Returns the images of one of the two instances of containerd.
+    pub(crate) fn images_mut(&mut self, driver: ContainerDriver) -> &mut BTreeSet<String> {
+        match driver {
+            ContainerDriver::Containerd => &mut self.images_in_memory,
+            ContainerDriver::Cri => &mut self.disk.images,
+        }
     }
 
     /// Writes the config for the next boot.

@@ -1,6 +1,7 @@
 //! Reboot, shutdown and reset.
 
 use proto::talos::machine as wire;
+use proto::talos::machine::reboot_request::Mode;
 use proto::talos::machine::reset_request::WipeMode;
 use tonic::Status;
 
@@ -10,7 +11,9 @@ use crate::nodes::state::Stage;
 use crate::random::uuid;
 
 pub(super) fn reboot(call: &Call) -> Result<Reply, Status> {
+    let request: wire::RebootRequest = call.decode()?;
     shut_down(call, true)?;
+    call.update(|node| node.uses_kexec = request.mode() != Mode::Powercycle);
     let message = wire::Reboot {
         metadata: None,
         actor_id: uuid(),
