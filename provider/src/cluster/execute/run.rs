@@ -316,6 +316,35 @@ impl<'a> Context<'a> {
         ))
     }
 
+    /// Applies a config without a reboot.
+    pub(crate) async fn replace_config(
+        &self,
+        node: ObservedNode<'_>,
+        config: &MachineConfig,
+    ) -> Result<(), Diagnostics> {
+        let warnings = self
+            .within(RESPONSE_TIMEOUT)
+            .replace_config(&node.address()?, config.to_yaml())
+            .await
+            .map_err(|error| self.wait_error(error))?;
+        self.show_warnings(node, warnings);
+        Ok(())
+    }
+
+    /// Shows Talos' warnings about a config, each for the first node that has it.
+    pub(crate) fn show_warnings(&self, node: ObservedNode<'_>, mut warnings: Vec<String>) {
+        warnings.retain(|warning| self.run.journal().warnings.insert(warning.clone()));
+        if !warnings.is_empty() {
+            let summary = format!(
+                "Talos warns about the machine config of node `{}`",
+                node.name()
+            );
+            self.run
+                .recorder
+                .warn(Diagnostic::warning(summary).detail(warnings.join("\n")));
+        }
+    }
+
     /// Runs `change`, which gives a node this config and checks it.
     ///
     /// Meanwhile, the state has the node as unverified. Otherwise, after a kill or a failure, the

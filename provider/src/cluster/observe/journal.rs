@@ -36,7 +36,8 @@ pub(crate) struct Journal {
     pub(crate) pools_with_idle_targets: BTreeSet<String>,
     /// The last machine config that each machine has received.
     pub(crate) configs: BTreeMap<String, MachineConfig>,
-
+    /// Talos' warnings about machine configs that the user has got.
+    pub(crate) warnings: BTreeSet<String>,
     /// Learners that were not promoted while the apply waited.
     pub(crate) stranded: BTreeSet<String>,
     /// Machines of an interrupted creation that have other secrets or another image.

@@ -10,7 +10,8 @@ use talos::config::{
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::validate::{
-    Violation, forbidden_on_workers, removed_by_kubernetes, reserved_arguments, validate,
+    Violation, forbidden_on_workers, ignored_settings, removed_by_kubernetes, reserved_arguments,
+    validate,
 };
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Value};
@@ -357,6 +358,10 @@ impl<'a> ConfigGenerator<'a> {
         if !violations.is_empty() {
             return Err(invalid("Talos", node, &lines(violations)));
         }
+        let ignored = ignored_settings(&config);
+        if !ignored.is_empty() {
+            return Err(without_effect(node, &lines(ignored)));
+        }
         if node.is_control_plane() && config.inline_manifest(join_token::MANIFEST).is_none() {
             return Err(join_token_removed(node));
         }
@@ -428,6 +433,15 @@ fn invalid(judge: &str, node: &DesiredNode, problems: &str) -> Diagnostics {
     .detail(format!("{problems}\n\n{CORRECT_CONFIG}"))
     .at(node.config_path())
     .into()
+}
+
+fn without_effect(node: &DesiredNode, settings: &str) -> Diagnostics {
+    Diagnostic::error(format!("A patch of {} would have no effect", node.group()))
+        .detail(format!(
+            "{settings}\n\nRemove these settings from the patches. No node was changed."
+        ))
+        .at(node.config_path())
+        .into()
 }
 
 fn join_token_removed(node: &DesiredNode) -> Diagnostics {

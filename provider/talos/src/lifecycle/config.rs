@@ -21,16 +21,18 @@ const REBOOT_START_TIMEOUT: Duration = Duration::from_mins(1);
 
 impl Operation<'_> {
     /// Applies `config` without a reboot, even if the node already uses it. This also replaces a
-    /// config that was staged for the next boot.
-    pub async fn replace_config(&self, node: &str, config: &str) -> Result<(), Error> {
-        self.send_config(&self.talos.node(node), config, ApplyMode::NoReboot)
+    /// config that was staged for the next boot. Returns Talos' warnings.
+    pub async fn replace_config(&self, node: &str, config: &str) -> Result<Vec<String>, Error> {
+        let warnings = self
+            .send_config(&self.talos.node(node), config, ApplyMode::NoReboot)
             .await?;
-        self.wait_for_config(node, config).await
+        self.wait_for_config(node, config).await?;
+        Ok(warnings)
     }
 
     /// Stores `config` on a node for its next boot. Reboot it with [`Operation::reboot_node`], or
-    /// restart its container. Then call [`Operation::wait_for_config`].
-    pub async fn stage_config(&self, node: &str, config: &str) -> Result<(), Error> {
+    /// restart its container. Then call [`Operation::wait_for_config`]. Returns Talos' warnings.
+    pub async fn stage_config(&self, node: &str, config: &str) -> Result<Vec<String>, Error> {
         self.send_config(&self.talos.node(node), config, ApplyMode::Staged)
             .await
     }
@@ -70,7 +72,12 @@ impl Operation<'_> {
     }
 
     /// Sends a config after a dry run, which rejects an invalid one before anything changes.
-    async fn send_config(&self, node: &Client, config: &str, mode: ApplyMode) -> Result<(), Error> {
+    async fn send_config(
+        &self,
+        node: &Client,
+        config: &str,
+        mode: ApplyMode,
+    ) -> Result<Vec<String>, Error> {
         let node = &node.with_timeout(APPLY_TIMEOUT);
         self.poll_node(STEP, || async move {
             node.dry_run_configuration(config, mode)
@@ -83,7 +90,7 @@ impl Operation<'_> {
         self.poll_node(STEP, || async move {
             node.apply_configuration(config, mode)
                 .await
-                .map(|_warnings| Check::Ready(()))
+                .map(Check::Ready)
         })
         .await
     }

@@ -1,6 +1,6 @@
 //! Validates machine configs: [`validate`] like Talos does, [`reserved_arguments()`],
-//! [`removed_by_kubernetes()`] and [`forbidden_on_workers()`] for settings that Talos' API accepts,
-//! but that do not work.
+//! [`removed_by_kubernetes()`], [`forbidden_on_workers()`] and [`ignored_settings()`] for settings
+//! that Talos' API accepts, but that do not work.
 //!
 //! Talos does not start its API on a node whose user data is invalid, so configs are validated
 //! before any machine is created. [`validate`] never rejects a config that Talos accepts. It checks
@@ -11,12 +11,14 @@ mod cluster;
 mod conflicts;
 mod documents;
 mod forbidden_on_workers;
+mod ignored_settings;
 mod machine;
 mod names;
 mod removed_by_kubernetes;
 mod reserved_arguments;
 
 pub use forbidden_on_workers::forbidden_on_workers;
+pub use ignored_settings::ignored_settings;
 pub use names::{label_value, qualified_name, worker_label};
 pub use removed_by_kubernetes::removed_by_kubernetes;
 pub use reserved_arguments::reserved_arguments;

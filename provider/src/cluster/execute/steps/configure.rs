@@ -28,7 +28,6 @@ pub(crate) async fn configure_node(
     is_first: bool,
 ) -> Result<(), Diagnostics> {
     cx.report("Applying the machine config");
-    let address = &node.address()?;
     let specified = cx.specified(node)?;
     let running = node.facts.config().filter(|_| !cx.run.is_creating());
     // The components keep their versions. Otherwise, this node's kubelet could become newer than
@@ -61,10 +60,7 @@ pub(crate) async fn configure_node(
             while_drained(cx, node, Box::pin(apply_with_reboot(cx, node, config))).await?;
             cx.run.recorder.count_reboot(node.machine);
         } else {
-            cx.within(RESPONSE_TIMEOUT)
-                .replace_config(address, config.to_yaml())
-                .await
-                .map_err(|error| cx.wait_error(error))?;
+            cx.replace_config(node, config).await?;
         }
         // Only a node that can be healthy now is checked, and the planner verifies the others
         // later. For example, a member without a quorum would never pass, and would block the
@@ -109,10 +105,7 @@ pub(crate) async fn apply_in_place(
     config: &MachineConfig,
 ) -> Result<(), Diagnostics> {
     let apply = async {
-        cx.within(RESPONSE_TIMEOUT)
-            .replace_config(&node.address()?, config.to_yaml())
-            .await
-            .map_err(|error| cx.wait_error(error))?;
+        cx.replace_config(node, config).await?;
         check_health(cx, node).await
     };
     cx.change_config(node, config, Box::pin(apply)).await
@@ -147,10 +140,8 @@ async fn apply_with_reboot(
     let address = &node.address()?;
     let config = config.to_yaml();
     let failed = |error| cx.wait_error(error);
-    operation
-        .stage_config(address, config)
-        .await
-        .map_err(failed)?;
+    let warnings = operation.stage_config(address, config).await;
+    cx.show_warnings(node, warnings.map_err(failed)?);
     if let Some(host) = cx.run.cloud().container_host() {
         let restarted = host.restart_machine(&node.machine.id).await;
         restarted.map_err(|error| {

@@ -149,10 +149,7 @@ pub(crate) async fn set_version(
         ))
     };
     let apply = async {
-        cx.within(RESPONSE_TIMEOUT)
-            .replace_config(address, config.to_yaml())
-            .await
-            .map_err(|error| cx.wait_error(error))?;
+        cx.replace_config(node, config).await?;
         // Without these waits, a version that does not start would reach the next node too, and in
         // the end stop all API servers.
         match component {

@@ -60,6 +60,7 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
         Mode::NoReboot | Mode::Try => "Applied configuration without a reboot".to_owned(),
         Mode::Staged => "Staged configuration to be applied after the next reboot".to_owned(),
     };
+    let mut warnings = Vec::new();
     if request.dry_run {
         let diff = if current.has_same_content(&new) {
             "No changes.".to_owned()
@@ -69,6 +70,7 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
         details =
             format!("Dry run summary:\n{details} (skipped in dry-run).\nConfig diff:\n\n{diff}");
     } else {
+        warnings = new.warnings();
         if requested == Ok(Mode::Auto) && requires_reboot {
             details = format!("{details}: {}", reboot_error());
         }
@@ -93,7 +95,7 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
     }
     let answer = ApplyConfiguration {
         metadata: None,
-        warnings: Vec::new(),
+        warnings,
         mode: number,
         mode_details: details,
     };

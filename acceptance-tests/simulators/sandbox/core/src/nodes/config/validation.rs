@@ -34,6 +34,17 @@ impl MachineConfig {
         errors
     }
 
+    /// Returns one of Talos' warnings, from `pkg/machinery/config/types/k8s/proxy.go` of v1.14.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let mode = self
+            .document("KubeProxyConfig")
+            .and_then(|proxy| proxy.get("mode")?.as_str());
+        let outdated = mode.filter(|mode| ["iptables", "ipvs"].contains(mode));
+        Vec::from_iter(outdated.map(|mode| {
+            format!("proxy mode {mode:?} is not recommended, please switch to nftables if possible")
+        }))
+    }
+
     /// `validateArgs` in `pkg/machinery/config/types/k8s/apiserver.go` of Talos v1.14.
     fn validate_api_server(&self, errors: &mut Vec<String>) {
         const DENIED: [(&str, &str); 4] = [
