@@ -13,7 +13,7 @@ variable "provider_type" {
 variable "cidr_block" {
   description = "CIDR block of the network. `make quickstart` sets a loopback range, which makes the simulated nodes reachable."
   type        = string
-  default     = "10.10.0.0/16"
+  default     = "10.20.0.0/16"
 }
 
 variable "worker_count" {

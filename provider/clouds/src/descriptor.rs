@@ -59,8 +59,8 @@ pub struct Descriptor {
     pub ingress: Option<IngressLimits>,
     /// Limits of DNS health checks, for clouds that have them.
     pub health_checks: Option<HealthCheckLimits>,
-    /// CIDR blocks that no network may overlap.
-    pub reserved_cidrs: &'static [&'static str],
+    /// CIDR blocks that no network may overlap, each with its region unless all regions reserve it.
+    pub reserved_cidrs: &'static [(&'static str, Option<&'static str>)],
     /// How long a new public load balancer can refuse connections although it reports healthy
     /// targets.
     pub balancer_delay: std::time::Duration,
@@ -234,6 +234,16 @@ impl Descriptor {
                     self.provider_type
                 )
             })
+    }
+
+    /// Returns the CIDR blocks that no network in a region may overlap. Without a region, returns
+    /// those that all regions reserve.
+    pub fn reserved_in(&self, region: Option<&str>) -> Vec<&'static str> {
+        self.reserved_cidrs
+            .iter()
+            .filter(|(_, only_in)| only_in.is_none() || *only_in == region)
+            .map(|(block, _)| *block)
+            .collect()
     }
 
     /// Returns the schematic of the official images if the cloud has to import them.

@@ -242,10 +242,15 @@ pub(super) fn differs_from_network(attribute: &str) -> Diagnostic {
 fn check_reserved(config: &RegionModel, cloud: ProviderType) -> Option<Diagnostic> {
     let network = config.cidr_block.as_str()?;
     let name = format!("a block that `{cloud}` reserves");
+    let region = cloud_region(config).ok().flatten();
     let problem = cloud
         .descriptor()
-        .reserved_cidrs
-        .iter()
+        .reserved_in(
+            region
+                .as_ref()
+                .map(|region| region.provider_region.as_str()),
+        )
+        .into_iter()
         .find_map(|reserved| {
             cidr::check_disjoint(&[("`cidr_block`", network), (&name, reserved)]).err()
         })?;
@@ -440,6 +445,22 @@ mod tests {
             },
             provider_region,
         )
+    }
+
+    #[test]
+    fn a_region_can_reserve_a_block_that_is_free_in_others() {
+        let is_refused = |name: &str, provider_region: Value<String>| {
+            let config = RegionModel {
+                provider_type: "digitalocean".into(),
+                cidr_block: "10.10.16.0/20".into(),
+                ..region(name, provider_region)
+            };
+            check_reserved(&config, ProviderType::DigitalOcean).is_some()
+        };
+        assert!(is_refused("nyc1", Value::Null));
+        assert!(is_refused("blue", "nyc1".into()));
+        assert!(!is_refused("nyc1", "nyc3".into()));
+        assert!(!is_refused("nyc1", Value::unknown()));
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! VPCs. All rules are from the OpenAPI document, except that loopback addresses count as private.
+//! VPCs. The rules are from the OpenAPI document and the page "VPC Limits", except that loopback
+//! addresses count as private.
 
 use std::net::Ipv4Addr;
 use std::time::Instant;
@@ -9,6 +10,23 @@ use serde_json::{Value as Json, json};
 
 use super::catalog;
 use crate::state::{Refusal, State, merge, require, text};
+
+/// The second byte of the block `10.N.0.0/16` that each region reserves.
+const RESERVED: [(&str, u8); 13] = [
+    ("nyc1", 10),
+    ("nyc2", 13),
+    ("sgp1", 15),
+    ("lon1", 16),
+    ("nyc3", 17),
+    ("ams3", 18),
+    ("fra1", 19),
+    ("tor1", 29),
+    ("sfo2", 46),
+    ("blr1", 47),
+    ("sfo3", 48),
+    ("syd1", 49),
+    ("atl1", 50),
+];
 
 pub(super) fn range(vpc: &Json) -> Option<Ipv4Net> {
     text(&vpc["ip_range"]).parse().ok()
@@ -54,6 +72,11 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
         (block.addr().is_private() || block.addr().is_loopback())
             && (16..=28).contains(&block.prefix_len()),
         "invalid ip_range",
+    )?;
+    let [first, second, ..] = block.addr().octets();
+    require(
+        first != 10 || !RESERVED.contains(&(text(&body["region"]), second)),
+        "ip_range overlaps with a range that is reserved in this region",
     )?;
     let is_first = state
         .all("vpc")

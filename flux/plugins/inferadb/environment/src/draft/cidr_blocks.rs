@@ -18,10 +18,11 @@ pub(super) const KEYS: [&str; 3] = ["cidr_block", "pod_cidr", "service_cidr"];
 pub(super) fn choose(
     draft: &Draft,
     cloud: ProviderType,
+    region: &str,
     requested: [Option<Ipv4Net>; 3],
     preferred_number: Option<u8>,
 ) -> Result<[Ipv4Net; 3]> {
-    let mut used = used_blocks(draft, cloud)?;
+    let mut used = used_blocks(draft, cloud, region)?;
     for (key, block) in KEYS.into_iter().zip(requested) {
         let Some(block) = block else { continue };
         if let Some((other, owner)) = used.iter().find(|(other, _)| overlap(block, *other)) {
@@ -62,8 +63,8 @@ pub(super) fn choose(
 
 /// Returns the blocks in use, each with its owner. Other environments can have the keys of other
 /// releases, so they are not read as `Settings`.
-fn used_blocks(draft: &Draft, cloud: ProviderType) -> Result<Vec<(Ipv4Net, String)>> {
-    let reserved = cloud.descriptor().reserved_cidrs.iter();
+fn used_blocks(draft: &Draft, cloud: ProviderType, region: &str) -> Result<Vec<(Ipv4Net, String)>> {
+    let reserved = cloud.descriptor().reserved_in(Some(region)).into_iter();
     let mut used: Vec<_> = reserved
         .filter_map(|block| Some((block.parse().ok()?, format!("which `{cloud}` reserves"))))
         .collect();

@@ -130,6 +130,7 @@ impl Draft {
         let blocks = cidr_blocks::choose(
             self,
             cloud,
+            region,
             [new.cidr, new.pod_cidr, new.service_cidr],
             number,
         )?;

@@ -27,6 +27,16 @@ fn options(user: &User, profile: &str, people: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "needs kustomize"]
+fn the_first_network_is_not_one_that_its_region_reserves() {
+    let user = User::new();
+    let options = options(&user, "production", &PEOPLE).replace("--region fra1", "");
+    user.init(&format!("qa {options}"));
+    let region = &user.yaml("environments/qa.yaml")["regions"]["nyc1"];
+    assert_eq!(region["cidr_block"], "10.20.0.0/16");
+}
+
+#[test]
 #[ignore = "needs kustomize, charts, schemas"]
 fn on_digitalocean_nothing_refers_to_aws() {
     let user = User::new();
