@@ -18,3 +18,4 @@ mod pool_versions;
 mod restores;
 mod revoked_cas;
 pub(crate) mod snapshot_bucket;
+mod user_volumes;

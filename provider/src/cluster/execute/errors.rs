@@ -20,7 +20,9 @@ pub(crate) fn lifecycle_error(error: lifecycle::Error) -> Diagnostics {
              their PodDisruptionBudget. To allow more time, set `drain_timeout`."
         }
         lifecycle::Error::SeveralBudgets { .. } => " Delete all but one of them, then apply again.",
-        lifecycle::Error::Pod { .. } | lifecycle::Error::Service { .. } => {
+        lifecycle::Error::Pod { .. }
+        | lifecycle::Error::Service { .. }
+        | lifecycle::Error::Volume { .. } => {
             " If a setting in `config_patches` causes this, correct or remove it. Then apply \
              again."
         }
@@ -65,7 +67,7 @@ pub(crate) fn lost_volume(nodes: &str, volume: &str) -> Diagnostic {
         "The encryption of the volume `{volume}` of {nodes} cannot be changed"
     ))
     .detail(
-        "Talos would not boot with the new machine config, so it was not applied. Revert the \
+        "Talos could not open it with the new machine config, so that was not applied. Revert the \
          change to the patches or to `disk_encryption`. To replace a key, add the new one in \
          another slot and apply, and then remove the old one. To turn encryption on or off, \
          create a new pool or cluster. If you have changed it with `talosctl`, revert it there.",

@@ -358,7 +358,7 @@ impl<'a> Context<'a> {
         let running = node.facts.config();
         // The node could not unlock the volume with this config, and would not boot again.
         if let Some(volume) = running.and_then(|running| running.volume_lost_with(config)) {
-            return Err(lost_volume(&format!("node `{}`", node.name()), volume).into());
+            return Err(lost_volume(&format!("node `{}`", node.name()), &volume).into());
         }
         self.run.recorder.set_config(node.machine, None);
         self.run

@@ -102,9 +102,14 @@ pub struct EtcdSpec {
     pub advertised_addresses: Vec<IpAddr>,
 }
 
-#[derive(Deserialize)]
-struct VolumeStatusSpec {
-    #[serde(default, rename = "type")]
+/// The status of a volume.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct VolumeStatus {
+    /// Such as `waiting`, `missing`, `failed` or `ready`.
+    pub(crate) phase: String,
+    pub(crate) error_message: String,
+    #[serde(rename = "type")]
     volume_type: String,
 }
 
@@ -227,16 +232,22 @@ impl Client {
 
     /// Returns whether a system volume is a partition. Otherwise it is a folder on another volume.
     pub(super) async fn is_partition(&self, volume: &str) -> Result<bool, Error> {
+        // Before v1.10, only partitions have a status.
+        let status = self.volume_status(volume).await?;
+        Ok(status.is_some_and(|status| status.volume_type == "partition"))
+    }
+
+    /// Returns the status of a volume, or `None` if Talos does not know the volume yet.
+    pub(crate) async fn volume_status(&self, id: &str) -> Result<Option<VolumeStatus>, Error> {
         match self
-            .spec::<VolumeStatusSpec>("runtime", "VolumeStatuses.block.talos.dev", volume)
+            .spec("runtime", "VolumeStatuses.block.talos.dev", id)
             .await
         {
-            Ok(status) => Ok(status.volume_type == "partition"),
-            // Before v1.10, only partitions have a status.
+            Ok(status) => Ok(Some(status)),
             Err(Error {
                 kind: ErrorKind::NotFound(_),
                 ..
-            }) => Ok(false),
+            }) => Ok(None),
             Err(error) => Err(error),
         }
     }

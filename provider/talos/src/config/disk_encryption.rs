@@ -43,17 +43,29 @@ impl MachineConfig {
         })
     }
 
-    /// Returns the name of a volume that a node could no longer open if it got the config `next`.
-    pub fn volume_lost_with(&self, next: &Self) -> Option<&'static str> {
-        let is_lost = |volume: &(&str, &str)| {
-            let (old, new) = (self.volume_keys(*volume), next.volume_keys(*volume));
+    /// Returns the ID of a volume that a node could no longer open if it got the config `next`.
+    pub fn volume_lost_with(&self, next: &Self) -> Option<String> {
+        let is_lost = |old: &[ConfigValue], new: &[ConfigValue]| {
             // Talos opens the volume with any key that it has, and then adds and removes others.
             let keeps_a_key = old
                 .iter()
                 .any(|key| new.iter().any(|other| is_same_key(key, other)));
             !(keeps_a_key || old.is_empty() && new.is_empty())
         };
-        VOLUMES.into_iter().find(is_lost).map(|(name, _)| name)
+        // These two exist without a document, and can have their keys in the main document.
+        let system = VOLUMES
+            .into_iter()
+            .find(|volume| is_lost(self.volume_keys(*volume), next.volume_keys(*volume)));
+        if let Some((name, _)) = system {
+            return Some(name.to_owned());
+        }
+        self.all_volume_documents()
+            .filter(|(id, _)| VOLUMES.iter().all(|(name, _)| name != id))
+            .find(|(id, old)| {
+                let mut volumes = next.all_volume_documents();
+                volumes.any(|(other, new)| other == *id && is_lost(keys_in(old), keys_in(new)))
+            })
+            .map(|(id, _)| id)
     }
 
     fn volume_keys(&self, (name, field): (&str, &str)) -> &[ConfigValue] {
@@ -66,6 +78,11 @@ impl MachineConfig {
             .and_then(ConfigValue::as_list)
             .unwrap_or_default()
     }
+}
+
+fn keys_in(document: &ConfigValue) -> &[ConfigValue] {
+    let keys = document.at(&["encryption", "keys"]);
+    keys.and_then(ConfigValue::as_list).unwrap_or_default()
 }
 
 fn is_in_first_slot(key: &ConfigValue) -> bool {
@@ -99,9 +116,9 @@ mod tests {
         apply_all(&base.unwrap(), patches, version).unwrap()
     }
 
-    fn with_keys(keys: &str) -> MachineConfig {
+    fn with_keys(kind: &str, name: &str, keys: &str) -> MachineConfig {
         config(&[format!(
-            "{{apiVersion: v1alpha1, kind: VolumeConfig, name: EPHEMERAL, \
+            "{{apiVersion: v1alpha1, kind: {kind}, name: {name}, \
              encryption: {{provider: luks2, keys: [{keys}]}}}}"
         )])
     }
@@ -119,8 +136,8 @@ mod tests {
         let plain = config(&[]);
         assert!(!plain.has_disk_encryption());
         assert_eq!(plain.volume_lost_with(&plain), None);
-        assert_eq!(plain.volume_lost_with(&new), Some("STATE"));
-        assert_eq!(old.volume_lost_with(&plain), Some("STATE"));
+        assert_eq!(plain.volume_lost_with(&new).as_deref(), Some("STATE"));
+        assert_eq!(old.volume_lost_with(&plain).as_deref(), Some("STATE"));
     }
 
     #[test]
@@ -137,8 +154,27 @@ mod tests {
             (id, "{slot: 0, nodeID: {}, lockToState: true}", false),
             (first, "{slot: 1, static: {passphrase: second}}", false),
         ] {
-            let lost = with_keys(old).volume_lost_with(&with_keys(new));
-            assert_eq!(lost, (!opens).then_some("EPHEMERAL"), "{old} to {new}");
+            for (kind, name, volume) in [
+                ("VolumeConfig", "EPHEMERAL", "EPHEMERAL"),
+                ("VolumeConfig", "ETCD", "ETCD"),
+                ("UserVolumeConfig", "data", "u-data"),
+                ("RawVolumeConfig", "data", "r-data"),
+                ("SwapVolumeConfig", "data", "s-data"),
+            ] {
+                let lost = with_keys(kind, name, old).volume_lost_with(&with_keys(kind, name, new));
+                assert_eq!(
+                    lost.as_deref(),
+                    (!opens).then_some(volume),
+                    "{old} to {new}"
+                );
+            }
         }
+    }
+
+    #[test]
+    fn an_encrypted_user_volume_can_be_added_and_removed() {
+        let with_volume = with_keys("UserVolumeConfig", "data", "{slot: 0, nodeID: {}}");
+        assert_eq!(config(&[]).volume_lost_with(&with_volume), None);
+        assert_eq!(with_volume.volume_lost_with(&config(&[])), None);
     }
 }

@@ -17,6 +17,7 @@ mod kubernetes_documents;
 mod main_document;
 mod secret_settings;
 mod talos_documents;
+mod volumes;
 
 pub use components::Component;
 pub(crate) use context::EXCLUDE_FROM_LOAD_BALANCERS;
@@ -26,6 +27,7 @@ pub(crate) use generate::parse_taint;
 pub use generate::{GenerateError, generate};
 pub use immutable_fields::ImmutableFieldError;
 pub use input::{ClusterInput, NodeInput, Role};
+pub(crate) use volumes::user_volumes;
 
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;

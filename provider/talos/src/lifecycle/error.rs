@@ -43,6 +43,16 @@ pub enum Error {
         /// The reason in its log, or its last event.
         reason: String,
     },
+    /// Talos cannot create or open a volume of the machine config.
+    #[error("Volume `{volume}` on node `{node}` is not ready: {reason}")]
+    Volume {
+        /// The address of the node.
+        node: String,
+        /// The ID of the volume.
+        volume: String,
+        /// Its phase, with Talos' error.
+        reason: String,
+    },
     /// An installer failed. The node still runs its previous version of Talos.
     #[error("The installer `{image}` failed on node `{node}`: {reason}")]
     Installer {

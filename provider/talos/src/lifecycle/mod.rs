@@ -26,6 +26,7 @@ mod services;
 mod snapshots;
 mod static_pods;
 mod upgrade;
+mod volumes;
 mod wait;
 
 use std::time::Duration;

@@ -9,6 +9,7 @@ use tf_provider::Diagnostics;
 use super::controller::apply_controller;
 use super::disruption::while_drained;
 use super::node_names::while_rejoining;
+use super::volumes::check_volumes;
 use crate::cluster::execute::errors::{short_wait_error, unhealthy_with_config};
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::cluster::observe::compare::label_changes;
@@ -61,6 +62,8 @@ pub(crate) async fn configure_node(
             cx.run.recorder.count_reboot(node.machine);
         } else {
             cx.replace_config(node, config).await?;
+            // On every node, because disks differ.
+            check_volumes(cx, node).await?;
         }
         // Only a node that can be healthy now is checked, and the planner verifies the others
         // later. For example, a member without a quorum would never pass, and would block the

@@ -6,6 +6,7 @@ use futures_util::future::BoxFuture;
 use tf_provider::Diagnostics;
 
 use super::load_balancers::Membership;
+use super::volumes::check_volumes;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
 
@@ -109,6 +110,7 @@ async fn return_to_service(
         Ok(names)
     };
     let names = Box::pin(wait).await.map_err(|error| cx.wait_error(error))?;
+    Box::pin(check_volumes(cx, node)).await?;
     // The node rejoins its load balancer before it is uncordoned. After a kill, only the cordon
     // shows the next apply that the node is unfinished.
     if let Some(membership) = membership {

@@ -17,6 +17,7 @@ pub(crate) mod snapshot;
 pub(crate) mod upgrade_kubernetes;
 pub(crate) mod upgrade_talos;
 pub(crate) mod verify;
+mod volumes;
 
 mod controller;
 mod node_names;

@@ -14,7 +14,7 @@ use tf_provider::{Diagnostic, Diagnostics, path};
 use super::controller::{INVENTORY_SINCE, apply_controller};
 use crate::cluster::access::region_context::check_kubernetes;
 use crate::cluster::execute::errors::short_wait_error;
-use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
+use crate::cluster::execute::run::{Context, ObservedNode};
 use crate::cluster::spec::planning::talos_component;
 
 /// Checks the cluster and pulls all images, so that neither stops the upgrade after it has changed

@@ -12,6 +12,7 @@ use super::configure::{check_health, set_labels};
 use super::controller::not_initialized;
 use super::disruption::while_drained;
 use super::reachability;
+use super::volumes::check_volumes;
 use crate::cluster::execute::controller_token::apply_token;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
@@ -214,6 +215,7 @@ async fn wait_until_healthy(
     let names = Box::pin(healthy)
         .await
         .map_err(|error| cx.wait_error(error))?;
+    try_join_all(nodes.iter().map(|node| check_volumes(cx, *node))).await?;
     // A new node runs no workloads until the controller has initialized it. But if the cluster is
     // just getting the controller, it may not run yet, and the wait would time out.
     if let Some(controller) = cx.run.spec.input.controller().filter(|_| {

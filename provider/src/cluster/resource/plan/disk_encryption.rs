@@ -65,7 +65,7 @@ pub(super) fn check_change(prior: &ClusterModel, plan: &ClusterModel) -> Result<
             None => {}
             Some(_) if is_switched => return Err(switched(prior)),
             Some(volume) => {
-                return Err(lost_volume(&new.group(), volume)
+                return Err(lost_volume(&new.group(), &volume)
                     .at(new.config_path())
                     .into());
             }

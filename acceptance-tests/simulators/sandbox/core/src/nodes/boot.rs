@@ -161,7 +161,7 @@ async fn start(runtime: Arc<Runtime>, id: String, boot: u64, config: MachineConf
             node.has_written_config |= node.disk.config.is_none();
             node.disk.config = Some(config.clone());
             node.config = Some(config.clone());
-            node.static_pod_config = Some(config.clone());
+            node.put_into_effect(config.clone());
             node.config_version = 1;
             start_base_services(node);
             node.start_service("cri", "Process containerd started");

@@ -197,7 +197,7 @@ fn activate(runtime: &Arc<Runtime>, id: &str, boot: u64, config: MachineConfig) 
             tokio::time::sleep(shared.timing.controllers).await;
             shared.state.update(|state| {
                 if let Some(node) = state.in_boot(&node, boot) {
-                    node.static_pod_config = Some(config);
+                    node.put_into_effect(config);
                 }
             });
         });

@@ -12,6 +12,7 @@ mod reboot;
 mod schema;
 mod settings;
 mod validation;
+mod volumes;
 
 use std::fmt::Write as _;
 use std::sync::{Arc, OnceLock};
@@ -23,6 +24,7 @@ use serde_json::{Map, Value};
 pub(crate) use cas::Cas;
 pub(crate) use machinery::Libraries;
 pub(crate) use manifests::Manifest;
+pub(crate) use volumes::{Place, Volume};
 
 /// Error of loading a machine config, with Talos' message.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

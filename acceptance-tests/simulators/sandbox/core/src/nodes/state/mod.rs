@@ -14,6 +14,7 @@ mod snapshot;
 mod static_pods;
 mod status;
 mod tokens;
+mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

@@ -12,6 +12,7 @@ use tokio::sync::watch;
 
 use super::resources::Resources;
 use super::status::{Health, Service, Stage};
+use super::volumes::{Partitions, VolumeStatuses};
 use crate::image_factory::schematics::Schematics;
 use crate::instance_host::Instance;
 use crate::kube_api::StaticPod;
@@ -25,6 +26,7 @@ pub(crate) struct Disk {
     /// Config for the next boot.
     pub(crate) config: Option<MachineConfig>,
     pub(crate) etcd: Option<EtcdData>,
+    pub(crate) partitions: Partitions,
     /// The CA that has signed the client certificate of the kubelet.
     pub(crate) kubelet_ca: Option<CertificateDer<'static>>,
     /// What the next boot starts.
@@ -133,9 +135,9 @@ pub(crate) struct Node {
     pub(crate) config: Option<MachineConfig>,
     /// Version of the COSI resource.
     pub(crate) config_version: u64,
-    /// The config that describes the static pods. Talos' controllers take a moment to process a new
-    /// one.
-    pub(crate) static_pod_config: Option<MachineConfig>,
+    /// The config that has taken effect. Talos' controllers take a moment to process a new one.
+    pub(crate) effective_config: Option<MachineConfig>,
+    pub(crate) volumes: VolumeStatuses,
     /// The static pods that the kubelet runs, by component.
     pub(crate) static_pods: BTreeMap<&'static str, StaticPod>,
     /// Whether a config was written to the disk since the boot.
@@ -193,7 +195,8 @@ impl Node {
             config: None,
             config_version: 0,
             has_written_config: false,
-            static_pod_config: None,
+            effective_config: None,
+            volumes: VolumeStatuses::new(),
             static_pods: BTreeMap::new(),
             config_before_trial: None,
             trials: 0,
@@ -229,7 +232,8 @@ impl Node {
         self.config = None;
         self.config_version = 0;
         self.has_written_config = false;
-        self.static_pod_config = None;
+        self.effective_config = None;
+        self.volumes.clear();
         self.static_pods.clear();
         self.config_before_trial = None;
         self.services.clear();
@@ -249,6 +253,12 @@ impl Node {
             ContainerDriver::Containerd => &mut self.images_in_memory,
             ContainerDriver::Cri => &mut self.disk.images,
         }
+    }
+
+    /// Lets Talos' controllers process a config.
+    pub(crate) fn put_into_effect(&mut self, config: MachineConfig) {
+        self.volumes = self.disk.partitions.open(&config, &self.volumes);
+        self.effective_config = Some(config);
     }
 
     /// Writes the config for the next boot.

@@ -35,11 +35,11 @@ impl Node {
         };
         COMPONENTS.into_iter().filter_map(move |(component, kind)| {
             let config = self
-                .static_pod_config
+                .effective_config
                 .as_ref()
                 .filter(|_| component == "kube-apiserver");
             let config_files = config.map(MachineConfig::config_files_version);
-            let secrets = self.static_pod_config.as_ref()?.kubernetes_cas().version();
+            let secrets = self.effective_config.as_ref()?.kubernetes_cas().version();
             Some((
                 component,
                 PodVersions {
@@ -74,7 +74,7 @@ impl Node {
         self.kubelet_has_synced = false;
         let current: Vec<_> = self.static_pod_versions().collect();
         let is_processed = self.config.as_ref().map(MachineConfig::bytes)
-            == self.static_pod_config.as_ref().map(MachineConfig::bytes);
+            == self.effective_config.as_ref().map(MachineConfig::bytes);
         for (component, pod) in &mut self.static_pods {
             pod.inherited = !is_processed || !current.contains(&(*component, pod.versions));
         }
@@ -89,7 +89,7 @@ impl Node {
     /// Returns the images of the outdated static pods.
     pub(crate) fn new_static_pod_images(&self) -> Vec<String> {
         let image = |component| {
-            self.static_pod_config
+            self.effective_config
                 .as_ref()
                 .map(|config| config.component_image(component))
         };
@@ -102,7 +102,7 @@ impl Node {
     /// the image of the new one.
     pub(crate) fn replace_static_pods(&mut self, missing_images: &[String]) {
         let outdated: Vec<_> = self.outdated_static_pods().collect();
-        let config = self.static_pod_config.as_ref();
+        let config = self.effective_config.as_ref();
         for (component, versions) in outdated {
             let image = config.map(|config| config.component_image(component));
             let missing_image = image.filter(|image| missing_images.contains(image));

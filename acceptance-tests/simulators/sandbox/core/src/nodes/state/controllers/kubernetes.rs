@@ -48,23 +48,6 @@ impl Outputs {
             ),
             Spec::default(),
         );
-        for (id, kind) in [
-            ("EPHEMERAL", "partition"),
-            ("ETCD", "directory"),
-            ("META", "partition"),
-            ("STATE", "partition"),
-        ] {
-            self.add(
-                (
-                    "runtime",
-                    "VolumeStatuses.block.talos.dev",
-                    "block.VolumeManagerController",
-                ),
-                id,
-                format!("phase: ready\ntype: {kind}\n"),
-                Spec::default(),
-            );
-        }
         if !config.is_control_plane() {
             return;
         }
@@ -78,8 +61,8 @@ impl Outputs {
             "advertiseExcludeSubnets: []\nlistenExcludeSubnets: []\nextraArgs: {}\n",
             Spec::default(),
         );
-        self.static_pod_configs(node, node.static_pod_config.as_ref().unwrap_or(config));
-        self.manifests(node.static_pod_config.as_ref().unwrap_or(config));
+        self.effective_configs(node, node.effective_config.as_ref().unwrap_or(config));
+        self.manifests(node.effective_config.as_ref().unwrap_or(config));
         let encoded =
             |text: &str| base64::Engine::encode(&base64::engine::general_purpose::STANDARD, text);
         let pair = |authority: Option<Authority>| {
@@ -154,7 +137,7 @@ impl Outputs {
 
     /// Describes the static pods. A change gives the resource another version, which the pod has as
     /// an annotation.
-    fn static_pod_configs(&mut self, node: &Node, config: &MachineConfig) {
+    fn effective_configs(&mut self, node: &Node, config: &MachineConfig) {
         for (kind, owner, version) in [
             (
                 "ConfigStatuses.kubernetes.talos.dev",
@@ -214,14 +197,14 @@ impl Outputs {
                 Spec::default(),
             );
             if versions::merges_component_settings(&node.system.talos) {
-                self.merged_static_pod_config(node, config, (component, kind), &rest);
+                self.merged_effective_config(node, config, (component, kind), &rest);
             }
         }
     }
     /// Describes a static pod with the arguments that result from Talos' defaults and the settings.
     /// If Talos rejects an argument, its controller fails, and the previous description stays
     /// (`internal/app/machined/pkg/controllers/k8s/control_plane_final.go` of Talos v1.14).
-    fn merged_static_pod_config(
+    fn merged_effective_config(
         &mut self,
         node: &Node,
         config: &MachineConfig,

@@ -3,6 +3,7 @@
 mod cluster;
 mod config;
 mod kubernetes;
+mod volumes;
 
 use std::fmt::Write;
 
@@ -20,6 +21,7 @@ pub(super) fn resources(state: &State, node: &Node) -> Vec<Output> {
     outputs.runtime(node);
     if let Some(config) = &node.config {
         outputs.config(node, config);
+        outputs.volumes(node);
         outputs.kubernetes(node, config);
         outputs.cluster(state, node);
     }
