@@ -305,6 +305,9 @@ impl<'a> Writer<'a> {
                 "Restart system pods, Deployments and DaemonSets. Other pods cannot use the \
                  Kubernetes API until they are drained"
             }
+            Step::Task(Task::AwaitReverts) => {
+                "Wait until Talos reverts the network settings that an interrupted apply has tried"
+            }
             Step::Task(Task::Bootstrap) => "Bootstrap etcd",
             Step::Task(Task::Snapshot) => "Take a snapshot of etcd",
             Step::Task(Task::SnapshotWithNewCas) => "Take a snapshot of etcd with the new CAs",

@@ -51,6 +51,8 @@ pub enum Task {
     Bootstrap,
     /// Deletes the old cluster's nodes from restored data, and updates its manifests.
     AdaptRestoredObjects,
+    /// Waits until the nodes have reverted their unconfirmed configs.
+    AwaitReverts,
     /// Stores a snapshot of etcd.
     Snapshot,
     /// Stores a snapshot of etcd whose restore does not bring the old CAs back.
@@ -126,6 +128,8 @@ pub struct Machine {
     pub config: ConfigChange,
     /// Whether its version of Talos accepts the specified machine config.
     pub accepts_config: bool,
+    /// Whether it runs network settings that an interrupted apply has tried, and Talos will revert.
+    pub has_unconfirmed_config: bool,
     /// The CAs in its machine config.
     pub trust: Trust,
     /// Whether it accepts the CAs of an earlier generation, as after a reset to its user data.

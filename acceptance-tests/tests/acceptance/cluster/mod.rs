@@ -11,6 +11,7 @@ mod disks;
 mod endpoints;
 mod etcd_snapshots;
 mod extensions;
+mod host_firewall;
 mod image_uploads;
 mod lifecycle;
 mod network_access;

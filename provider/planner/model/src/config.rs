@@ -69,6 +69,7 @@ pub struct Config {
     pub extensions: u8,
     pub patch: u8,
     pub reboot_patch: u8,
+    pub network_patch: u8,
     /// The oldest version of Talos that accepts the patches.
     pub patches_need: u8,
     pub labels: u8,
@@ -131,6 +132,7 @@ impl Change {
             it.labels += 1;
         }),
         Self("reboot patch", |it| it.reboot_patch += 1),
+        Self("network patch", |it| it.network_patch += 1),
         Self("bad control-plane patch", |it| {
             it.control_plane.defect = Some(Defect::Kubelet);
         }),
@@ -225,6 +227,7 @@ impl Config {
             extensions: 0,
             patch: 0,
             reboot_patch: 0,
+            network_patch: 0,
             patches_need: 0,
             labels: 0,
             disk: 0,

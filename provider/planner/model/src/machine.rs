@@ -33,6 +33,8 @@ pub enum Operation {
     Cordon,
     Uncordon,
     Configure,
+    Try,
+    Revert,
     Install,
     Reboot,
     GrowDisk,
@@ -86,6 +88,8 @@ pub(crate) struct MachineConfig {
     pub(crate) versions: [Option<u8>; 5],
     pub(crate) patch: u8,
     pub(crate) reboot_patch: u8,
+    pub(crate) network_patch: u8,
+    pub(crate) is_unconfirmed: bool,
     pub(crate) needs_talos: u8,
     pub(crate) defect: Option<Defect>,
     pub(crate) cas: Cas,
@@ -128,6 +132,8 @@ pub struct Machine {
     pub(crate) image: Image,
     pub(crate) next_boot: Option<Image>,
     pub(crate) config: MachineConfig,
+    /// The network settings that Talos returns to, while it tries others.
+    pub(crate) network_before_trial: Option<u8>,
     pub(crate) disk: u8,
     pub(crate) partition: u8,
     pub(crate) labels: u8,
@@ -220,6 +226,8 @@ impl Template {
                 versions: [others, others, others, others, kubelet],
                 patch: config.patch,
                 reboot_patch: config.reboot_patch,
+                network_patch: config.network_patch,
+                is_unconfirmed: false,
                 needs_talos: config.patches_need,
                 defect: nodes.defect,
                 cas,
@@ -254,6 +262,7 @@ impl Machine {
             image,
             next_boot: None,
             config,
+            network_before_trial: None,
             disk,
             partition: disk,
             labels: 0,
@@ -337,7 +346,15 @@ impl Machine {
             || self.member == Member::Left
     }
 
+    pub(crate) fn revert_trial(&mut self) {
+        if let Some(previous) = self.network_before_trial.take() {
+            self.config.network_patch = previous;
+            self.config.is_unconfirmed = false;
+        }
+    }
+
     pub(crate) fn go_down(&mut self, status: Status) {
+        self.revert_trial();
         self.status = status;
         self.partition = self.disk;
         self.image = self.next_boot.take().unwrap_or(self.image);

@@ -335,6 +335,7 @@ impl Provider {
                 self.config_change(world, id.pool, running)
             }),
             accepts_config: running.is_none() || image.talos >= specified.config.needs_talos,
+            has_unconfirmed_config: running.is_some_and(|it| it.is_unconfirmed),
             trust: match running {
                 _ if !self.rotates() => Trust::New,
                 Some(running) => self

@@ -40,6 +40,8 @@ pub enum Property {
     /// Nodes accept each other's certificates and tokens, and use no key that a kill would lose.
     /// Revoked CAs stay revoked, or the plan says that they are back.
     Credentials,
+    /// Network settings become permanent only if a new connection has reached the node with them.
+    Access,
     /// A snapshot precedes risks to etcd. A cluster that was never in service takes none.
     Snapshots,
     /// An apply disrupts only what its plan showed, and needs no second plan unless something
@@ -219,13 +221,21 @@ fn accepts_tokens(world: &World) -> bool {
     })
 }
 
-/// Checks that an action is worth its time. `world` is what the planner had to decide on.
+/// Checks that an action is safe and worth its time. `world` is what the planner had to decide on.
 pub(crate) fn check_action(
     world: &World,
     config: &Config,
     action: Action,
     machine: &Machine,
 ) -> Result<(), Violation> {
+    let stores_config = matches!(
+        action,
+        Action::Configure(_) | Action::SetVersion(_) | Action::SetTrust | Action::SetIssuer(_)
+    );
+    Property::Access.forbids(
+        stores_config && machine.network_before_trial.is_some(),
+        "a step confirms the network settings of an interrupted trial",
+    )?;
     let is_needed = match action {
         Action::Remove(_) | Action::Discard | Action::SetTrust | Action::SetIssuer(_) => true,
         Action::SetVersion(_) => machine.is_control_plane(),

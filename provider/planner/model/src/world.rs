@@ -178,7 +178,10 @@ impl World {
             machine.is_control_plane()
                 || self.any(|other| other.is_control_plane() && other.is_up())
         };
-        let operation = if machine.status == Status::Booting && has_certificate() {
+        let operation = if machine.network_before_trial.is_some() {
+            next.revert_trial();
+            Operation::Revert
+        } else if machine.status == Status::Booting && has_certificate() {
             next.status = Status::Up;
             Operation::Boot
         } else if machine.runs_etcd() && machine.member == Member::No && self.etcd_accepts(machine)

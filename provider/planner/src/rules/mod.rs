@@ -47,6 +47,8 @@ fn update(view: &View<'_>) -> Rule {
     versions::refuse_skew(view)?;
     // Before any wait, because a stopped machine never responds, and may be needed for the quorum.
     repair::start(view)?;
+    // Before any change of a config, which would make settings permanent that nobody has tested.
+    repair::await_reverts(view)?;
     // A node with a reverted installation on its disk would start it in any reboot, and Talos is
     // never downgraded. So the revert precedes all reboots.
     versions::revert_installations(view)?;

@@ -17,6 +17,14 @@ pub(super) fn start(view: &View<'_>) -> Rule {
     )
 }
 
+pub(super) fn await_reverts(view: &View<'_>) -> Rule {
+    if view.all().any(|machine| machine.has_unconfirmed_config) {
+        view.once(Task::AwaitReverts)
+    } else {
+        Continue(())
+    }
+}
+
 /// Gives broken control-plane nodes the specified config, which may be what etcd or the API needs
 /// to come back.
 pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {

@@ -24,6 +24,7 @@ use super::steps::create_machines::{create_machines, start_machine};
 use super::steps::groups::apply::{apply_groups, remove_groups, roll_groups};
 use super::steps::integration::{initialize_nodes, set_issuer};
 use super::steps::load_balancers::set_ingress_targets;
+use super::steps::network::await_reverts;
 use super::steps::rebuild::rebuild_machine;
 use super::steps::remove::{discard_machines, remove_lost_members, remove_node};
 use super::steps::restore_etcd::adapt_restored_objects;
@@ -118,6 +119,7 @@ fn run_task<'a>(
     task: Task,
 ) -> BoxFuture<'a, Result<(), Diagnostics>> {
     match task {
+        Task::AwaitReverts => Box::pin(await_reverts(cx)),
         Task::Bootstrap => Box::pin(bootstrap_etcd(cx)),
         Task::AdaptRestoredObjects => Box::pin(adapt_restored_objects(cx)),
         Task::Snapshot | Task::SnapshotWithNewCas => Box::pin(snapshot_etcd(cx, plan, task)),

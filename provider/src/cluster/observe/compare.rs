@@ -188,6 +188,7 @@ impl Comparison<'_> {
             components: self.components(&node, running.as_ref(), specified.as_ref())?,
             config,
             accepts_config,
+            has_unconfirmed_config: running.as_ref().is_some_and(MachineConfig::is_unconfirmed),
             // If the config is unknown, assume the least that the user data has. Otherwise, the
             // rotation could advance and cut the node off.
             trust: match &running {

@@ -1,6 +1,8 @@
 //! Calls of the machine service: version, services, machine config, reboot. Those for etcd are in
 //! `etcd`.
 
+use std::time::Duration;
+
 use proto::talos::machine::{self as wire, apply_configuration_request::Mode};
 use zeroize::Zeroizing;
 
@@ -42,6 +44,9 @@ pub enum ApplyMode {
     NoReboot,
     /// After the next boot.
     Staged,
+    /// Immediately, but only for this time. Any other call with a config ends the countdown, even a
+    /// dry run. A second call in this mode reverts to the config of the first one.
+    Try(Duration),
 }
 
 /// How a node reboots.
@@ -170,9 +175,10 @@ impl Client {
         dry_run: bool,
     ) -> Result<Vec<String>, Error> {
         const CALL: &str = "ApplyConfiguration";
-        let mode = match mode {
-            ApplyMode::NoReboot => Mode::NoReboot,
-            ApplyMode::Staged => Mode::Staged,
+        let (mode, try_mode_timeout) = match mode {
+            ApplyMode::NoReboot => (Mode::NoReboot, None),
+            ApplyMode::Staged => (Mode::Staged, None),
+            ApplyMode::Try(timeout) => (Mode::Try, timeout.try_into().ok()),
         };
         let response = self
             .machine(
@@ -183,7 +189,7 @@ impl Client {
                         data: config.as_bytes().to_vec(),
                         mode: mode.into(),
                         dry_run,
-                        try_mode_timeout: None,
+                        try_mode_timeout,
                     };
                     async move {
                         Ok(api

@@ -137,6 +137,11 @@ impl Client {
         }
     }
 
+    /// Makes the next call open a new connection. Calls that have begun keep theirs.
+    pub(crate) async fn disconnect(&self) {
+        *self.node.connection.lock().await = None;
+    }
+
     /// Returns the address of the node.
     pub fn address(&self) -> &str {
         &self.node.address

@@ -15,6 +15,7 @@ mod input;
 mod issuers;
 mod kubernetes_documents;
 mod main_document;
+mod network;
 mod secret_settings;
 mod talos_documents;
 mod volumes;

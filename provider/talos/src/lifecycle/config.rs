@@ -23,9 +23,12 @@ impl Operation<'_> {
     /// Applies `config` without a reboot, even if the node already uses it. This also replaces a
     /// config that was staged for the next boot. Returns Talos' warnings.
     pub async fn replace_config(&self, node: &str, config: &str) -> Result<Vec<String>, Error> {
+        let client = &self.talos.node(node);
         let warnings = self
-            .send_config(&self.talos.node(node), config, ApplyMode::NoReboot)
+            .send_config(client, config, ApplyMode::NoReboot)
             .await?;
+        // An established connection can outlast a config that admits no new one.
+        client.disconnect().await;
         self.wait_for_config(node, config).await?;
         Ok(warnings)
     }
@@ -71,6 +74,22 @@ impl Operation<'_> {
         .await
     }
 
+    /// Checks that a node accepts a config.
+    pub(super) async fn dry_run(
+        &self,
+        node: &Client,
+        config: &str,
+        mode: ApplyMode,
+    ) -> Result<(), Error> {
+        let node = &node.with_timeout(APPLY_TIMEOUT);
+        self.poll_node(STEP, || async move {
+            node.dry_run_configuration(config, mode)
+                .await
+                .map(Check::Ready)
+        })
+        .await
+    }
+
     /// Sends a config after a dry run, which rejects an invalid one before anything changes.
     async fn send_config(
         &self,
@@ -79,12 +98,7 @@ impl Operation<'_> {
         mode: ApplyMode,
     ) -> Result<Vec<String>, Error> {
         let node = &node.with_timeout(APPLY_TIMEOUT);
-        self.poll_node(STEP, || async move {
-            node.dry_run_configuration(config, mode)
-                .await
-                .map(Check::Ready)
-        })
-        .await?;
+        self.dry_run(node, config, mode).await?;
         // Applying the same config twice is harmless, so this can be retried if the response is
         // lost.
         self.poll_node(STEP, || async move {
@@ -125,7 +139,7 @@ impl Operation<'_> {
 }
 
 /// Returns whether the node uses this config: the same text or equal documents.
-async fn uses_config(node: &Client, config: &str) -> Result<bool, client::Error> {
+pub(super) async fn uses_config(node: &Client, config: &str) -> Result<bool, client::Error> {
     let running = node.machine_config().await?;
     Ok(equal_documents(&running, config))
 }

@@ -53,6 +53,16 @@ pub enum Error {
         /// Its phase, with Talos' error.
         reason: String,
     },
+    /// New network settings have cut a node off. It has its previous config again.
+    #[error(
+        "No new connection reached node `{node}`, so it has reverted the settings. Last status: {status}"
+    )]
+    Reverted {
+        /// The address of the node.
+        node: String,
+        /// Why the last connection failed.
+        status: String,
+    },
     /// An installer failed. The node still runs its previous version of Talos.
     #[error("The installer `{image}` failed on node `{node}`: {reason}")]
     Installer {

@@ -21,6 +21,7 @@ mod kubernetes;
 mod learners;
 mod machines;
 mod manifests;
+mod network;
 mod root_ca;
 mod services;
 mod snapshots;
@@ -35,8 +36,8 @@ use tokio::time::Instant;
 
 pub use self::{
     bootstrap::Bootstrap, drain::Drained, error::Error, etcd_health::EtcdHealth, images::Images,
-    kubernetes::NodeReadiness, learners::is_stranded_learner, upgrade::Installation,
-    upgrade::InstallerRuns,
+    kubernetes::NodeReadiness, learners::is_stranded_learner, network::Trial,
+    upgrade::Installation, upgrade::InstallerRuns,
 };
 use crate::{client::Clients, kubernetes::KubernetesClient};
 

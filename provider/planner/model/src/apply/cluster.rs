@@ -34,6 +34,9 @@ impl Executor {
         let new_ca = self.provider.new_ca;
         match task {
             Task::Bootstrap => self.bootstrap()?,
+            Task::AwaitReverts => self.wait("the revert", None, |world| {
+                !world.any(|it| it.network_before_trial.is_some())
+            })?,
             Task::Snapshot | Task::SnapshotWithNewCas => {
                 Property::Snapshots.forbids(
                     self.world.applied.is_none(),
@@ -72,6 +75,7 @@ impl Executor {
             Task::CleanUp => world.lost_nodes = 0,
             Task::SnapshotWithNewCas => world.ca_of_snapshot = new_ca,
             Task::Bootstrap
+            | Task::AwaitReverts
             | Task::Snapshot
             | Task::RestartSystemPods
             | Task::PrepareKubernetes => {}

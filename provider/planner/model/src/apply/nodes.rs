@@ -92,6 +92,7 @@ impl Executor {
                 let next = self
                     .provider
                     .next_config(&self.world, id.pool, &running, trust);
+                self.try_network(id, &next)?;
                 if running.needs_reboot_for(&next) || change.may_reboot() {
                     self.reboot(id, |it| {
                         it.config = next;
@@ -202,9 +203,24 @@ impl Executor {
         self.wait_for("the Talos API", id, Machine::is_up)
     }
 
+    fn try_network(&mut self, id: Id, next: &MachineConfig) -> Outcome {
+        let running = self.machine(id)?.config.network_patch;
+        if running == next.network_patch || self.world.applied.is_none() {
+            return Ok(());
+        }
+        self.contact(id)?;
+        self.change(Operation::Try, id, |it| {
+            it.network_before_trial = Some(running);
+            it.config.network_patch = next.network_patch;
+            it.config.is_unconfirmed = true;
+            it.record.config = None;
+        })
+    }
+
     fn configure(&mut self, id: Id, next: MachineConfig) -> Outcome {
         self.contact(id)?;
         self.change(Operation::Configure, id, |it| {
+            it.network_before_trial = None;
             it.config = next;
             it.record.config = None;
         })

@@ -90,6 +90,17 @@ fn a_reboot_while_another_member_is_down() {
 }
 
 #[test]
+fn taking_an_unconfirmed_config_for_applied() {
+    finds(
+        Property::Access,
+        servers(1, 1),
+        &["network patch"],
+        INTERRUPTED,
+        |spec, observed| misreading(spec, observed, |it| it.has_unconfirmed_config = false),
+    );
+}
+
+#[test]
 fn an_unannounced_outage() {
     finds(
         Property::Quorum,

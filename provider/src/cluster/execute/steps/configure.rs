@@ -8,6 +8,7 @@ use tf_provider::Diagnostics;
 
 use super::controller::apply_controller;
 use super::disruption::while_drained;
+use super::network::try_network;
 use super::node_names::while_rejoining;
 use super::volumes::check_volumes;
 use crate::cluster::execute::errors::{short_wait_error, unhealthy_with_config};
@@ -61,6 +62,7 @@ pub(crate) async fn configure_node(
             while_drained(cx, node, Box::pin(apply_with_reboot(cx, node, config))).await?;
             cx.run.recorder.count_reboot(node.machine);
         } else {
+            try_network(cx, node, config).await?;
             cx.replace_config(node, config).await?;
             // On every node, because disks differ.
             check_volumes(cx, node).await?;
@@ -139,6 +141,7 @@ async fn apply_with_reboot(
     node: ObservedNode<'_>,
     config: &MachineConfig,
 ) -> Result<(), Diagnostics> {
+    try_network(cx, node, config).await?;
     let operation = cx.within(BOOT_TIMEOUT);
     let address = &node.address()?;
     let config = config.to_yaml();

@@ -10,6 +10,7 @@ mod disruption;
 pub(crate) mod groups;
 pub(crate) mod integration;
 pub(crate) mod load_balancers;
+pub(crate) mod network;
 pub(crate) mod rebuild;
 pub(crate) mod remove;
 pub(crate) mod restore_etcd;

@@ -1,7 +1,7 @@
 //! TCP ports of nodes.
 
 use std::future::Future;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -91,9 +91,7 @@ async fn listen<F>(
     };
     loop {
         match listener.accept().await {
-            Ok((stream, client))
-                if client.ip() == Ipv4Addr::LOCALHOST && runtime.state.read().isolated =>
-            {
+            Ok((stream, client)) if is_dropped(runtime, id, client.ip(), address.1) => {
                 runtime.spawn_until_terminated(id, async move {
                     tokio::time::sleep(HANG).await;
                     drop(stream);
@@ -123,6 +121,19 @@ async fn listen<F>(
             }
         }
     }
+}
+
+/// Whether a new connection gets no answer: the client has no route, or the firewall drops it.
+///
+/// Calls that another node forwards are not affected, because apid keeps its connections.
+fn is_dropped(runtime: &Runtime, id: &str, client: IpAddr, port: u16) -> bool {
+    let state = runtime.state.read();
+    let config = state
+        .nodes
+        .get(id)
+        .and_then(|node| node.effective_config.as_ref());
+    (client == Ipv4Addr::LOCALHOST && state.isolated)
+        || config.is_some_and(|config| !config.admits(client, port))
 }
 
 /// Serves a connection. When the node loses power, the connection is neither served nor closed.

@@ -132,12 +132,8 @@ fn try_config(call: &Call, current: MachineConfig, new: MachineConfig, timeout: 
     let trial = call.runtime.state.update(|state| {
         let node = state.in_boot(&call.id, call.boot)?;
         node.trials += 1;
-        // A second trial reverts to the config before the first one.
-        let previous = node
-            .config_before_trial
-            .take()
-            .map_or(current, |(_, previous)| previous);
-        node.config_before_trial = Some((node.trials, previous));
+        // Also if that is the config of another trial (`RollbackToConfigAfter` of Talos).
+        node.config_before_trial = Some((node.trials, current));
         Some(node.trials)
     });
     activate(&call.runtime, &call.id, call.boot, new);

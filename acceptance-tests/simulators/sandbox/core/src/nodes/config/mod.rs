@@ -6,6 +6,7 @@
 mod arguments;
 mod cas;
 mod config_files;
+mod firewall;
 mod machinery;
 mod manifests;
 mod reboot;
