@@ -23,6 +23,8 @@ pub struct Approval {
     /// The nodes that lose a machine which the apply itself creates.
     deleted_later: BTreeSet<String>,
     /// The nodes that reboot or are deleted.
+    stopped: BTreeSet<String>,
+    /// Those, and the nodes that are only drained.
     drained: BTreeSet<String>,
     /// The spot and autoscaling pools that lose nodes.
     pools: BTreeSet<String>,
@@ -46,10 +48,12 @@ impl Approval {
             match &planned.step {
                 Step::Nodes {
                     action, targets, ..
-                } if action.reboots() || action.deletes() => {
-                    approval
-                        .drained
-                        .extend(targets.iter().map(|target| target.node.to_string()));
+                } if action.drains() || action.deletes() => {
+                    let nodes = || targets.iter().map(|target| target.node.to_string());
+                    approval.drained.extend(nodes());
+                    if action.reboots() || action.deletes() {
+                        approval.stopped.extend(nodes());
+                    }
                     for target in targets.iter().filter(|_| action.deletes()) {
                         if approval.known.contains(&target.id) {
                             approval.deleted.insert(target.id.clone());
@@ -121,8 +125,10 @@ impl Approval {
                             !self.known.contains(&target.id) && self.deleted_later.contains(&node);
                         if action.deletes() && !self.deleted.contains(&target.id) && !is_own {
                             excess.insert(format!("delete {node}"));
-                        } else if action.reboots() && !self.drained.contains(&node) {
+                        } else if action.reboots() && !self.stopped.contains(&node) {
                             excess.insert(format!("reboot {node}"));
+                        } else if action.drains() && !self.drained.contains(&node) {
+                            excess.insert(format!("drain {node}"));
                         }
                     }
                 }

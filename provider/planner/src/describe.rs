@@ -175,6 +175,10 @@ impl<'a> Writer<'a> {
             Action::Configure(ConfigChange::Reboot) => {
                 phrase("Update and reboot", ", one at a time")
             }
+            Action::Configure(ConfigChange::Drain) => phrase(
+                "Drain and update",
+                " for a `NoExecute` taint, one at a time",
+            ),
             Action::Configure(ConfigChange::Unknown) => {
                 phrase("Update, and reboot if necessary,", ", one at a time")
             }

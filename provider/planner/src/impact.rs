@@ -17,8 +17,7 @@ fn drains(before: &Observation, step: &Step, host: &Host) -> bool {
             Host::Named(id),
         ) => targets.iter().any(|target| {
             target.id == *id
-                && (action.deletes()
-                    || (action.reboots() && before.drains_for_reboot(&target.node)))
+                && (action.deletes() || (action.drains() && before.drains_for_reboot(&target.node)))
         }),
         (
             Step::RollGroups {
@@ -134,7 +133,7 @@ pub(crate) fn needs_evictions(before: &Observation, step: &Step) -> bool {
         Step::Nodes {
             action, targets, ..
         } => {
-            (action.reboots() || action.deletes())
+            (action.drains() || action.deletes())
                 && targets.iter().any(|target| is_ready(&target.id))
         }
         Step::RollGroups { .. } | Step::RemoveGroups { .. } | Step::Task(Task::RestartPods) => true,
@@ -221,7 +220,7 @@ pub(crate) fn writes_objects(step: &Step) -> bool {
         } => {
             let has_workers = targets.iter().any(|target| !target.node.is_control_plane());
             action.deletes()
-                || (action.reboots() && has_workers)
+                || (action.drains() && has_workers)
                 || matches!(action, Action::SetVersion(_))
         }
         Step::Create { .. } | Step::RollGroups { .. } | Step::RemoveGroups { .. } => true,

@@ -197,6 +197,8 @@ pub enum ConfigChange {
     None,
     /// No reboot.
     InPlace,
+    /// A drain, but no reboot. A new `NoExecute` taint would delete pods despite their budgets.
+    Drain,
     /// A reboot.
     Reboot,
     /// Its config is unknown, so it may take a reboot.
@@ -313,6 +315,11 @@ impl ConfigChange {
     /// Returns whether the machine may reboot.
     pub fn may_reboot(self) -> bool {
         matches!(self, Self::Reboot | Self::Unknown)
+    }
+
+    /// Returns whether the machine may be out of service for a while.
+    pub fn may_drain(self) -> bool {
+        self == Self::Drain || self.may_reboot()
     }
 }
 

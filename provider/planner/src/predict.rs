@@ -147,9 +147,9 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
     if action.reboots() {
         machine.has_unused_disk_space = false;
         machine.has_pending_installation = false;
-        if machine.is_voter() || !machine.is_control_plane() {
-            return_to_service(machine);
-        }
+    }
+    if action.drains() && (machine.is_voter() || !machine.is_control_plane()) {
+        return_to_service(machine);
     }
 }
 

@@ -149,6 +149,11 @@ impl Action {
         }
     }
 
+    /// Returns whether the node is taken out of service and comes back, with or without a reboot.
+    pub fn drains(self) -> bool {
+        self.reboots() || self == Self::Configure(ConfigChange::Drain)
+    }
+
     /// Returns whether the machine is deleted with its disks.
     pub fn deletes(self) -> bool {
         matches!(self, Self::Remove(_) | Self::Discard)

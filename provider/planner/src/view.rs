@@ -280,10 +280,10 @@ impl<'a> View<'a> {
         machine.talos < *talos || machine.has_other_extensions
     }
 
-    pub(crate) fn needs_reboot(&self, machine: &Machine) -> bool {
+    pub(crate) fn needs_drain(&self, machine: &Machine) -> bool {
         self.needs_installation(machine)
             || self.needs_secrets(machine)
-            || machine.pending_change().may_reboot()
+            || machine.pending_change().may_drain()
     }
 
     /// Returns the CAs that an existing machine should have now.

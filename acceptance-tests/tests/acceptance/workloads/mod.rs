@@ -3,5 +3,6 @@
 mod budgets;
 mod capacity;
 mod etcd;
+mod taints;
 mod traffic;
 mod volumes;

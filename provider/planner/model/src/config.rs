@@ -88,6 +88,8 @@ pub struct Nodes {
     pub zones: &'static str,
     /// Generation of the first node.
     pub generation: u8,
+    /// Value of a `NoExecute` taint.
+    pub taint: u8,
     pub defect: Option<Defect>,
 }
 
@@ -115,6 +117,7 @@ impl Change {
         Self("worker type", |it| it.workers.machine_type += 1),
         Self("worker zones", |it| it.workers.zones = "bc"),
         Self("worker generation", |it| it.workers.generation += 1),
+        Self("worker taint", |it| it.workers.taint += 1),
         Self("rename", |it| it.main_pool = Pool::Apps),
         Self("autoscaling", |it| it.autoscales ^= true),
         Self("storage pool", |it| it.has_storage_pool ^= true),
@@ -207,6 +210,7 @@ impl Config {
             machine_type: 0,
             zones: "abc",
             generation: 0,
+            taint: 0,
             defect: None,
         };
         Self {
@@ -263,6 +267,7 @@ impl Config {
                 machine_type: 0,
                 zones: "c",
                 generation: 0,
+                taint: 0,
                 defect: None,
             },
             _ if pool == self.main_pool && !self.autoscales => self.workers,

@@ -90,6 +90,7 @@ pub(crate) struct MachineConfig {
     pub(crate) reboot_patch: u8,
     pub(crate) network_patch: u8,
     pub(crate) is_unconfirmed: bool,
+    pub(crate) taint: u8,
     pub(crate) needs_talos: u8,
     pub(crate) defect: Option<Defect>,
     pub(crate) cas: Cas,
@@ -205,6 +206,10 @@ impl MachineConfig {
             || (self.defect == Some(Defect::Boot)) != (next.defect == Some(Defect::Boot))
     }
 
+    pub(crate) fn evicts_pods_with(&self, next: &Self) -> bool {
+        next.taint != 0 && next.taint != self.taint
+    }
+
     pub(crate) fn api_server(&self) -> Option<u8> {
         self.versions[0]
     }
@@ -228,6 +233,7 @@ impl Template {
                 reboot_patch: config.reboot_patch,
                 network_patch: config.network_patch,
                 is_unconfirmed: false,
+                taint: nodes.taint,
                 needs_talos: config.patches_need,
                 defect: nodes.defect,
                 cas,

@@ -373,6 +373,8 @@ impl Provider {
             ConfigChange::None
         } else if running.needs_reboot_for(&next) {
             ConfigChange::Reboot
+        } else if world.applied.is_some() && running.evicts_pods_with(&next) {
+            ConfigChange::Drain
         } else {
             ConfigChange::InPlace
         }

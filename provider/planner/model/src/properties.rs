@@ -26,6 +26,8 @@ pub enum Property {
     Capacity,
     /// A node leaves its load balancer before it stops.
     Traffic,
+    /// Pods leave a node by eviction, never because of a new taint.
+    Evictions,
     /// No workload keeps a missing node from being created.
     Progress,
     /// A plan names what will block it, and its apply destroys nothing until then.

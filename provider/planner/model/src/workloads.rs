@@ -20,6 +20,13 @@ pub(crate) fn check_disruption(
         (is_deleted || operation == Operation::Reboot) && old.is_target,
         "a node stops while the load balancer sends it connections",
     )?;
+    let is_tainted = after
+        .machine(old.id)
+        .is_some_and(|new| old.config.evicts_pods_with(&new.config));
+    Property::Evictions.forbids(
+        is_tainted && old.takes_pods(),
+        "a taint deletes pods regardless of their budgets",
+    )?;
     let loses_data =
         old.has_local_volume() && !after.machine(old.id).is_some_and(Machine::has_local_volume);
     Property::Volumes.forbids(

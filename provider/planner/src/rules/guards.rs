@@ -138,7 +138,7 @@ impl<'a> View<'a> {
         // One pool at a time, because the limits below are those of a single pool.
         machines.retain(|machine| machine.node.pool == first.node.pool);
         // One node at a time, so that a bad change stops at the first node that it breaks.
-        if !action.reboots() && !action.deletes() {
+        if !action.drains() && !action.deletes() {
             return self.step(action, machines, 1);
         }
         // Never two at once, and each after a new observation: of three members, two that are down
@@ -245,7 +245,7 @@ impl<'a> View<'a> {
     fn keep_quorum(&self, action: Action, machine: &Machine) -> Rule {
         let voters = self.observed.voters() - usize::from(action.deletes() && machine.is_voter());
         // A single member could otherwise never reboot. The plan announces that outage.
-        let is_announced_outage = action.reboots() && voters == 1;
+        let is_announced_outage = action.drains() && voters == 1;
         // A machine that is not a healthy voter adds nothing to the quorum, and may need this
         // action to recover.
         if !machine.is_healthy_voter()

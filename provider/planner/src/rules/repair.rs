@@ -143,7 +143,7 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
     let is_unfinished = |machine: &&Machine| {
         !machine.is_verified
             || machine.etcd == Some(Etcd::Joining)
-            || (machine.is_drained && !view.needs_reboot(machine))
+            || (machine.is_drained && !view.needs_drain(machine))
     };
     // Dead machines are left to the repairs. Waiting for them would block every other change.
     let unfinished: Vec<&Machine> = machines
@@ -204,6 +204,6 @@ fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
     machine.config != ConfigChange::None
         && machine.accepts_config
         && machine.issuer == Issuer::Current
-        && !(machine.pending_change().may_reboot() && is_relied_on)
+        && !(machine.pending_change().may_drain() && is_relied_on)
         && !starts_controller_early
 }

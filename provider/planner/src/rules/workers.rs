@@ -51,7 +51,7 @@ pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
 pub(super) fn restore_capacity(view: &View<'_>) -> Rule {
     view.worker_pools().try_for_each(|(name, pool)| {
         let reboots =
-            |machine: &Machine| view.needs_reboot(machine) || machine.disk == Disk::TooSmall;
+            |machine: &Machine| view.needs_drain(machine) || machine.disk == Disk::TooSmall;
         if !view
             .staying()
             .any(|machine| machine.node.pool == *name && reboots(machine))

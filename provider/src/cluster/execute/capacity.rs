@@ -23,7 +23,7 @@ pub(super) struct Capacity {
 
 impl Capacity {
     pub(super) fn new(cx: &Context<'_>, action: Action, first: Option<ObservedNode<'_>>) -> Self {
-        let disrupts = !cx.run.is_creating() && (action.reboots() || action.deletes());
+        let disrupts = !cx.run.is_creating() && (action.drains() || action.deletes());
         let pool = first
             .filter(|node| disrupts && !node.is_control_plane())
             .map(|node| &node.state.node.pool);

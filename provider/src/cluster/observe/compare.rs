@@ -289,6 +289,8 @@ impl Comparison<'_> {
         (
             if reboots {
                 ConfigChange::Reboot
+            } else if self.phase == Phase::Running && running.evicts_pods_with(next) {
+                ConfigChange::Drain
             } else {
                 ConfigChange::InPlace
             },

@@ -17,6 +17,7 @@ mod kubernetes_documents;
 mod main_document;
 mod network;
 mod secret_settings;
+mod taints;
 mod talos_documents;
 mod volumes;
 

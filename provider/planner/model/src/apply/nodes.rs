@@ -56,7 +56,7 @@ impl Executor {
         at_once: usize,
     ) -> Outcome {
         for (index, batch) in targets.chunks(at_once).enumerate() {
-            if self.is_surprised && (action.reboots() || action.deletes()) {
+            if self.is_surprised && (action.drains() || action.deletes()) {
                 break;
             }
             let mut ids = Vec::new();
@@ -99,6 +99,10 @@ impl Executor {
                         it.record.config = None;
                     })
                 } else {
+                    if change.may_drain() {
+                        self.drain(id)?;
+                        self.change(Operation::SetTargets, id, |it| it.is_target = false)?;
+                    }
                     self.configure(id, next)
                 }
             }
@@ -184,7 +188,7 @@ impl Executor {
             self.return_to_service(id)?;
             self.label(id)?;
             self.provider.started.retain(|other| *other != id);
-        } else if action.reboots()
+        } else if action.drains()
             && self.world.applied.is_some()
             && (has_etcd || !before.is_control_plane())
         {

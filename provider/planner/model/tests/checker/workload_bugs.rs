@@ -1,6 +1,8 @@
 //! Planted bugs for the rules about volumes, budgets, cordons, load balancers and revoked CAs.
 
-use planner::{Action, Affinity, Observation, Plan, Power, Refusal, Spec, Step, Task, plan};
+use planner::{
+    Action, Affinity, ConfigChange, Observation, Plan, Power, Refusal, Spec, Step, Task, plan,
+};
 use planner_model::{Config, Pod, Property};
 
 use crate::planted_bugs::{altering, finds, misreading, skipping};
@@ -163,6 +165,23 @@ fn draining_before_a_node_is_added() {
                 spec.pools.pop_last();
             }
             plan(&spec, observed)
+        },
+    );
+}
+
+#[test]
+fn tainting_a_node_without_a_drain() {
+    finds(
+        Property::Evictions,
+        servers(1, 2),
+        &["worker taint"],
+        UNDISTURBED,
+        |spec, observed| {
+            misreading(spec, observed, |it| {
+                if it.config == ConfigChange::Drain {
+                    it.config = ConfigChange::InPlace;
+                }
+            })
         },
     );
 }

@@ -42,30 +42,39 @@ pub(crate) async fn configure_node(
     let config = &cx.keyring.with_trust(config, trust);
     let is_booting = cx.run.journal().unverified.contains(&node.machine.id);
     let apply = async {
-        // Taints and the controller come before the config. After a kill, only an outdated config
-        // makes the next apply repeat this step, so anything after it could be lost.
-        if let Some(running) = &running {
-            let has_old_controller = cx
-                .configs()
-                .controller()
-                .is_some_and(|controller| !controller.is_in(running));
-            if !node.is_control_plane() {
-                replace_taints(cx, node, running, config).await?;
-            } else if has_old_controller
-                && is_final
-                && (node.state.is_verified || cx.observed.facts.api_responds)
-            {
-                apply_controller(cx).await?;
-            }
+        // The controller and the taints come before the config. After a kill, only an outdated
+        // config makes the next apply repeat this step, so anything after it could be lost.
+        let has_old_controller = running
+            .as_ref()
+            .zip(cx.configs().controller())
+            .is_some_and(|(running, controller)| !controller.is_in(running));
+        if node.is_control_plane()
+            && has_old_controller
+            && is_final
+            && (node.state.is_verified || cx.observed.facts.api_responds)
+        {
+            apply_controller(cx).await?;
         }
-        if change.may_reboot() {
-            while_drained(cx, node, Box::pin(apply_with_reboot(cx, node, config))).await?;
-            cx.run.recorder.count_reboot(node.machine);
-        } else {
+        // After the drain, because a `NoExecute` taint deletes pods despite their budgets.
+        let update = Box::pin(async {
+            if let Some(running) = running.as_ref().filter(|_| !node.is_control_plane()) {
+                replace_taints(cx, node, running, config).await?;
+            }
             try_network(cx, node, config).await?;
-            cx.replace_config(node, config).await?;
+            if change.may_reboot() {
+                return apply_with_reboot(cx, node, config).await;
+            }
+            cx.replace_config(node, config).await
+        });
+        if change.may_drain() {
+            while_drained(cx, node, update).await?;
+        } else {
+            update.await?;
             // On every node, because disks differ.
             check_volumes(cx, node).await?;
+        }
+        if change.may_reboot() {
+            cx.run.recorder.count_reboot(node.machine);
         }
         // Only a node that can be healthy now is checked, and the planner verifies the others
         // later. For example, a member without a quorum would never pass, and would block the
@@ -141,7 +150,6 @@ async fn apply_with_reboot(
     node: ObservedNode<'_>,
     config: &MachineConfig,
 ) -> Result<(), Diagnostics> {
-    try_network(cx, node, config).await?;
     let operation = cx.within(BOOT_TIMEOUT);
     let address = &node.address()?;
     let config = config.to_yaml();

@@ -1,4 +1,4 @@
-//! What happens before and after every reboot.
+//! What happens before and after every reboot, and around a new `NoExecute` taint.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE
 /// How long to wait for a node after a failure, to uncordon it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Runs `change`, which stops a node. Before, it drains the node and takes it out of its load
-/// balancer.
+/// Runs `change`, which stops the pods of a node. Before, it drains the node and takes it out of
+/// its load balancer.
 ///
 /// Otherwise, pods would be killed regardless of their budgets, and connections would fail. Both
 /// are undone when the node is ready again, also after a failure.

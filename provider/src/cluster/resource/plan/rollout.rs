@@ -28,7 +28,7 @@ pub(super) fn plan_rollout(
     let interrupts_api = steps.steps.iter().any(|step| step.interrupts_api);
     let disruption = if !deleted.is_empty() || !pools.is_empty() {
         Disruption::Replace
-    } else if !rebooted.is_empty() || interrupts_api {
+    } else if !nodes(steps, Action::drains).is_empty() || interrupts_api {
         Disruption::Reboot
     } else {
         Disruption::None
