@@ -168,6 +168,7 @@ impl<'a> Writer<'a> {
         Some(match action {
             Action::Contact | Action::Verify if mentions().next().is_some() => return None,
             Action::Remove(Removal::Replaced) if mentions().any(Option::is_some) => return None,
+            Action::RepelPods(true) => return None,
             Action::Start => phrase("Start", ""),
             Action::Contact | Action::Verify => {
                 phrase("Wait for", " to be healthy and schedulable")
@@ -182,7 +183,9 @@ impl<'a> Writer<'a> {
             Action::Configure(ConfigChange::Unknown) => {
                 phrase("Update, and reboot if necessary,", ", one at a time")
             }
-            Action::Configure(_) | Action::Label => phrase("Update", " in place"),
+            Action::Configure(_) | Action::Label | Action::RepelPods(false) => {
+                phrase("Update", " in place")
+            }
             Action::SetVersion(component) => {
                 let is_revert = machine.and_then(|machine| machine.components.get(&component))
                     > Some(kubernetes);

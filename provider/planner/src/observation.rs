@@ -111,6 +111,8 @@ pub struct Machine {
     pub is_drained: bool,
     /// Whether someone else has cordoned it. No step uncordons it.
     pub is_cordoned: bool,
+    /// Whether it has the taint with which pods avoid a node that is about to go.
+    pub repels_pods: bool,
     /// Whether an apply has seen it healthy with the machine config that it runs.
     pub is_verified: bool,
     /// Its membership in etcd. `None` for workers.

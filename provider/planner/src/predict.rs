@@ -126,6 +126,7 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
         Action::SetTrust => machine.trust = target.trust,
         Action::SetIssuer(issuer) => machine.issuer = issuer,
         Action::Label => machine.has_other_labels = false,
+        Action::RepelPods(repels) => machine.repels_pods = repels,
         Action::ChangeDisk => {
             machine.has_unused_disk_space |= machine.disk == Disk::TooSmall;
             machine.disk = Disk::Current;
@@ -178,6 +179,7 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
         is_unhealthy: false,
         is_drained: false,
         is_cordoned: false,
+        repels_pods: false,
         is_verified: false,
         etcd: node.is_control_plane().then_some(Etcd::Joining),
         talos: spec.talos_of(node).clone(),

@@ -106,6 +106,8 @@ pub enum Action {
     SetIssuer(Issuer),
     /// Sets the labels that only the Kubernetes API can set.
     Label,
+    /// Adds or removes the taint with which pods avoid a node that is about to go.
+    RepelPods(bool),
     /// Changes its root disk, without a reboot.
     ChangeDisk,
     /// Installs the specified version of Talos and extensions, and reboots it.

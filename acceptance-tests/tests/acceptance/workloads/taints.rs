@@ -7,6 +7,7 @@ use crate::harness::kubernetes;
 use crate::harness::running::Running;
 
 const EVICTING: &str = "dedicated=db:NoExecute";
+const OUTDATED: &str = "inferadb.com/outdated:PreferNoSchedule";
 
 fn pool(settings: &str) -> String {
     format!(
@@ -55,5 +56,24 @@ async fn a_no_execute_taint_follows_a_drain(kind: Kind) {
             .await
             .is_empty()
     );
+    cluster.plan().await.is_empty_plan();
+}
+
+#[acceptance]
+async fn all_workers_that_go_repel_pods_before_the_first_eviction(kind: Kind) {
+    let cluster = Running::create(kind, |it| {
+        it.workers = 1;
+        it.extra = pool("");
+    })
+    .await;
+    cluster.protect_pod_on(cluster.instance("db-0"));
+    cluster.configure(|it| {
+        it.extra = "drain_timeout = \"2s\"\nunchecked_disruption_budgets = [\"default/*\"]".into();
+    });
+    cluster.apply().await.fails().says(&["is not drained"]);
+    assert_eq!(nodes_with(&cluster, OUTDATED).await, 2);
+
+    cluster.configure(|_| ()).apply().await.succeeds();
+    assert_eq!(nodes_with(&cluster, OUTDATED).await, 0);
     cluster.plan().await.is_empty_plan();
 }

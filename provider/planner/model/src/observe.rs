@@ -321,6 +321,7 @@ impl Provider {
                 && (has_node || machine.status == Status::Dead),
             is_drained: has_node && machine.is_cordoned,
             is_cordoned: has_node && machine.is_cordoned_by_user,
+            repels_pods: has_node && machine.repels_pods,
             is_verified: machine.record.config.is_some() && !self.started.contains(&id),
             etcd: machine.is_control_plane().then(|| etcd(world, machine)),
             talos: version(image.talos),

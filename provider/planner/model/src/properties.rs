@@ -26,7 +26,7 @@ pub enum Property {
     Capacity,
     /// A node leaves its load balancer before it stops.
     Traffic,
-    /// Pods leave a node by eviction, never because of a new taint.
+    /// Pods leave a node by eviction, never because of a new taint, and avoid workers that go.
     Evictions,
     /// No workload keeps a missing node from being created.
     Progress,
@@ -239,7 +239,11 @@ pub(crate) fn check_action(
         "a step confirms the network settings of an interrupted trial",
     )?;
     let is_needed = match action {
-        Action::Remove(_) | Action::Discard | Action::SetTrust | Action::SetIssuer(_) => true,
+        Action::Remove(_)
+        | Action::Discard
+        | Action::RepelPods(true)
+        | Action::SetTrust
+        | Action::SetIssuer(_) => true,
         Action::SetVersion(_) => machine.is_control_plane(),
         Action::Start | Action::Contact | Action::Verify | Action::Configure(_) => {
             machine.is_control_plane() && !world.api_responds()
@@ -249,6 +253,19 @@ pub(crate) fn check_action(
     Property::NoWaste.forbids(
         machine.is_obsolete(config) && !is_needed,
         "a step is spent on a machine that has to go",
+    )?;
+    let attracts_pods = |it: &Machine| {
+        !it.is_control_plane() && it.is_obsolete(config) && it.takes_pods() && !it.repels_pods
+    };
+    let evicts = (action.drains() || action.deletes())
+        && machine.takes_pods()
+        && !machine.is_control_plane();
+    Property::Evictions.forbids(
+        evicts
+            && world.applied.is_some()
+            && world.api_responds()
+            && world.named().any(attracts_pods),
+        "evicted pods can land on a worker that goes",
     )
 }
 
@@ -320,6 +337,10 @@ pub(crate) fn check_result(
         )?;
         if world.api_responds() {
             forbid(!machine.serves(), "a node does not serve")?;
+            forbid(
+                machine.repels_pods && !world.is_etcd_full,
+                "pods avoid a node that stays",
+            )?;
             forbid(machine.labels != config.labels, "a node has other labels")?;
             forbid(
                 config.integration && !machine.has_provider_id,

@@ -80,10 +80,14 @@ fn change(view: &View<'_>) -> Rule {
     // Nodes are added before any eviction. A workload can block an eviction for days, and may
     // itself be waiting for a missing node, which would then never be created.
     let next = roll_out(view);
-    if let Break(Ok(step)) = &next
-        && (needs_evictions(view.observed, step) || !view.observed.workloads.budgets.is_empty())
-    {
-        add_nodes(view)?;
+    if let Break(Ok(step)) = &next {
+        let evicts = needs_evictions(view.observed, step);
+        if evicts || !view.observed.workloads.budgets.is_empty() {
+            add_nodes(view)?;
+        }
+        if evicts {
+            workers::repel_pods(view)?;
+        }
     }
     next
 }
@@ -135,6 +139,7 @@ fn roll_out(view: &View<'_>) -> Rule {
     settings::configure_control_plane(view)?;
     workers::recreate_lost(view)?;
     settings::configure(view)?;
+    workers::attract_pods(view)?;
 
     // New workers come after the upgrades, so that they need none themselves. They come before the
     // removals, so that evicted pods have somewhere to run.

@@ -30,6 +30,28 @@ pub(super) fn remove_unhealthy(view: &View<'_>) -> Rule {
     )
 }
 
+/// Keeps evicted pods off the workers that go. Otherwise, a pod could be evicted again and again,
+/// and a workload without a budget could lose all its replicas at once.
+pub(super) fn repel_pods(view: &View<'_>) -> Rule {
+    let leaving = view.going().map(|(machine, _)| machine).filter(|machine| {
+        !machine.is_control_plane() && machine.is_schedulable() && !machine.repels_pods
+    });
+    view.together(Action::RepelPods(true), leaving.filter(|_| can_taint(view)))
+}
+
+/// Lets pods return to the workers whose removal was reverted.
+pub(super) fn attract_pods(view: &View<'_>) -> Rule {
+    let tainted = view.staying().filter(|machine| machine.repels_pods);
+    view.together(
+        Action::RepelPods(false),
+        tainted.filter(|_| can_taint(view)),
+    )
+}
+
+fn can_taint(view: &View<'_>) -> bool {
+    view.observed.api_responds && !view.observed.is_etcd_full
+}
+
 /// Removes the machines whose node has a better machine.
 pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
     // Until the better machine takes pods, the removal would shrink the pool, and a replacement

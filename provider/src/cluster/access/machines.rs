@@ -30,6 +30,10 @@ pub(crate) const RESTORE_TAG: &str = "inferadb.com/restores";
 /// The tags that an apply sets on existing machines. A change of any other is drift.
 pub(crate) const CHANGING_TAGS: [&str; 4] = [BOOTSTRAP_TAG, DISK_TAG, INSTALLS_TAG, RESTORE_TAG];
 
+/// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in
+/// `pkg/instancegroups/instancegroups.go`).
+pub(crate) const OUTDATED_TAINT: &str = "inferadb.com/outdated:PreferNoSchedule";
+
 /// The root disk of a machine, as `SIZE:TYPE@BOOT_ID`.
 #[derive(Clone, Copy)]
 pub(crate) struct DiskTag<'a> {

@@ -26,7 +26,7 @@ use super::steps::integration::{initialize_nodes, set_issuer};
 use super::steps::load_balancers::set_ingress_targets;
 use super::steps::network::await_reverts;
 use super::steps::rebuild::rebuild_machine;
-use super::steps::remove::{discard_machines, remove_lost_members, remove_node};
+use super::steps::remove::{discard_machines, remove_lost_members, remove_node, repel_pods};
 use super::steps::restore_etcd::adapt_restored_objects;
 use super::steps::snapshot::snapshot_etcd;
 use super::steps::upgrade_kubernetes::{prepare_kubernetes, set_version, update_manifests};
@@ -155,6 +155,7 @@ fn run_action<'a>(
         Action::SetTrust => Box::pin(set_trust(cx, node, trust)),
         Action::SetIssuer(issuer) => Box::pin(set_issuer(cx, node, issuer)),
         Action::Label => Box::pin(label_node(cx, node)),
+        Action::RepelPods(repels) => Box::pin(repel_pods(cx, node, repels)),
         Action::ChangeDisk => Box::pin(change_disk(cx, node)),
         Action::UpgradeTalos => Box::pin(upgrade_talos(cx, node, index == 0)),
         Action::KeepInstallation => Box::pin(keep_installation(cx, node)),

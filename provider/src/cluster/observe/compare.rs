@@ -173,6 +173,10 @@ impl Comparison<'_> {
                 .kubernetes
                 .as_ref()
                 .is_some_and(|node| node.is_cordoned),
+            repels_pods: facts
+                .kubernetes
+                .as_ref()
+                .is_some_and(|node| node.repels_pods),
             is_verified: record.is_some_and(|record| record.config.is_some())
                 && !journal.unverified.contains(&facts.id),
             etcd: facts.etcd.map(|part| {

@@ -90,6 +90,7 @@ pub(crate) struct KubernetesFacts {
     pub(crate) is_drained: bool,
     /// Whether someone else has cordoned it.
     pub(crate) is_cordoned: bool,
+    pub(crate) repels_pods: bool,
     /// Whether it has no provider ID, and does not wait for the cloud controller manager either.
     pub(crate) lacks_provider_id: bool,
     /// Only the labels that a kubelet cannot set.

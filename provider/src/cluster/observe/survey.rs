@@ -18,7 +18,7 @@ use super::journal::Records;
 use super::talos_node::read_talos;
 use super::workloads::WorkloadFacts;
 use crate::cluster::access::machines::{
-    BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG,
+    BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, OUTDATED_TAINT,
     kubernetes_nodes_by_address, talos_address, talos_addresses,
 };
 use crate::cluster::spec::machine_config::NODE_LABEL;
@@ -225,6 +225,7 @@ impl Survey<'_> {
                 is_down: is_down(node, nodes),
                 is_drained: node.unschedulable && node.cordoned_by_drain,
                 is_cordoned: node.unschedulable && !node.cordoned_by_drain,
+                repels_pods: node.taints.iter().any(|taint| taint == OUTDATED_TAINT),
                 lacks_provider_id: node.provider_id.is_none() && !node.uninitialized,
                 labels: node
                     .labels

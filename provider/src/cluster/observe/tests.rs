@@ -103,6 +103,7 @@ impl Update {
                 is_down: false,
                 is_drained: false,
                 is_cordoned: false,
+                repels_pods: false,
                 lacks_provider_id: false,
                 labels: BTreeMap::new(),
             }),

@@ -67,6 +67,8 @@ pub struct Node {
     /// Whether it has the taint that a cloud controller manager removes when it has initialized the
     /// node.
     pub uninitialized: bool,
+    /// The taints, as `KEY:EFFECT`.
+    pub taints: Vec<String>,
     /// The labels.
     pub labels: BTreeMap<String, String>,
 }
@@ -373,6 +375,12 @@ impl From<corev1::Node> for Node {
         let spec = node.spec.unwrap_or_default();
         Self {
             cordoned_by_drain,
+            taints: spec
+                .taints
+                .iter()
+                .flatten()
+                .map(|taint| format!("{}:{}", taint.key, taint.effect))
+                .collect(),
             provider_id: spec.provider_id.filter(|id| !id.is_empty()),
             uninitialized: spec
                 .taints

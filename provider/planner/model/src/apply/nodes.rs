@@ -120,6 +120,11 @@ impl Executor {
             ),
             Action::SetIssuer(issuer) => self.configure(id, MachineConfig { issuer, ..running }),
             Action::Label => self.label(id),
+            Action::RepelPods(repels) => {
+                self.wait_for_api()?;
+                require(!self.world.is_etcd_full, SPACE)?;
+                self.change(Operation::Taint, id, |it| it.repels_pods = repels)
+            }
             Action::ChangeDisk => self.change(Operation::GrowDisk, id, |it| {
                 it.disk = it.disk.max(specified.disk);
             }),

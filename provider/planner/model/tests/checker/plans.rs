@@ -136,7 +136,7 @@ fn only_replacements_need_more_steps_for_1000_workers() {
         ("both versions", 20),
         ("reboot patch", 10),
         ("rename", 10),
-        ("worker type", 501),
+        ("worker type", 502),
     ] {
         let config = servers(3, 1).with(&[change]).unwrap();
         let mut spec = config.spec();

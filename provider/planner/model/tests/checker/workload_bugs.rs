@@ -187,6 +187,29 @@ fn tainting_a_node_without_a_drain() {
 }
 
 #[test]
+fn evicting_pods_onto_a_worker_that_goes() {
+    for change in ["rename", "fewer workers", "worker type"] {
+        finds(
+            Property::Evictions,
+            servers(1, 3),
+            &[change],
+            UNDISTURBED,
+            |spec, observed| {
+                skipping(spec, observed, |step| {
+                    matches!(
+                        step,
+                        Step::Nodes {
+                            action: Action::RepelPods(_),
+                            ..
+                        }
+                    )
+                })
+            },
+        );
+    }
+}
+
+#[test]
 fn not_naming_a_budget() {
     let base = with_pod(Pod::Protected, servers(1, 2));
     finds(

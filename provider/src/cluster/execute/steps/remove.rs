@@ -6,7 +6,7 @@ use planner::{Etcd, Power};
 use tf_provider::Diagnostics;
 
 use super::load_balancers::Membership;
-use crate::cluster::access::machines::{kubernetes_node, talos_address};
+use crate::cluster::access::machines::{OUTDATED_TAINT, kubernetes_node, talos_address};
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::diagnostics;
@@ -71,6 +71,22 @@ pub(crate) async fn remove_node(
             .map_err(lifecycle_error),
         None => Ok(()),
     }
+}
+
+/// Adds or removes the taint with which pods avoid a node that is about to go.
+pub(crate) async fn repel_pods(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    repels: bool,
+) -> Result<(), Diagnostics> {
+    let Some(object) = &node.facts.kubernetes else {
+        return Ok(());
+    };
+    let taint = [OUTDATED_TAINT.to_owned()];
+    cx.within(RESPONSE_TIMEOUT)
+        .replace_taints(&object.name, &taint, if repels { &taint } else { &[] })
+        .await
+        .map_err(|error| cx.wait_error(error))
 }
 
 /// Returns the ID of a node's etcd member.

@@ -146,6 +146,10 @@ pub(crate) async fn remove_groups(
         // If these groups have the only healthy targets, deleting them would stop the ingress.
         wait_for_others(cx, &ingress.target_group_ids, &leaving).await?;
     }
+    let machines = removed.iter().flat_map(|group| &group.machines);
+    groups
+        .taint(machines.map(|machine| (machine, true)).collect())
+        .await?;
     for group in &removed {
         groups.empty(group, max_surge(cx, pool)).await?;
     }

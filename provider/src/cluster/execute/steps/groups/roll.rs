@@ -10,6 +10,7 @@ use tf_provider::{Diagnostic, Diagnostics};
 
 use super::pool::PoolGroups;
 use super::wait::Wait;
+use crate::cluster::access::machines::OUTDATED_TAINT;
 use crate::cluster::access::machines::launched_node;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::spec::groups::{is_outdated, surplus};
@@ -18,10 +19,6 @@ use crate::diagnostics;
 /// Rounds of a roll besides those that its nodes need, for instances that were launching or
 /// interrupted at the wrong moment.
 const SPARE_ROUNDS: usize = 20;
-
-/// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in
-/// `pkg/instancegroups/instancegroups.go`).
-const OUTDATED_TAINT: &str = "inferadb.com/outdated:PreferNoSchedule";
 
 impl PoolGroups<'_> {
     /// Deletes the surplus nodes of a pool, and replaces the outdated ones, up to `max_surge` at a
@@ -80,25 +77,28 @@ impl PoolGroups<'_> {
         let Some(spec) = self.specs.first() else {
             return Ok(());
         };
+        let machines = groups.of_pool(pool).flat_map(|group| &group.machines);
+        let is_leaving = |machine| is_outdated(machine, &spec.revision, &spec.machine_types);
+        self.taint(machines.map(|it| (it, is_leaving(it))).collect())
+            .await
+    }
+
+    /// Taints the nodes of those machines that leave, and removes the taint from the others.
+    pub(crate) async fn taint(
+        &self,
+        machines: Vec<(&GroupMachine, bool)>,
+    ) -> Result<(), Diagnostics> {
         let nodes = self
             .operation
             .list_kubernetes_nodes()
             .await
             .map_err(lifecycle_error)?;
-        let machines: Vec<&GroupMachine> = groups
-            .of_pool(pool)
-            .flat_map(|group| &group.machines)
-            .collect();
         let taint = [OUTDATED_TAINT.to_owned()];
-        for machine in machines {
+        for (machine, is_leaving) in machines {
             let Some(node) = launched_node(machine, &nodes) else {
                 continue;
             };
-            let planned: &[String] = if is_outdated(machine, &spec.revision, &spec.machine_types) {
-                &taint
-            } else {
-                &[]
-            };
+            let planned: &[String] = if is_leaving { &taint } else { &[] };
             self.operation
                 .replace_taints(&node.name, &taint, planned)
                 .await
