@@ -98,6 +98,39 @@ async fn the_control_plane_stays_while_its_volumes_cannot_be_read(kind: Kind) {
     assert_eq!(cluster.world.inventory().await.machines(), machines);
 }
 
+#[acceptance(slow)]
+async fn a_dead_worker_does_not_delay_a_lost_member(kind: Kind) {
+    let cluster = Running::create(kind, |it| it.control_plane = 3).await;
+    let world = &cluster.world;
+    let fault = Fault::Refuse {
+        code: "Forbidden".to_owned(),
+        message: "the list is forbidden".to_owned(),
+    };
+    let volumes = Matcher::action("list persistentvolumes");
+    world
+        .ledger()
+        .inject(volumes, Injection::Fault(fault), None);
+    let worker = cluster.kubernetes_name("general-1");
+    world
+        .nodes()
+        .unwrap()
+        .power_off(cluster.instance("general-1"));
+    kubernetes::report_unresponsive(&cluster.workspace, &worker, 60).await;
+    world
+        .terminate_instance(cluster.instance("control-plane-1"))
+        .await;
+
+    cluster.configure(|it| it.extra = "timeouts {\nupdate = \"100s\"\n}".into());
+    cluster
+        .apply()
+        .await
+        .fails()
+        .says(&["Cannot read the volumes"]);
+    let state = crate::harness::assertions::cluster(&cluster.workspace).await;
+    let member = state["nodes"]["control-plane-1"]["instance_id"].as_str();
+    assert!(world.nodes().unwrap().is_ready(member.unwrap()));
+}
+
 #[acceptance(zones)]
 async fn a_worker_that_the_pod_cannot_use_does_not_count(kind: Kind) {
     let cloud = crate::harness::cloud::Cloud::selected();

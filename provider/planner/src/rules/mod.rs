@@ -72,8 +72,13 @@ fn change(view: &View<'_>) -> Rule {
     // first one is still out of service.
     control_plane::remove_broken(view)?;
     repair::verify_control_plane(view)?;
-    workers::remove_broken(view)?;
-    repair::verify_workers(view)?;
+    let repair = repair_workers(view);
+    // A worker's repair can wait for the volumes, or for a node that never becomes healthy. etcd
+    // must not lack a member meanwhile.
+    if repair.is_break() && prepare_for_new_nodes(view).is_continue() {
+        control_plane::create_missing(view)?;
+    }
+    repair?;
     // Before old workers go. Otherwise, the load balancer could run out of targets.
     workers::add_targets(view)?;
 
@@ -92,18 +97,27 @@ fn change(view: &View<'_>) -> Rule {
     next
 }
 
+fn repair_workers(view: &View<'_>) -> Rule {
+    workers::remove_broken(view)?;
+    repair::verify_workers(view)
+}
+
 /// Adds redundancy and capacity earlier than `roll_out` would.
 fn add_nodes(view: &View<'_>) -> Rule {
     let addition = next_addition(view);
-    // These rules come first here too, as in `roll_out`. A new machine could not join a cluster
-    // that lacks its token issuer, its CAs or a Kubernetes version that its Talos supports.
     if addition.is_break() {
-        settings::enable_integration(view)?;
-        settings::trust_new_machines(view)?;
-        versions::prepare_for_talos(view)?;
-        versions::resume_upgrade(view)?;
+        prepare_for_new_nodes(view)?;
     }
     addition
+}
+
+/// The rules that precede new machines in `roll_out` too. A machine could not join a cluster that
+/// lacks its token issuer, its CAs or a Kubernetes version that its Talos supports.
+fn prepare_for_new_nodes(view: &View<'_>) -> Rule {
+    settings::enable_integration(view)?;
+    settings::trust_new_machines(view)?;
+    versions::prepare_for_talos(view)?;
+    versions::resume_upgrade(view)
 }
 
 fn next_addition(view: &View<'_>) -> Rule {

@@ -3,8 +3,9 @@
 use planner_model::{Bound, Config, Faults, Pod, Scenario, check};
 
 use crate::scenarios::{
-    AFTER_A_FAULT, INTERRUPTED, UNDISTURBED, about, at_version_limits, autoscaling, containers,
-    creations, pairs, servers, singles, then_any_change, updates, with_pod, with_pods,
+    AFTER_A_FAULT, AFTER_TWO_FAULTS, INTERRUPTED, UNDISTURBED, about, at_version_limits,
+    autoscaling, containers, creations, pairs, servers, singles, then_any_change, updates,
+    with_pod, with_pods,
 };
 
 fn holds(scenarios: &[Vec<Scenario>]) {
@@ -64,6 +65,16 @@ fn a_fault_while_a_control_plane_node_has_a_local_volume() {
         updates(&bases, &[Vec::new()], AFTER_A_FAULT),
         updates(&bases, &singles(), AFTER_A_FAULT),
     ]);
+}
+
+/// As after the failure of a zone: a member of etcd is lost, and a worker is dead.
+#[test]
+fn two_faults_while_the_volumes_cannot_be_read() {
+    holds(&[updates(
+        &[with_pod(Pod::UnlistedVolume, servers(3, 2))],
+        &[Vec::new()],
+        AFTER_TWO_FAULTS,
+    )]);
 }
 
 #[test]

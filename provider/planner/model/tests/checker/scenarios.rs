@@ -16,6 +16,10 @@ pub(crate) const AFTER_A_FAULT: Bound = Bound {
     interruptions: 0,
     faults: Faults::BetweenApplies(1),
 };
+pub(crate) const AFTER_TWO_FAULTS: Bound = Bound {
+    interruptions: 0,
+    faults: Faults::BetweenApplies(2),
+};
 
 pub(crate) fn servers(control_plane: u8, workers: u8) -> Config {
     Config::new(control_plane, workers)

@@ -6,7 +6,9 @@ use planner::{
 use planner_model::{Config, Pod, Property};
 
 use crate::planted_bugs::{altering, finds, misreading, skipping};
-use crate::scenarios::{AFTER_A_FAULT, UNDISTURBED, autoscaling, servers, with_pod};
+use crate::scenarios::{
+    AFTER_A_FAULT, AFTER_TWO_FAULTS, UNDISTURBED, autoscaling, servers, with_pod,
+};
 
 fn overlooking(
     spec: &Spec,
@@ -207,6 +209,30 @@ fn evicting_pods_onto_a_worker_that_goes() {
             },
         );
     }
+}
+
+#[test]
+fn repairing_a_worker_before_a_lost_member() {
+    let base = with_pod(Pod::UnlistedVolume, servers(3, 2));
+    finds(
+        Property::Progress,
+        base,
+        &[],
+        AFTER_TWO_FAULTS,
+        |spec, observed| {
+            let mut plan = plan(spec, observed)?;
+            let is_creation = |step: &Step| matches!(step, Step::Create { .. });
+            if plan
+                .steps
+                .first()
+                .is_some_and(|first| is_creation(&first.step))
+                && let Some(removal) = plan.steps.iter().position(|it| it.step.deletes_nodes())
+            {
+                plan.steps.swap(0, removal);
+            }
+            Ok(plan)
+        },
+    );
 }
 
 #[test]
