@@ -29,6 +29,8 @@ pub struct Approval {
     /// The spot and autoscaling pools that lose nodes.
     pools: BTreeSet<String>,
     interrupts_api: bool,
+    /// The paths of the settings that nodes may lose.
+    pub removed_paths: BTreeSet<String>,
     /// The lines that the user has seen.
     pub outline: Outline,
 }

@@ -1,12 +1,12 @@
 //! Plans in words: one line for each run of steps that belong together.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::identity::Trust;
 use crate::observation::{ConfigChange, Group, Observation, Task};
 use crate::outline::Outline;
 use crate::plan::{Plan, PlannedStep};
-use crate::spec::{NodeName, Spec};
+use crate::spec::{NodeName, PoolName, Spec};
 use crate::step::{Action, Removal, Step, Target};
 
 /// Maximum number of nodes that a line lists by name.
@@ -33,12 +33,21 @@ struct Writer<'a> {
 
 impl Plan {
     /// Returns the steps as a numbered list. `extensions` names the specified system extensions.
-    pub fn describe(&self, spec: &Spec, observed: &Observation, extensions: &str) -> String {
+    /// `config_changes` returns the sentences for a line that gives pools a new config.
+    pub fn describe(
+        &self,
+        spec: &Spec,
+        observed: &Observation,
+        extensions: &str,
+        config_changes: impl Fn(&BTreeSet<PoolName>) -> Vec<String>,
+    ) -> String {
         let lines = self.lines(spec, observed, extensions);
-        let numbered = lines
-            .iter()
-            .zip(1..)
-            .map(|(line, number)| format!("{number}. {}", line.text()));
+        let numbered = lines.iter().zip(1..).map(|(line, number)| {
+            format!(
+                "{number}. {}",
+                line.text(config_changes(&line.configured_pools()))
+            )
+        });
         numbered.collect::<Vec<_>>().join("\n")
     }
 
@@ -334,7 +343,31 @@ impl<'a> Writer<'a> {
 }
 
 impl Line<'_> {
-    fn text(&self) -> String {
+    /// Returns the pools in which it changes the config of a node, or replaces a node.
+    fn configured_pools(&self) -> BTreeSet<PoolName> {
+        let mut pools = BTreeSet::new();
+        for planned in &self.steps {
+            match &planned.step {
+                Step::Nodes {
+                    action:
+                        Action::Configure(_) | Action::Remove(Removal::Outdated | Removal::Unhealthy),
+                    targets,
+                    ..
+                } => {
+                    pools.extend(targets.iter().map(|target| target.node.pool.clone()));
+                }
+                Step::Create { nodes, .. } => {
+                    let replacements = nodes.iter().filter(|new| new.replaces.is_some());
+                    pools.extend(replacements.map(|new| new.node.pool.clone()));
+                }
+                Step::RollGroups { pool, .. } => pools.extend([PoolName::Workers(pool.clone())]),
+                _ => {}
+            }
+        }
+        pools
+    }
+
+    fn text(&self, config_changes: Vec<String>) -> String {
         let (verb, details) = &self.phrase;
         let name = |node: &NodeName, zone: Option<&str>| {
             zone.map_or_else(|| node.to_string(), |zone| format!("{node} ({zone})"))
@@ -374,9 +407,10 @@ impl Line<'_> {
             .iter()
             .any(|planned| planned.is_irreversible)
             .then_some("This step cannot be undone.");
-        [Some(first.as_str()), outage, irreversible]
-            .into_iter()
-            .flatten()
+        let notes = outage.into_iter().chain(irreversible).map(str::to_owned);
+        std::iter::once(first)
+            .chain(config_changes)
+            .chain(notes)
             .collect::<Vec<_>>()
             .join("\n   ")
     }

@@ -96,6 +96,7 @@ module "cluster" {
   node_generations             = var.node_generations
   ca_generation                = var.ca_generation
   max_disruption               = var.max_disruption
+  accept_config_loss           = var.accept_config_loss
   accept_volume_loss           = var.accept_volume_loss
   unchecked_disruption_budgets = var.unchecked_disruption_budgets
   drain_timeout                = var.drain_timeout

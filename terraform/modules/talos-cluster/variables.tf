@@ -151,6 +151,12 @@ variable "worker_pools" {
   }
 }
 
+variable "accept_config_loss" {
+  description = "Paths of the settings that the nodes may lose in the first update after an import, as the plan lists them."
+  type        = set(string)
+  default     = null
+}
+
 variable "accept_volume_loss" {
   description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node."
   type        = set(string)

@@ -9,6 +9,7 @@ use crate::harness::assertions::cluster;
 use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
+use crate::security::secret_store::Planner;
 
 /// Saves the plan of a configuration, and returns its `rollout`.
 async fn plan(workspace: &Workspace, configuration: &Configuration) -> Json {
@@ -85,7 +86,7 @@ async fn a_saved_plan_has_the_steps(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
 
     let harmless = plan(&workspace, &world.two_nodes("tags = { team = \"a\" }")).await;
-    assert_eq!(harmless["steps"], json!([]));
+    assert_eq!(harmless, cluster(&workspace).await["rollout"]);
     assert!(violations(&workspace).await.is_empty());
 
     // The value turns out to be the same.
@@ -110,6 +111,28 @@ async fn a_saved_plan_has_the_steps(kind: Kind) {
         .unwrap()
         .fails()
         .says(&["lost its etcd quorum"]);
+}
+
+#[acceptance(digitalocean, needs = "jq")]
+async fn a_plan_without_the_secrets_is_only_assumed(kind: Kind) {
+    let world = World::start().await;
+    let tagged = |team: &str| {
+        world.two_nodes(&format!(
+            "secrets_in_state = false\ntags = {{ team = \"{team}\" }}"
+        ))
+    };
+    let mut workspace = world.workspace(kind, &tagged("a"));
+    Planner(None).end(&world, &mut workspace);
+    workspace.apply().await.unwrap().succeeds();
+
+    // Also if the last update was assumed too.
+    for team in ["b", "c"] {
+        let planner = Planner::begin(&world, &mut workspace);
+        plan(&workspace, &tagged(team)).await;
+        assert_eq!(violations(&workspace).await, ["the update is assumed"]);
+        planner.end(&world, &mut workspace);
+        workspace.apply_plan().await.unwrap().succeeds();
+    }
 }
 
 #[acceptance(groups, needs = "jq")]

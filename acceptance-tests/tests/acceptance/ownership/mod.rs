@@ -4,6 +4,7 @@ mod create_before_destroy;
 mod forged_objects;
 mod generated_config;
 mod import;
+mod imported_settings;
 mod lost_state;
 mod query;
 mod refusals;

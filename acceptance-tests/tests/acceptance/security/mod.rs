@@ -10,7 +10,7 @@ mod other_workloads;
 mod people;
 mod permissions;
 mod renewed_credentials;
-mod secret_store;
+pub(crate) mod secret_store;
 mod secrets;
 mod short_lived_credentials;
 mod unstored_patches;

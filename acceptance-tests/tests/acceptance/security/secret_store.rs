@@ -43,10 +43,10 @@ async fn command(workspace: &Workspace, arguments: &[&str]) -> Outcome {
 }
 
 /// Credentials with which one can plan, until [`Planner::end`].
-struct Planner(Option<InjectionId>);
+pub(crate) struct Planner(pub(crate) Option<InjectionId>);
 
 impl Planner {
-    fn begin(world: &World, workspace: &mut Workspace) -> Self {
+    pub(crate) fn begin(world: &World, workspace: &mut Workspace) -> Self {
         match world.cloud() {
             Cloud::Aws => world
                 .aws()
@@ -65,7 +65,7 @@ impl Planner {
         Self(None)
     }
 
-    fn end(self, world: &World, workspace: &mut Workspace) {
+    pub(crate) fn end(self, world: &World, workspace: &mut Workspace) {
         if let Some(injection) = self.0 {
             world.ledger().withdraw(injection);
         }
@@ -125,6 +125,7 @@ async fn the_plan_role_can_plan_but_gets_no_credentials(kind: Kind) {
     let changes = planned["resource_changes"].as_array().unwrap();
     let change = changes.iter().find(|it| it["name"] == "demo").unwrap();
     let rollout = &change["change"]["after"]["rollout"];
+    assert_eq!(rollout["status"], "assumed");
     assert_eq!(
         rollout["rebooted_nodes"],
         json!(["control-plane-0", "general-0"])

@@ -101,15 +101,8 @@ impl<'a> Terraform<'a> {
         let outcome = check(plan.await?, Some(HAS_CHANGES))?;
         let lines = outcome.stdout.lines();
         let actions = lines.skip_while(|line| !line.ends_with("the following actions:"));
-        let mut actions = actions.skip(1);
-        while let Some(line) = actions.next() {
-            // It only drops the steps of the last upgrade.
-            if let Some((indent, _)) = line.split_once("~ rollout ") {
-                self.console.text(format!("{line} ... }}"));
-                actions.find(|line| line.strip_prefix(indent) == Some("  }"));
-            } else {
-                self.console.text(line);
-            }
+        for line in actions.skip(1) {
+            self.console.text(line);
         }
         Ok(())
     }

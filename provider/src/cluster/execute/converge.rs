@@ -130,7 +130,9 @@ pub(crate) async fn converge(
             continue;
         }
         pace(attempts.entry(step.clone()).or_default(), || {
-            plan.describe(&spec, &observed.observation, "the planned ones")
+            plan.describe(&spec, &observed.observation, "the planned ones", |_| {
+                Vec::new()
+            })
         })
         .await?;
         let created = run.journal().created.len();

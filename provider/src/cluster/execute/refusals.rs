@@ -27,6 +27,12 @@ pub(crate) fn bullets(names: impl IntoIterator<Item = impl Display>) -> String {
     Vec::from_iter(lines).join("\n")
 }
 
+/// Returns the names in backticks, separated by commas.
+pub(crate) fn quoted(names: impl IntoIterator<Item = impl Display>) -> String {
+    let names: Vec<String> = names.into_iter().map(|name| format!("`{name}`")).collect();
+    names.join(", ")
+}
+
 pub(crate) fn how_to_unblock<'a>(budgets: impl IntoIterator<Item = &'a String>) -> String {
     format!(
         "These PodDisruptionBudgets allow no eviction from nodes that have to be drained:\n{}\n\n\

@@ -162,6 +162,10 @@ pub(crate) struct ClusterModel {
     /// PodDisruptionBudget protects can take that long. Defaults to `15m`.
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
+    /// Paths of the settings that the nodes may lose in the first update after an import, as the
+    /// plan lists them. For all other settings, such a plan fails.
+    #[attr(optional)]
+    pub(crate) accept_config_loss: Value<Set<String>>,
     /// PersistentVolumeClaims that an update may leave without a node for their pods, as
     /// `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node. For
     /// all other claims, such a plan fails.
@@ -277,8 +281,9 @@ pub(crate) struct ClusterModel {
     /// each node. The nodes of spot and autoscaling pools are not included.
     #[attr(computed, stable)]
     pub(crate) nodes: Value<BTreeMap<String, Value<Node>>>,
-    /// Steps of the planned update, with the nodes that they reboot or delete. A plan without changes
-    /// keeps those of the last update. See the guide "Review plans and automate applies".
+    /// Steps of the planned update, with the nodes that they reboot or delete, and the settings
+    /// that they change. A plan without steps keeps those of the last update. See the guide "Review
+    /// plans and automate applies".
     #[attr(computed, stable)]
     pub(crate) rollout: Value<Rollout>,
     /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless

@@ -36,6 +36,7 @@ pub(crate) fn configured() -> ClusterModel {
         config_patches_wo: Value::Null,
         credentials_in_state: true.into(),
         drain_timeout: Value::Null,
+        accept_config_loss: Value::Null,
         accept_volume_loss: Value::Null,
         unchecked_disruption_budgets: Value::Null,
         node_generations: Value::Null,

@@ -7,9 +7,9 @@ use crate::safeguards::Disruption;
 /// What an update does to the nodes.
 #[derive(Object, Clone, Default, PartialEq)]
 pub(crate) struct Rollout {
-    /// Increases with each update that has steps or is refused.
+    /// Increases with each update that has steps, is assumed or is refused.
     pub(crate) number: Value<i64>,
-    /// `planned`, `refused` or `unknown`.
+    /// `planned`, `assumed`, `refused` or `unknown`.
     pub(crate) status: Value<String>,
     /// `none`, `reboot` or `replace`.
     pub(crate) disruption: Value<String>,
@@ -21,6 +21,12 @@ pub(crate) struct Rollout {
     pub(crate) deleted_nodes: Value<Vec<Value<String>>>,
     /// Names of the spot and autoscaling pools that can lose nodes.
     pub(crate) rolled_pools: Value<Vec<Value<String>>>,
+    /// Paths of the settings that machine configs get.
+    pub(crate) added_paths: Value<Vec<Value<String>>>,
+    /// Paths of the settings that get another value.
+    pub(crate) changed_paths: Value<Vec<Value<String>>>,
+    /// Paths of the settings that machine configs lose.
+    pub(crate) removed_paths: Value<Vec<Value<String>>>,
     /// Whether the Kubernetes API is down during a step.
     pub(crate) interrupts_api: Value<bool>,
     /// Whether a step cannot be undone.
@@ -38,8 +44,22 @@ impl Rollout {
             rebooted_nodes: Vec::new().into(),
             deleted_nodes: Vec::new().into(),
             rolled_pools: Vec::new().into(),
+            added_paths: Vec::new().into(),
+            changed_paths: Vec::new().into(),
+            removed_paths: Vec::new().into(),
             interrupts_api: false.into(),
             irreversible: false.into(),
+        }
+    }
+
+    /// Returns the value for an update whose plan could not read the nodes. `planned` has the steps
+    /// that follow from the state, or equals `prior` if there are none.
+    pub(crate) fn assumed(prior: &Value<Self>, planned: &Value<Self>) -> Self {
+        let steps = planned.known().filter(|_| planned != prior).cloned();
+        Self {
+            number: Self::next_number(prior).into(),
+            status: "assumed".into(),
+            ..steps.unwrap_or_else(|| Self::empty(prior))
         }
     }
 

@@ -12,7 +12,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::compare_workloads::{revisions, workloads};
-use super::configs::{at_running_versions, other_version, specified_config};
+use super::configs::{comparable, other_version, specified_config};
 use super::facts::{Facts, GroupFacts, MachineFacts, TalosFacts};
 use super::journal::{Journal, Record, Records};
 use crate::cluster::access::keyring::Keyring;
@@ -224,7 +224,7 @@ impl Comparison<'_> {
     }
 
     /// Returns the config that a machine runs or, if it does not respond, ran last.
-    fn running_config(
+    pub(crate) fn running_config(
         &self,
         facts: &MachineFacts,
         specified: Option<&MachineConfig>,
@@ -263,15 +263,11 @@ impl Comparison<'_> {
         let Some(running) = running else {
             return (ConfigChange::Unknown, can_parse(specified));
         };
-        // Compare without the CAs and the versions of components, which have steps of their own.
-        // Otherwise, a config update would change them out of order.
-        let running = &self.keyring.with_trust(running.clone(), Trust::New);
-        let next = if self.phase == Phase::Running {
-            at_running_versions(self.spec, running, specified)
+        let [running, next] = &if self.phase == Phase::Running {
+            comparable(self.spec, self.keyring, running, specified)
         } else {
-            specified.clone()
+            [running, specified].map(|config| self.keyring.with_trust(config.clone(), Trust::New))
         };
-        let next = &self.keyring.with_trust(next, Trust::New);
         if running.is_equivalent(next, upgraded) {
             // An interrupted apply can have staged another config. Unless the current one is
             // applied again, the node's next reboot would activate that one.

@@ -62,6 +62,18 @@ pub(crate) fn at_running_versions(
     })
 }
 
+/// Returns the running and the next config without the CAs and the versions of components, which
+/// have steps of their own.
+pub(crate) fn comparable(
+    spec: &Spec,
+    keyring: &Keyring,
+    running: &MachineConfig,
+    specified: &MachineConfig,
+) -> [MachineConfig; 2] {
+    let next = at_running_versions(spec, running, specified);
+    [running.clone(), next].map(|config| keyring.with_trust(config, Trust::New))
+}
+
 impl TalosFacts {
     /// Replaces the config with its fingerprint.
     pub(crate) fn withhold_config(&mut self) {

@@ -74,6 +74,7 @@ pub(super) async fn read(
         keyring,
         facts: previous,
         machines: known,
+        is_imported,
         ..
     } = private.unwrap_or_default();
     let (
@@ -238,6 +239,7 @@ pub(super) async fn read(
         keyring,
         facts: facts.or(assumed),
         is_assumed: denial.is_some(),
+        is_imported,
         machines: KnownMachines::of(&existing),
         expiring: expiring_credentials(&state),
     };

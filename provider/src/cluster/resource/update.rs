@@ -97,7 +97,11 @@ pub(super) async fn update(
         .await?
         .ok_or_else(|| missing_secrets(name))?;
     // The state starts with the prior values. Each step records what it has changed.
-    let recorder = StateRecorder::new(cx, prior.clone(), ClusterPrivate::new(keyring.clone()));
+    let unfinished = ClusterPrivate {
+        is_imported: private.is_imported,
+        ..ClusterPrivate::new(keyring.clone())
+    };
+    let recorder = StateRecorder::new(cx, prior.clone(), unfinished);
     recorder.set_known_machines(&machines);
     secret_store::apply(cloud, &anchor, &plan, &keyring).await?;
     // `secrets_in_state` is recorded before a rotation begins, so that the new keys never reach a

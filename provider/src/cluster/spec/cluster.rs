@@ -39,6 +39,7 @@ pub(crate) struct Spec {
     /// What the control plane boots.
     pub(crate) installation: Installation,
     pool_installations: BTreeMap<String, Installation>,
+    pub(crate) accepted_config_loss: BTreeSet<String>,
     pub(crate) accepted_volume_loss: ObjectNames,
     pub(crate) unchecked_budgets: ObjectNames,
     pub(crate) ingress: bool,
@@ -62,15 +63,18 @@ pub(crate) struct Rollout {
 #[derive(Clone, Default)]
 pub(crate) struct ObjectNames(BTreeSet<String>);
 
-impl ObjectNames {
-    fn parse(set: &Value<Set<String>>) -> Option<Self> {
-        if set.is_null() {
-            return Some(Self::default());
-        }
-        let names = set.known()?.iter().map(|name| name.known().cloned());
-        names.collect::<Option<_>>().map(Self)
+/// Returns the elements of a set, or `None` if one is unknown.
+fn names(set: &Value<Set<String>>) -> Option<BTreeSet<String>> {
+    if set.is_null() {
+        return Some(BTreeSet::new());
     }
+    set.known()?
+        .iter()
+        .map(|name| name.known().cloned())
+        .collect()
+}
 
+impl ObjectNames {
     pub(crate) fn contains(&self, name: &str) -> bool {
         let namespace = name
             .split_once('/')
@@ -120,8 +124,9 @@ impl Spec {
                 .pools()
                 .map(|(_, name, _)| Some((name.to_owned(), Installation::parse(model, name)?)))
                 .collect::<Option<_>>()?,
-            accepted_volume_loss: ObjectNames::parse(&model.accept_volume_loss)?,
-            unchecked_budgets: ObjectNames::parse(&model.unchecked_disruption_budgets)?,
+            accepted_config_loss: names(&model.accept_config_loss)?,
+            accepted_volume_loss: ObjectNames(names(&model.accept_volume_loss)?),
+            unchecked_budgets: ObjectNames(names(&model.unchecked_disruption_budgets)?),
             ingress: *model.ingress.known()?,
             drain_timeout: model.drain_timeout(),
             disk_key: optional(&model.setting(Setting::DiskKey))?,

@@ -1,8 +1,10 @@
 //! The user's patches of a node, and the mark of a machine config with write-only ones.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
-use talos::config::{DetectedInputs, MachineConfig};
+use talos::config::{Change, DetectedInputs, MachineConfig};
+use talos::version::TalosVersion;
 use tf_provider::{Path, Value};
 use zeroize::Zeroizing;
 
@@ -77,6 +79,17 @@ pub(super) fn append(
 /// config that the provider cannot parse.
 pub(crate) fn has_write_only(config: &str) -> bool {
     config.contains(WRITE_ONLY)
+}
+
+/// Returns the changes between two configs, apart from the marks of write-only patches.
+pub(crate) fn visible_changes(
+    old: &MachineConfig,
+    new: &MachineConfig,
+    version: &TalosVersion,
+) -> BTreeSet<Change> {
+    let mut changes = old.changes_to(new, version);
+    changes.retain(|change| !has_write_only(&change.path));
+    changes
 }
 
 /// Returns the entries of `unstored_patches` for the write-only patches in the config of a node.

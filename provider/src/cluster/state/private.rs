@@ -23,6 +23,9 @@ pub(crate) struct ClusterPrivate {
     /// Whether the last refresh could not read the secrets, and has only assumed the facts.
     #[serde(default)]
     pub(crate) is_assumed: bool,
+    /// Whether no apply has taken the nodes to the configuration since the cluster was imported.
+    #[serde(default)]
+    pub(crate) is_imported: bool,
     #[serde(default)]
     pub(crate) machines: KnownMachines,
     /// The attributes with credentials that expire soon.

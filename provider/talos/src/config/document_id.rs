@@ -20,6 +20,14 @@ impl DocumentId {
         Self::of_document(document, Schema::new(version.minor()))
     }
 
+    /// Returns the start of the paths of its settings. Empty for the main document.
+    pub(super) fn path(&self) -> String {
+        match self.name.as_str() {
+            "" => self.kind.clone(),
+            name => format!("{}[{name}]", self.kind),
+        }
+    }
+
     pub(crate) fn of_node(node: &Node, schema: Schema) -> Self {
         let kind = schema::type_meta(node).kind.to_owned();
         let name = node.get("name").and_then(Node::scalar).unwrap_or_default();

@@ -1,6 +1,7 @@
 //! Talos machine configs: [`generate`] creates them, [`MachineConfig`] holds them.
 
 mod cas;
+mod changes;
 mod cni;
 mod components;
 mod context;
@@ -21,6 +22,7 @@ mod taints;
 mod talos_documents;
 mod volumes;
 
+pub use changes::{Change, Edit};
 pub use components::Component;
 pub(crate) use context::EXCLUDE_FROM_LOAD_BALANCERS;
 pub use detect::DetectedInputs;
@@ -167,16 +169,20 @@ impl MachineConfig {
         matches!((self.credential_providers(), other.credential_providers()), (Some(one), Some(other)) if one.is_equivalent(other))
     }
 
-    /// Returns the content of the inline manifest with this name.
-    pub fn inline_manifest(&self, name: &str) -> Option<&str> {
+    fn named_manifests(&self) -> impl Iterator<Item = &ConfigValue> {
         let in_main_document = self
             .documents
             .cluster(&["inlineManifests"])
             .and_then(ConfigValue::as_list)
             .unwrap_or_default();
-        let mut all = in_main_document
+        in_main_document
             .iter()
-            .chain(self.documents.get_all("KubeInlineManifestConfig"));
+            .chain(self.documents.get_all("KubeInlineManifestConfig"))
+    }
+
+    /// Returns the content of the inline manifest with this name.
+    pub fn inline_manifest(&self, name: &str) -> Option<&str> {
+        let mut all = self.named_manifests();
         let manifest = all.find(|manifest| manifest.text_at(&["name"]) == Some(name))?;
         manifest
             .text_at(&["contents"])

@@ -4,7 +4,7 @@ use super::{Documents, MachineConfig};
 use crate::value::{ConfigValue, Map};
 
 /// The node annotation of a config that was applied in the mode `try`. No API shows that mode.
-const UNCONFIRMED: &str = "inferadb.com/unconfirmed-network";
+pub(super) const UNCONFIRMED: &str = "inferadb.com/unconfirmed-network";
 
 const KINDS: [&str; 21] = [
     "BGPInstanceConfig",

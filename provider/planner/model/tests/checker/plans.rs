@@ -12,7 +12,7 @@ fn describe(world: &World, config: Config) -> Vec<String> {
     let observed = world.observe(config);
     plan(&spec, &observed)
         .unwrap()
-        .describe(&spec, &observed, "none")
+        .describe(&spec, &observed, "none", |_| Vec::new())
         .lines()
         .map(String::from)
         .collect()
@@ -173,7 +173,7 @@ fn progress_has_the_numbers_of_the_plan() {
             numbers.push(outline.number(&planned.step, numbers[numbers.len() - 1]));
         }
         numbers.dedup();
-        let text = plan.describe(&spec, &observed, "none");
+        let text = plan.describe(&spec, &observed, "none", |_| Vec::new());
         let printed: Vec<usize> = text
             .lines()
             .filter_map(|line| line.split_once(". ")?.0.parse().ok())

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use planner::{ConfigChange, Trust};
-use talos::config::MachineConfig;
-use tf_provider::Diagnostics;
+use talos::config::{Edit, MachineConfig};
+use tf_provider::{Diagnostic, Diagnostics};
 
 use super::controller::apply_controller;
 use super::disruption::while_drained;
@@ -12,10 +12,12 @@ use super::network::try_network;
 use super::node_names::while_rejoining;
 use super::volumes::check_volumes;
 use crate::cluster::execute::errors::{short_wait_error, unhealthy_with_config};
-use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
+use crate::cluster::execute::refusals::bullets;
+use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, Mode, ObservedNode, RESPONSE_TIMEOUT};
 use crate::cluster::observe::compare::label_changes;
-use crate::cluster::observe::configs::at_running_versions;
+use crate::cluster::observe::configs::{at_running_versions, comparable};
 use crate::cluster::snapshots::store::store_secrets;
+use crate::cluster::spec::patches::visible_changes;
 use crate::diagnostics;
 
 /// Applies the specified config.
@@ -38,6 +40,9 @@ pub(crate) async fn configure_node(
         || specified.clone(),
         |running| at_running_versions(cx.run.spec, running, &specified),
     );
+    if let Some(running) = &running {
+        check_removals(cx, node, running, &specified)?;
+    }
     let is_final = config.to_yaml() == specified.to_yaml();
     let config = &cx.keyring.with_trust(config, trust);
     let is_booting = cx.run.journal().unverified.contains(&node.machine.id);
@@ -92,6 +97,41 @@ pub(crate) async fn configure_node(
         }
     };
     cx.change_config(node, config, Box::pin(apply)).await
+}
+
+/// Stops the apply if a node would lose a setting that the plan has not named, such as one that
+/// somebody has added since.
+fn check_removals(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    running: &MachineConfig,
+    specified: &MachineConfig,
+) -> Result<(), Diagnostic> {
+    let spec = cx.run.spec;
+    // The plan cannot know the settings that earlier steps of this apply add for a while.
+    let is_own = cx.run.journal().configs.contains_key(&node.machine.id);
+    let (Mode::Update { approval, .. }, false) = (&cx.run.mode, is_own) else {
+        return Ok(());
+    };
+    let [running, next] = &comparable(spec, cx.keyring, running, specified);
+    let mut changes = visible_changes(
+        running,
+        next,
+        &spec.installation_of(&node.machine.pool).version,
+    );
+    changes.retain(|it| it.edit == Edit::Remove && !approval.removed_paths.contains(&it.path));
+    if changes.is_empty() {
+        return Ok(());
+    }
+    Err(Diagnostic::error(format!(
+        "Node `{}` has settings that the plan did not see",
+        node.name()
+    ))
+    .detail(format!(
+        "The apply stopped, because it would remove them:\n{}\n\n\
+         Plan again, with a refresh and with credentials that can read the cluster's secrets.",
+        bullets(changes.iter().map(|change| &change.path))
+    )))
 }
 
 /// Waits until the kubelet and the static pods run with the node's config.

@@ -112,6 +112,7 @@ pub(super) async fn read(
         cloud_cluster_id: Value::Null,
         previous_issuer_url: Value::Null,
         drain_timeout: Value::Null,
+        accept_config_loss: Value::Null,
         accept_volume_loss: Value::Null,
         unchecked_disruption_budgets: Value::Null,
         node_generations: Value::Null,

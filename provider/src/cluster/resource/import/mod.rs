@@ -127,7 +127,10 @@ pub(super) async fn import(
     set_nodes(&mut model, &bundle, &existing)?;
     Ok((
         model,
-        ClusterPrivate::new(keyring.unwrap_or_else(|| Keyring::new(bundle, ca_generation))),
+        ClusterPrivate {
+            is_imported: true,
+            ..ClusterPrivate::new(keyring.unwrap_or_else(|| Keyring::new(bundle, ca_generation)))
+        },
     ))
 }
 

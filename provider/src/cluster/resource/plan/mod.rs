@@ -4,6 +4,7 @@
 //! only the configuration and the state, `addresses`, `cloud`, `firewall`, `machine_types` and
 //! `quota` those that read the cloud, and `machine_configs` those of the
 //! generated configs. `steps` asks the planner, `nodes` shows its result for each node,
+//! `config_changes` for each setting, `config_effects` what such a change loses or fails to do,
 //! `extensions` the schematic, `public_endpoint` the kind of the API load balancer, `integration`
 //! the cloud integration, and `credentials` the changes to `kubeconfig` and `talosconfig`. `groups`
 //! has the checks and warnings for spot and autoscaling pools. Checks pass while a value that they
@@ -13,6 +14,8 @@ mod addresses;
 mod cloud;
 mod cloud_id;
 pub(super) mod config;
+mod config_changes;
+mod config_effects;
 pub(super) mod credentials;
 mod disk_encryption;
 mod disk_key;
@@ -262,7 +265,6 @@ pub(super) async fn update(
         .unwrap_or_default();
     plan_credentials(cloud, prior, &expiring, plan, planned.as_ref());
     check_update(prior, plan, cloud)?;
-    disk_encryption::check_change(prior, plan)?;
     plan_extensions(cx, Some(cloud), Some(prior), config, plan).await?;
     warn_about_addons(cx, prior, plan);
     disk_key::warn_about_change(cx, prior, plan);

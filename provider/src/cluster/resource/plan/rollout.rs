@@ -6,8 +6,10 @@
 use std::collections::BTreeSet;
 
 use planner::{Action, Approval, Plan, Step};
+use talos::config::Edit;
 use tf_provider::{Diagnostic, PlanContext, Value, path};
 
+use super::config_changes::ConfigChanges;
 use crate::cluster::model::{ClusterModel, Rollout};
 use crate::provider_data::ProviderData;
 use crate::safeguards::{Disruption, MAX_DISRUPTION};
@@ -16,7 +18,7 @@ use crate::values::list_value;
 /// Sets `rollout` to at least one step. `description` is their numbered list.
 pub(super) fn plan_rollout(
     cx: &PlanContext<ProviderData>,
-    steps: &Plan,
+    (steps, changes): (&Plan, &ConfigChanges),
     approval: &Approval,
     description: &str,
     prior: &ClusterModel,
@@ -44,6 +46,7 @@ pub(super) fn plan_rollout(
             None => lines.push(format!("Rollout {number}, step {line}")),
         }
     }
+    let paths = |edit| list_value(&Vec::from_iter(changes.paths(edit)));
     plan.rollout = Value::Known(Rollout {
         number: number.into(),
         disruption: disruption.as_str().into(),
@@ -51,6 +54,9 @@ pub(super) fn plan_rollout(
         rebooted_nodes: list_value(&rebooted),
         deleted_nodes: list_value(&deleted),
         rolled_pools: list_value(&pools),
+        added_paths: paths(Edit::Add),
+        changed_paths: paths(Edit::Change),
+        removed_paths: paths(Edit::Remove),
         interrupts_api: interrupts_api.into(),
         irreversible: steps.steps.iter().any(|step| step.is_irreversible).into(),
         ..Rollout::empty(&prior.rollout)

@@ -1,8 +1,12 @@
 //! Asks the planner what the apply will do, and shows it.
 
 use planner::{Approval, MachineId, Observation, Phase, Plan, Refusal, Step};
+use talos::config::Edit;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 
+use super::config_changes::ConfigChanges;
+use super::config_effects::{check_import, warn_about_effects};
+use super::disk_encryption::check_volumes;
 use super::nodes::PlannedNodes;
 use super::replacements::check_hostname;
 use super::rollout::plan_rollout;
@@ -70,7 +74,7 @@ pub(super) async fn plan_steps(
     let prior_spec = Spec::parse(prior);
     let records = &records_of(prior);
     let journal = &Journal::default();
-    let observed = &Comparison {
+    let comparison = &Comparison {
         spec,
         prior: prior_spec.as_ref(),
         keyring,
@@ -78,8 +82,13 @@ pub(super) async fn plan_steps(
         records,
         journal,
         phase: Phase::Running,
+    };
+    let observed = &comparison.observation()?;
+    let changes = &ConfigChanges::of(comparison, observed, prior)?;
+    check_volumes(changes, prior, plan)?;
+    if private.is_some_and(|private| private.is_imported) {
+        check_import(spec, changes)?;
     }
-    .observation()?;
 
     // Reading the zones costs calls, so the plan of an unchanged cluster skips that.
     let mut target = spec.for_planner(&current_zones(spec, facts))?;
@@ -104,9 +113,13 @@ pub(super) async fn plan_steps(
     let extensions = &spec.installation.describe_extensions();
     let mut approval = Approval::of(observed, &steps);
     approval.outline = steps.outline(&target, observed, extensions);
+    approval.removed_paths = changes.paths(Edit::Remove);
     if !steps.steps.is_empty() {
-        let detail = steps.describe(&target, observed, extensions);
-        plan_rollout(cx, &steps, &approval, &detail, prior, plan)?;
+        let detail = steps.describe(&target, observed, extensions, |pools| {
+            changes.describe(pools)
+        });
+        plan_rollout(cx, (&steps, changes), &approval, &detail, prior, plan)?;
+        warn_about_effects(cx, changes);
         cx.warn(
             Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name))
                 .detail(detail),
@@ -142,8 +155,8 @@ pub(super) async fn plan_steps(
             .map(|(name, node)| (name, node.into()))
             .collect(),
     );
-    if steps.steps.is_empty() && plan.stored() != *prior {
-        plan.rollout = Rollout::empty(&prior.rollout).into();
+    if is_assumed && plan.stored() != *prior {
+        plan.rollout = Rollout::assumed(&prior.rollout, &plan.rollout).into();
     }
     if zones.is_none() && !is_unchanged {
         plan.rollout = Value::unknown();
@@ -210,7 +223,6 @@ fn refuse(
         plan.drift = drift;
         plan.kubeconfig = kubeconfig;
         plan.talosconfig = talosconfig;
-        plan.rollout = Rollout::empty(&prior.rollout).into();
         return Ok(None);
     }
     set_unknown(private, plan);

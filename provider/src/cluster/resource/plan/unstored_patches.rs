@@ -5,8 +5,8 @@ use planner::Approval;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Set, Value, path};
 
 use super::steps::plan_steps;
+use crate::cluster::model::ClusterModel;
 use crate::cluster::model::patch_blocks::{Block, BlockPatches};
-use crate::cluster::model::{ClusterModel, Rollout};
 use crate::cluster::resource::semantic_equality::with_prior_configs;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::provider_data::ProviderData;
@@ -67,17 +67,8 @@ pub(super) async fn plan_update(
         return leave_nodes_alone(cx, &missing, prior, plan).map(|()| None);
     }
     let before = prior.unstored();
-    let may_lack_patches = plan
-        .patch_blocks()
-        .any(|it| before.contains(&it.block.left_out()));
     plan.unstored_patches = unstored;
     let approval = plan_steps(cx, private, prior, plan).await?;
-    if may_lack_patches && approval.is_some() {
-        cx.warn(
-            Diagnostic::warning("The configured patches replace those that the state lacks")
-                .detail("Check that they include all secrets and manifests that the nodes need."),
-        );
-    }
     // Without steps, the nodes already run what is configured. So the patches that an import has
     // left out need not be stored now.
     if !before.is_empty() && approval.is_none() && !plan.nodes.is_unknown() {
@@ -99,7 +90,7 @@ fn leave_nodes_alone(
     cx: &PlanContext<ProviderData>,
     missing: &[String],
     prior: &ClusterModel,
-    plan: &mut ClusterModel,
+    plan: &ClusterModel,
 ) -> Result<(), Diagnostics> {
     let attributes = missing.join("`, `");
     let explain = |diagnostic: Diagnostic| {
@@ -123,8 +114,5 @@ fn leave_nodes_alone(
         return Err(explain(Diagnostic::error(summary)).into());
     }
     cx.warn(explain(Diagnostic::warning(summary)));
-    if plan.stored() != *prior {
-        plan.rollout = Rollout::empty(&prior.rollout).into();
-    }
     Ok(())
 }

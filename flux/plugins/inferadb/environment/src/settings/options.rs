@@ -27,6 +27,9 @@ pub struct SharedOptions {
     /// Most that an update may do to running nodes. Defaults to `replace`.
     #[schemars(extend("enum" = ["none", "reboot", "replace"]))]
     pub max_disruption: Option<String>,
+    /// Paths of the settings that nodes may lose in the first update after an import.
+    #[schemars(example = ["machine.env.HTTP_PROXY"])]
+    pub accept_config_loss: Option<Vec<String>>,
     /// PersistentVolumeClaims that an update may leave without a node, as `NAMESPACE/NAME` or
     /// `NAMESPACE/*`.
     #[schemars(example = ["cache/*"])]

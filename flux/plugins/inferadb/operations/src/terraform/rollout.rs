@@ -34,6 +34,9 @@ impl Disruption {
     rename_all_fields = "camelCase"
 )]
 pub(crate) enum Rollout {
+    /// The plan role cannot read the nodes, so its plans are `assumed`. The apply plans again with
+    /// its own role, and compares the steps with the approved ones.
+    #[serde(alias = "assumed")]
     Planned {
         disruption: Disruption,
         steps: Vec<String>,
@@ -59,6 +62,7 @@ impl Rollout {
     pub(super) fn of_update(before: &Json, after: &Json) -> Option<Self> {
         (after.is_null() || before != after)
             .then(|| Self::deserialize(after).unwrap_or(Self::Unknown))
+            .filter(|rollout| !matches!(rollout, Self::Planned { steps, .. } if steps.is_empty()))
     }
 
     pub(crate) fn lines(&self) -> Vec<&str> {
@@ -76,6 +80,19 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn an_assumed_plan_equals_a_checked_one_with_the_same_steps() {
+        let read = |status: &str, steps: &[&str]| {
+            let after = json!({
+                "status": status, "steps": steps, "disruption": "none", "rebooted_nodes": [],
+                "deleted_nodes": [], "rolled_pools": [], "interrupts_api": false, "irreversible": false,
+            });
+            Rollout::of_update(&Json::Null, &after)
+        };
+        assert_eq!(read("assumed", &["Update"]), read("planned", &["Update"]));
+        assert_eq!(read("assumed", &[]), None);
+    }
 
     #[test]
     fn what_is_not_understood_is_unknown() {
