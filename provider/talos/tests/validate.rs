@@ -8,6 +8,7 @@
     reason = "tests panic and print"
 )]
 
+mod mutations;
 mod random_patch;
 
 use random_patch::Fields;
@@ -225,6 +226,24 @@ fn rejects_what_talos_rejects() {
         );
     }
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+}
+
+#[test]
+#[ignore = "needs machinery"]
+fn names_the_invalid_field() {
+    let cases: Vec<serde_json::Value> =
+        serde_saphyr::from_str(include_str!("invalid_patches.yaml")).unwrap();
+    for mut machinery in Machinery::all() {
+        let version = TalosVersion::parse(&machinery.version).unwrap();
+        let config = base(&mut machinery, "v1.8", "worker");
+        for case in &cases {
+            let patched = patched(&config, &case["patch"].to_string(), &version).unwrap();
+            assert!(machinery.load(patched.to_yaml()).is_err(), "{case}");
+            let violations = validate(&patched, &version);
+            let paths: Vec<_> = violations.iter().map(|it| it.path.as_str()).collect();
+            assert_eq!(json!(paths), json!([case["path"]]));
+        }
+    }
 }
 
 /// Applies patches for older contracts to configs that have these settings in other documents.

@@ -281,6 +281,18 @@ async fn refuses_patches_with_unknown_fields(kind: Kind) {
 }
 
 #[acceptance]
+async fn refuses_files_with_which_nodes_do_not_boot(kind: Kind) {
+    let file = r#"{ op = "create", path = "/etc/example.conf", content = "a" }"#;
+    let patch = format!("config_patches = [yamlencode({{ machine = {{ files = [{file}] }} }})]");
+    assert_refused(
+        kind,
+        |world| world.cluster().with_cluster(|it| it.extra = patch.clone()),
+        &["machine.files[0].path", "/var"],
+    )
+    .await;
+}
+
+#[acceptance]
 async fn refuses_patches_whose_aliases_fill_the_memory(kind: Kind) {
     // 1 MB of text that 20,000 aliases repeat.
     let text =

@@ -10,8 +10,8 @@ use talos::config::{
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::validate::{
-    Violation, forbidden_on_workers, ignored_settings, removed_by_kubernetes, reserved_arguments,
-    validate,
+    Violation, boot_failures, forbidden_on_workers, ignored_settings, removed_by_kubernetes,
+    reserved_arguments, validate,
 };
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Value};
@@ -354,6 +354,7 @@ impl<'a> ConfigGenerator<'a> {
                 .join("\n")
         };
         let mut violations = validate(&config, self.talos_version_of(node));
+        violations.extend(boot_failures(&config, self.talos_version_of(node)));
         violations.extend(reserved_arguments(&config, self.talos_version_of(node)));
         if !violations.is_empty() {
             return Err(invalid("Talos", node, &lines(violations)));

@@ -28,20 +28,27 @@ pub(super) fn check(type_name: &str, text: &str) -> Result<(), String> {
             endpoint(text),
             "an IP address with a port such as `10.0.0.1:51820`",
         ),
-        "duration" => (duration(text), "a duration such as `30s` or `1h30m`"),
+        "duration" => (
+            nanoseconds(text).is_some(),
+            "a duration such as `30s` or `1h30m`",
+        ),
         "url" => (url(text), "a URL such as `https://example.com`"),
         "base64" => (
             STANDARD.decode(without_line_breaks(text)).is_ok(),
             "valid base64",
         ),
-        "block.ByteSize" => (size(text.trim_start_matches('-')), "a size such as `10GiB`"),
-        "v1alpha1.DiskSize" => (size(text), "a size such as `10GB`"),
+        "block.ByteSize" | "block.Size" if text.is_empty() => (true, ""),
+        "block.ByteSize" => (
+            bytes(text.trim_start_matches('-')).is_some(),
+            "a size such as `10GiB`",
+        ),
+        "v1alpha1.DiskSize" => (bytes(text).is_some(), "a size such as `10GB`"),
         "block.Size" => (
-            size(text.trim_start_matches('-')) || percentage(text),
+            bytes(text.trim_start_matches('-')).is_some() || percentage(text),
             "a size such as `10GiB` or `80%`",
         ),
         "network.PortRange" => (
-            port_range(text),
+            port_range(text).is_some(),
             "a port or port range such as `80` or `30000-32767`",
         ),
         "nethelpers.HardwareAddr" => (
@@ -78,8 +85,8 @@ fn endpoint(text: &str) -> bool {
 
 /// Go's format: decimal numbers with units and an optional sign. A number without a unit is in
 /// nanoseconds.
-fn duration(text: &str) -> bool {
-    text.parse::<i64>().is_ok() || go_duration::nanoseconds(text).is_some()
+pub(crate) fn nanoseconds(text: &str) -> Option<i64> {
+    text.parse().ok().or_else(|| go_duration::nanoseconds(text))
 }
 
 /// Go accepts nearly every string: it rejects control characters and invalid schemes, hosts and
@@ -107,41 +114,25 @@ fn url(text: &str) -> bool {
         && port.is_none_or(|port| port.bytes().all(|b| b.is_ascii_digit()))
 }
 
-/// A number with an optional unit, such as `GiB`.
-fn size(text: &str) -> bool {
+/// Parses a number with an optional unit, such as `GiB`.
+pub(crate) fn bytes(text: &str) -> Option<f64> {
     let unit_at = text
         .find(|c: char| !(c.is_ascii_digit() || c == '.' || c == ','))
         .unwrap_or(text.len());
     let (number, unit) = text.split_at(unit_at);
-    number.replace(',', "").parse::<f64>().is_ok()
-        && matches!(
-            unit.trim().to_ascii_lowercase().as_str(),
-            "" | "b"
-                | "k"
-                | "kb"
-                | "ki"
-                | "kib"
-                | "m"
-                | "mb"
-                | "mi"
-                | "mib"
-                | "g"
-                | "gb"
-                | "gi"
-                | "gib"
-                | "t"
-                | "tb"
-                | "ti"
-                | "tib"
-                | "p"
-                | "pb"
-                | "pi"
-                | "pib"
-                | "e"
-                | "eb"
-                | "ei"
-                | "eib"
-        )
+    let number: f64 = number.replace(',', "").parse().ok()?;
+    let unit = unit.trim().to_ascii_lowercase();
+    let prefix = unit.strip_suffix('b').unwrap_or(&unit);
+    if prefix.is_empty() {
+        return Some(number);
+    }
+    let (letter, base) = match prefix.strip_suffix('i') {
+        Some(letter) => (letter, 1024_f64),
+        None => (prefix, 1000_f64),
+    };
+    let mut exponents = ["k", "m", "g", "t", "p", "e"].into_iter().zip(1..);
+    let (_, exponent) = exponents.find(|(it, _)| *it == letter)?;
+    Some(number * base.powi(exponent))
 }
 
 fn percentage(text: &str) -> bool {
@@ -149,21 +140,15 @@ fn percentage(text: &str) -> bool {
         .is_some_and(|number| number.trim_start_matches('-').parse::<u64>().is_ok())
 }
 
-fn port_range(text: &str) -> bool {
-    match text.split_once('-') {
-        Some((low, high)) => low.parse::<u16>().is_ok() && high.parse::<u16>().is_ok(),
-        None => text.parse::<u16>().is_ok(),
-    }
+/// Returns the first and last port of a range.
+pub(crate) fn port_range(text: &str) -> Option<(u16, u16)> {
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    Some((first.parse().ok()?, last.parse().ok()?))
 }
 
+/// Bytes in hexadecimal, of any number, because a DHCP client identifier has this type too.
 fn hardware_address(text: &str) -> bool {
-    let separator = if text.contains('-') { '-' } else { ':' };
-    let parts: Vec<_> = text.split(separator).collect();
-    text.is_empty()
-        || (matches!(parts.len(), 6 | 8 | 20)
-            && parts
-                .iter()
-                .all(|part| part.len() == 2 && part.bytes().all(|b| b.is_ascii_hexdigit())))
+    hex::decode(text.replace(':', "")).is_ok()
 }
 
 #[cfg(test)]
@@ -182,7 +167,7 @@ mod tests {
             ("block.ByteSize", "1.5 GiB", "10 apples"),
             ("block.Size", "80%", "80 %%"),
             ("network.PortRange", "30000-32767", "70000"),
-            ("nethelpers.HardwareAddr", "00:1a:2b:3c:4d:5e", "00:1a:2b"),
+            ("nethelpers.HardwareAddr", "00:1a:2b:3c:4d:5e", "00:1a:2"),
             ("nethelpers.BondMode", "802.3ad", "fast"),
         ] {
             assert_eq!(check(type_name, valid), Ok(()), "{type_name}");

@@ -5,7 +5,7 @@
 
 mod decode;
 mod fields;
-mod formats;
+pub(crate) mod formats;
 mod suggestions;
 
 pub use decode::Problem;

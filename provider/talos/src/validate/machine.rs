@@ -4,6 +4,12 @@ use std::collections::HashSet;
 
 use crate::value::ConfigValue;
 
+use super::network_rules::KUBESPAN;
+use super::rules::Condition::IsSet;
+use super::rules::Rule::{self, In, When};
+use super::rules::violations;
+use super::service_rules::LOG_DESTINATION;
+use super::storage_rules::KEYS;
 use super::{Validator, entries, label_value, list, non_empty, qualified_name, strings, subnet};
 
 /// Kubelet settings that only Talos can set.
@@ -24,7 +30,7 @@ const PROTECTED_KUBELET_SETTINGS: [&str; 13] = [
 ];
 
 /// The roles of Talos API clients.
-const API_ROLES: [&str; 5] = [
+pub(super) const API_ROLES: [&str; 5] = [
     "os:admin",
     "os:reader",
     "os:operator",
@@ -32,6 +38,16 @@ const API_ROLES: [&str; 5] = [
     "os:impersonator",
 ];
 const MAX_ANNOTATION_BYTES: usize = 256 * 1024;
+
+const RULES: &[Rule] = &[In(
+    "machine",
+    &[
+        In("logging.destinations[]", LOG_DESTINATION),
+        In("systemDiskEncryption.state", KEYS),
+        In("systemDiskEncryption.ephemeral", KEYS),
+        In("network.kubespan", &[When(IsSet("enabled"), KUBESPAN)]),
+    ],
+)];
 
 impl Validator<'_> {
     pub(super) fn machine(&mut self) {
@@ -66,17 +82,9 @@ impl Validator<'_> {
         self.taints(documents.machine(&["nodeTaints"]), "machine.nodeTaints");
         self.interfaces();
         self.installed_extensions();
-        for (index, destination) in list(documents.machine(&["logging", "destinations"]))
-            .iter()
-            .enumerate()
-        {
-            let path = format!("machine.logging.destinations[{index}]");
-            if non_empty(destination.at(&["endpoint"])).is_none() {
-                self.add(format!("{path}.endpoint"), "the endpoint is required");
-            }
-            if destination.text_at(&["format"]) != Some("json_lines") {
-                self.add(format!("{path}.format"), "the format must be `json_lines`");
-            }
+        if let Some(main) = documents.main() {
+            self.violations
+                .extend(violations(RULES, main, "", self.minor));
         }
     }
 

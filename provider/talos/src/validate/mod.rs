@@ -1,22 +1,30 @@
-//! Validates machine configs: [`validate`] like Talos does, [`reserved_arguments()`],
-//! [`removed_by_kubernetes()`], [`forbidden_on_workers()`] and [`ignored_settings()`] for settings
-//! that Talos' API accepts, but that do not work.
+//! Validates machine configs: [`validate`] like Talos does, [`boot_failures()`],
+//! [`reserved_arguments()`], [`removed_by_kubernetes()`], [`forbidden_on_workers()`] and
+//! [`ignored_settings()`] for settings that Talos' API accepts, but that do not work.
 //!
 //! Talos does not start its API on a node whose user data is invalid, so configs are validated
 //! before any machine is created. [`validate`] never rejects a config that Talos accepts. It checks
 //! only what `config::generate` or a patch can get wrong. Source: the `Validate` and
 //! `V1Alpha1ConflictValidate` methods of Talos' config types, in the mode `cloud`.
 
+mod boot_failures;
 mod cluster;
 mod conflicts;
 mod documents;
 mod forbidden_on_workers;
+mod formats;
 mod ignored_settings;
 mod machine;
 mod names;
+mod network_rules;
 mod removed_by_kubernetes;
 mod reserved_arguments;
+mod rules;
+mod selectors;
+mod service_rules;
+mod storage_rules;
 
+pub use boot_failures::boot_failures;
 pub use forbidden_on_workers::forbidden_on_workers;
 pub use ignored_settings::ignored_settings;
 pub use names::{label_value, qualified_name, worker_label};
