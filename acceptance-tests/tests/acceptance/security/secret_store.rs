@@ -307,6 +307,10 @@ async fn refuses_what_would_expose_or_mix_secrets(kind: Kind) {
             &format!("{STORE}\ncredentials_in_state = true"),
             "admin credentials",
         ),
+        (
+            &format!("{STORE}\nsecrets_wo = var.secret\nca_generation = 1"),
+            "would bring revoked CAs back",
+        ),
     ] {
         write(&workspace, &with(extra));
         workspace.plan().await.unwrap().fails().says(&[error]);

@@ -1,6 +1,6 @@
 //! Generates the secrets of a new cluster, or takes those of the user.
 
-use talos::secrets::{SecretsBundle, SecretsError};
+use talos::secrets::{ClusterDetails, SecretsBundle, SecretsError};
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::keyring::Keyring;
@@ -28,10 +28,16 @@ fn generation_error(problem: &str) -> Diagnostics {
 
 /// Returns the secrets in `secrets_wo`, or `None` if it is null or unknown.
 pub(crate) fn of_user(model: &ClusterModel) -> Result<Option<SecretsBundle>, Diagnostic> {
+    Ok(file_of_user(model)?.map(|(secrets, _)| secrets))
+}
+
+fn file_of_user(
+    model: &ClusterModel,
+) -> Result<Option<(SecretsBundle, ClusterDetails)>, Diagnostic> {
     let Some(file) = model.secrets_wo.as_str() else {
         return Ok(None);
     };
-    let (secrets, _) = SecretsBundle::from_file(file.as_bytes()).map_err(|error| {
+    let content = SecretsBundle::from_file(file.as_bytes()).map_err(|error| {
         // An error of the parser can quote the file.
         let problem = match error {
             SecretsError::UnreadableFile(_) => "it is not valid YAML".to_owned(),
@@ -43,7 +49,28 @@ pub(crate) fn of_user(model: &ClusterModel) -> Result<Option<SecretsBundle>, Dia
             ))
             .at(path!("secrets_wo"))
     })?;
-    Ok(Some(secrets))
+    Ok(Some(content))
+}
+
+/// Fails if a new cluster would get CAs from `secrets_wo` that a rotation may have revoked. A file
+/// that does not name its generation has generation 0. A restore takes its CAs from the snapshot.
+pub(crate) fn check_generation_of_user(model: &ClusterModel) -> Result<(), Diagnostic> {
+    let (Some((_, details)), Some(&planned)) = (file_of_user(model)?, model.ca_generation.known())
+    else {
+        return Ok(());
+    };
+    let generation = details.ca_generation.unwrap_or(0);
+    if !model.restore_from.is_null() || i64::from(generation) >= planned {
+        return Ok(());
+    }
+    Err(Diagnostic::error("`secrets_wo` would bring revoked CAs back")
+        .detail(format!(
+            "The file has the CAs of generation {generation}, but `ca_generation` is {planned}. \
+             Credentials from before the rotation would work in the new cluster. Remove \
+             `secrets_wo` to get new CAs. To use the file, destroy the cluster if it exists, and \
+             create it with `ca_generation = {generation}`."
+        ))
+        .at(path!("secrets_wo")))
 }
 
 /// Fails if `secrets_wo` differs from the secrets of the existing cluster, which cannot change.

@@ -33,6 +33,7 @@ pub(super) async fn create(
     let region_context =
         RegionContext::open(cx.provider(), parse_region_id(&plan.region_id)?).await?;
     check_network_overlap(&region_context, &plan)?;
+    secrets::check_generation_of_user(&plan)?;
 
     let restore = Restore::open(cx.provider(), &plan).await?;
     let mut plan = ClusterModel {

@@ -189,6 +189,7 @@ pub(super) async fn create(
             etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
         }
     }
+    errors.extend(secrets::check_generation_of_user(plan).err());
     pool_versions::check(None, plan, &mut errors);
     plan.nodes = match &planned {
         None => Value::unknown(),
