@@ -395,6 +395,40 @@ async fn viewers_of_the_project_are_named_and_cannot_read_the_buckets(kind: Kind
     );
 }
 
+#[acceptance(digitalocean, needs = "unzip")]
+async fn the_secrets_of_another_cluster_are_drift(kind: Kind) {
+    let world = World::start().await;
+    let configuration = world.two_nodes(STORE).with_cluster(|it| it.workers = 0);
+    let workspace = world.workspace(kind, &configuration);
+    let stored_copy = async || {
+        let bucket = world.inventory().await.of("bucket")[0].name.clone();
+        let mut objects = world.digitalocean().objects(&bucket).unwrap().into_iter();
+        let (key, content) = objects.find(|it| it.0.starts_with("secrets/")).unwrap();
+        (bucket, key, content)
+    };
+    workspace.apply().await.unwrap().succeeds();
+    let (_, _, foreign) = stored_copy().await;
+    workspace.destroy().await.unwrap().succeeds();
+    workspace.apply().await.unwrap().succeeds();
+
+    let (bucket, key, _) = stored_copy().await;
+    let cloud = world.digitalocean();
+    cloud.put_object(&bucket, &key, foreign.clone()).unwrap();
+    workspace.plan().await.unwrap().has_changes();
+    workspace.apply_plan().await.unwrap().succeeds();
+    assert!(stored_copy().await.2 != foreign);
+    workspace.plan().await.unwrap().is_empty_plan();
+    assert_eq!(world.created_instances(), 2, "one node for each cluster");
+
+    // The machine's fingerprint lacks the token issuer that the cluster gets now.
+    let integrated = configuration.with_cluster(|it| {
+        it.extra += "\ncloud_integration = true\ndigitalocean {\ncontroller_token = \"dop_a\"\n}";
+    });
+    write(&workspace, &integrated);
+    workspace.apply().await.unwrap().succeeds();
+    workspace.plan().await.unwrap().is_empty_plan();
+}
+
 #[acceptance(gcp)]
 async fn a_destroyed_copy_is_written_again(kind: Kind) {
     let world = World::start().await;

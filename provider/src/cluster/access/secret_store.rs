@@ -4,7 +4,7 @@
 //! It changes only when a rotation is complete. Until then, [`Keyring::load`] finds the new CAs in
 //! the user data, as it does after a kill.
 
-use clouds::{AnchorResource, AnchorTag, Cloud};
+use clouds::{AnchorResource, AnchorTag, Cloud, Machine};
 use talos::secrets::SecretsBundle;
 use tf_provider::Diagnostics;
 
@@ -12,6 +12,7 @@ use super::keyring::Keyring;
 use crate::capabilities::require;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cluster::Spec;
+use crate::cluster::spec::machine_config::ConfigInput;
 use crate::diagnostics;
 
 /// Tag of the anchor that tells an import and a delete that the cluster has a copy. Whenever the
@@ -25,7 +26,7 @@ pub(crate) fn is_used(anchor: &AnchorResource) -> bool {
 /// The result of reading the copy.
 pub(crate) enum Stored {
     Keyring(Box<Keyring>),
-    /// The copy does not exist, or does not contain secrets.
+    /// The copy does not exist, or does not contain the secrets of this cluster.
     Missing,
     Denied(clouds::Error),
 }
@@ -46,7 +47,31 @@ fn unreadable(anchor: &AnchorResource, error: &clouds::Error) -> Diagnostics {
     diagnostics::read_error(&summary, error).into()
 }
 
+/// Reads the copy. Secrets with which none of the machines was created count as missing, because
+/// whoever can write to the store must not decide what the cluster and its cloud trust.
 pub(crate) async fn read(
+    cloud: &dyn Cloud,
+    anchor: &AnchorResource,
+    state: &ClusterModel,
+    machines: &[Machine],
+) -> Result<Stored, Diagnostics> {
+    let stored = read_unverified(cloud, anchor).await?;
+    if let Stored::Keyring(keyring) = &stored
+        && !machines.is_empty()
+        && let Some(input) = ConfigInput::new(state)
+    {
+        let configs = input.with_secrets(&keyring.bundle);
+        if !machines
+            .iter()
+            .any(|it| configs.has_secrets_of(&it.bundle_fingerprint))
+        {
+            return Ok(Stored::Missing);
+        }
+    }
+    Ok(stored)
+}
+
+async fn read_unverified(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,
 ) -> Result<Stored, Diagnostics> {
@@ -77,7 +102,7 @@ pub(crate) async fn apply(
     if !is_used(anchor) {
         set_tag(cloud, anchor, true).await.map_err(failed)?;
     }
-    let stored = read(cloud, anchor).await?.allowed(anchor)?;
+    let stored = read_unverified(cloud, anchor).await?.allowed(anchor)?;
     let is_current =
         stored.is_some_and(|it| it.bundle == keyring.bundle && it.generation == keyring.generation);
     if is_current || keyring.is_rotating() {

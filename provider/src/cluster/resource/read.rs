@@ -112,7 +112,7 @@ pub(super) async fn read(
         .drift
         .extend(secret_store::drift_of_tag(anchor, &state));
     let (keyring, denial) = if state.uses_secret_store() {
-        load_stored(cloud, anchor, &existing, &mut cluster.drift).await?
+        load_stored(cloud, anchor, &state, &existing, &mut cluster.drift).await?
     } else {
         (load_keyring(cloud, keyring, &existing).await, None)
     };
@@ -352,10 +352,11 @@ async fn load_keyring(
 async fn load_stored(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,
+    state: &ClusterModel,
     machines: &[Machine],
     drift: &mut Vec<String>,
 ) -> Result<(Option<Keyring>, Option<clouds::Error>), Diagnostics> {
-    let stored = match secret_store::read(cloud, anchor).await? {
+    let stored = match secret_store::read(cloud, anchor, state, machines).await? {
         Stored::Denied(error) => return Ok((None, Some(error))),
         stored => stored.allowed(anchor)?,
     };

@@ -70,7 +70,9 @@ pub(super) async fn update(
         .map_err(failed)?;
     let recorded = async || {
         if prior.uses_secret_store() {
-            secret_store::read(cloud, &anchor).await?.allowed(&anchor)
+            let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
+            let stored = secret_store::read(cloud, &anchor, &prior, &machines).await?;
+            stored.allowed(&anchor)
         } else {
             Ok(private.keyring.clone())
         }

@@ -201,6 +201,18 @@ impl<'a> ConfigGenerator<'a> {
     /// after they have booted, which is the secrets, the config contract, the CIDR blocks and the
     /// issuer of service-account tokens.
     pub(crate) fn bundle_fingerprint(&self) -> String {
+        self.fingerprint_with(self.issuer())
+    }
+
+    /// Returns whether a machine with this `bundle_fingerprint` was created with these secrets. It
+    /// can be older than the cluster's `cloud_integration`.
+    pub(crate) fn has_secrets_of(&self, fingerprint: &str) -> bool {
+        [self.issuer(), None]
+            .into_iter()
+            .any(|issuer| self.fingerprint_with(issuer) == fingerprint)
+    }
+
+    fn fingerprint_with(&self, issuer: Option<&str>) -> String {
         let input = &self.input.cluster;
         let mut hash = Sha256::new();
         let cidrs = input
@@ -211,7 +223,7 @@ impl<'a> ConfigGenerator<'a> {
         let parts = [self.secrets.fingerprint(), input.contract.to_string()]
             .into_iter()
             .chain(cidrs);
-        for part in parts.chain(input.service_account_issuer.clone()) {
+        for part in parts.chain(issuer.map(str::to_owned)) {
             hash.update(part.as_bytes());
             hash.update([0]);
         }

@@ -226,13 +226,14 @@ impl SecretsBundle {
         Ok(bundle)
     }
 
-    /// Returns 16 hexadecimal digits that identify the secrets. They depend only on certificates,
-    /// so they can be public.
+    /// Returns 16 hexadecimal digits that identify the secrets. They depend only on certificates
+    /// and an RSA key, which nobody can guess, so they can be public.
     pub fn fingerprint(&self) -> String {
         let mut hash = Sha256::new();
         for pair in [&self.os, &self.kubernetes, &self.etcd, &self.aggregator] {
             hash.update(pair.crt.as_bytes());
         }
+        hash.update(self.service_account_key.trim().as_bytes());
         fingerprint(&hash.finalize())
     }
 

@@ -100,7 +100,8 @@ async fn load(
     let Some(anchor) = &anchor.map_err(failed)? else {
         return Ok(None);
     };
-    let recorded = match secret_store::read(cloud, anchor).await? {
+    let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
+    let recorded = match secret_store::read(cloud, anchor, prior, &machines).await? {
         Stored::Denied(error) => {
             let (summary, detail) = unchecked::without_secrets(&anchor.name, &error);
             cx.warn(Diagnostic::warning(summary).detail(detail));
@@ -108,6 +109,5 @@ async fn load(
         }
         stored => stored.allowed(anchor)?,
     };
-    let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
     Keyring::load(cloud, recorded, &machines).await
 }
