@@ -9,6 +9,10 @@ The cluster and the backups of a stack serve its region:
   layers: [regional-stack]
   attributes: [cluster.ingress, cluster.region_id, backup.region_id]
 
+The workloads of a stack have disruption budgets:
+  layers: [regional-stack]
+  attributes: [cluster.health_check]
+
 The region's `aws_region` decides where buckets are:
   layers: [regional-stack]
   attributes: [backup.cloud_region, cluster.etcd_snapshots.cloud_region, cluster.restore_from.cloud_region]

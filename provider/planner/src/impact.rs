@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::observation::{Group, Machine, Observation, Phase, Task};
 use crate::spec::{PoolName, Spec};
-use crate::step::{Action, NewNode, Step};
+use crate::step::{Action, NewNode, Removal, Step};
 use crate::workloads::{Affinity, Host, Volume};
 
 /// Returns whether a step evicts the pods of a machine.
@@ -180,6 +180,40 @@ pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible:
         Step::RollGroups { .. } | Step::RemoveGroups { .. } => true,
         _ => false,
     }
+}
+
+/// Returns whether an action on a machine has to wait for the user's health checks.
+pub(crate) fn awaits_health_checks(
+    before: &Observation,
+    action: Action,
+    machine: &Machine,
+) -> bool {
+    let takes_down = match action {
+        Action::Remove(Removal::Replaced) => !machine.is_control_plane(),
+        Action::Remove(_) => true,
+        other => other.drains(),
+    };
+    takes_down && is_in_service(before, machine)
+}
+
+/// Returns whether the replacement of a machine has to wait for the user's health checks.
+///
+/// For a control-plane node, the creation waits instead of the removal. Otherwise, a failing check
+/// would leave etcd with an even number of members.
+pub(crate) fn replacement_awaits_health_checks(before: &Observation, replaced: &Machine) -> bool {
+    replaced.is_control_plane() && is_in_service(before, replaced)
+}
+
+/// Only nodes in service wait for health checks. A check may itself be waiting for a node that is
+/// down or drained, and the repair of a member of etcd adds redundancy.
+fn is_in_service(before: &Observation, machine: &Machine) -> bool {
+    let serves = if machine.is_control_plane() {
+        machine.serves() && machine.is_healthy_voter()
+    } else {
+        // Without the API, no worker looks ready.
+        machine.serves() || (machine.responds() && !before.api_responds)
+    };
+    serves && before.phase == Phase::Running
 }
 
 /// Returns whether a step has to wait until the workloads can be read.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use semver::Version;
 
 use crate::identity::{MachineId, Trust};
-use crate::observation::{Component, ConfigChange, Issuer, Machine, Task};
+use crate::observation::{Component, ConfigChange, Issuer, Task};
 use crate::spec::NodeName;
 
 /// A step. The next one begins when it is complete.
@@ -71,6 +71,8 @@ pub struct NewNode {
     pub zone: String,
     /// The existing machine of this node.
     pub replaces: Option<MachineId>,
+    /// Whether the user's health checks must pass before it is created.
+    pub awaits_health_checks: bool,
     /// Its CAs.
     pub trust: Trust,
 }
@@ -84,6 +86,8 @@ pub struct Target {
     pub id: MachineId,
     /// The CAs of the machine config or the user data that it gets.
     pub trust: Trust,
+    /// Whether the user's health checks must pass before the action begins for this machine.
+    pub awaits_health_checks: bool,
 }
 
 /// What happens to a machine. Before a reboot, the node is drained and leaves its load balancer.
@@ -164,16 +168,6 @@ impl Action {
     /// Returns whether the machine may lose its local volumes.
     pub(crate) fn wipes(self) -> bool {
         self.deletes() || self == Self::RejoinEtcd
-    }
-}
-
-impl Target {
-    pub(crate) fn new(machine: &Machine, trust: Trust) -> Self {
-        Self {
-            node: machine.node.clone(),
-            id: machine.id.clone(),
-            trust,
-        }
     }
 }
 

@@ -153,6 +153,20 @@ resource "inferadb_cluster" "this" {
     }
   }
 
+  dynamic "health_check" {
+    for_each = var.health_checks
+
+    content {
+      api_version = health_check.value.api_version
+      kind        = health_check.value.kind
+      namespace   = health_check.value.namespace
+      name        = health_check.value.name
+      condition   = health_check.value.condition
+      field       = health_check.value.field
+      values      = health_check.value.values
+    }
+  }
+
   dynamic "restore_from" {
     for_each = var.restore_from[*]
 

@@ -175,6 +175,21 @@ variable "max_disruption" {
   default     = null
 }
 
+variable "health_checks" {
+  description = "Kubernetes objects that must be healthy before a node is drained. Each has a `condition`, or a `field` and its `values`."
+  type = list(object({
+    api_version = string
+    kind        = string
+    namespace   = optional(string)
+    name        = optional(string)
+    condition   = optional(string)
+    field       = optional(string)
+    values      = optional(set(string))
+  }))
+  default  = []
+  nullable = false
+}
+
 variable "drain_timeout" {
   description = "Maximum time to drain a node, such as `30m`. Defaults to `15m`."
   type        = string

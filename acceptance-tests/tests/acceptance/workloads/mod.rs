@@ -3,6 +3,7 @@
 mod budgets;
 mod capacity;
 mod etcd;
+mod health_checks;
 mod taints;
 mod traffic;
 mod volumes;

@@ -36,6 +36,8 @@ pub enum Pod {
     Protected,
     /// It never terminates, which no plan can see.
     Stuck,
+    /// It lacks a replica, so that the user's health check fails.
+    Degraded,
     /// Its volume is on the disk of its machine.
     LocalVolume,
     /// The same, but the API refuses to list the volumes.

@@ -28,6 +28,8 @@ pub enum Property {
     Traffic,
     /// Pods leave a node by eviction, never because of a new taint, and avoid workers that go.
     Evictions,
+    /// While a health check of the user fails, no named node in service is drained.
+    Health,
     /// No workload keeps a missing node from being created.
     Progress,
     /// A plan names what will block it, and its apply destroys nothing until then.

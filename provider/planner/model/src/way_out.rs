@@ -154,7 +154,7 @@ fn unblock(stop: &Stop, world: &mut World, config: &mut Config) -> Option<&'stat
             for machine in &mut world.machines {
                 machine
                     .pod
-                    .take_if(|pod| matches!(pod, Pod::Protected | Pod::Stuck));
+                    .take_if(|pod| matches!(pod, Pod::Protected | Pod::Stuck | Pod::Degraded));
             }
             "the user allows the eviction"
         }

@@ -109,6 +109,11 @@ impl World {
         self.api_responds() && !self.any(|machine| machine.pod == Some(Pod::UnlistedVolume))
     }
 
+    /// Returns whether a health check of the user fails.
+    pub(crate) fn is_degraded(&self) -> bool {
+        self.any(|machine| machine.pod == Some(Pod::Degraded))
+    }
+
     pub(crate) fn oldest_api_server(&self) -> Option<u8> {
         self.machines
             .iter()

@@ -3,6 +3,7 @@
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
+use crate::impact::{awaits_health_checks, replacement_awaits_health_checks};
 use crate::observation::{Machine, Power, Task};
 use crate::placement;
 use crate::refusal::Refusal;
@@ -34,7 +35,12 @@ impl<'a> View<'a> {
         };
         let targets: Vec<Target> = machines
             .into_iter()
-            .map(|machine| Target::new(machine, trust(machine)))
+            .map(|machine| Target {
+                node: machine.node.clone(),
+                id: machine.id.clone(),
+                trust: trust(machine),
+                awaits_health_checks: awaits_health_checks(self.observed, action, machine),
+            })
             .collect();
         if targets.is_empty() {
             return Continue(());
@@ -287,11 +293,13 @@ impl<'a> View<'a> {
                 let Some(Some(zone)) = zones.get(node.index as usize) else {
                     return Break(Err(Refusal::NoZone(name.clone())));
                 };
-                let replaces = self.machine_of(node).map(|machine| machine.id.clone());
+                let replaced = self.machine_of(node);
                 nodes.push(NewNode {
                     node: node.clone(),
                     zone: (*zone).clone(),
-                    replaces,
+                    replaces: replaced.map(|machine| machine.id.clone()),
+                    awaits_health_checks: replaced
+                        .is_some_and(|it| replacement_awaits_health_checks(self.observed, it)),
                     trust: self.rotation.trust_of_new(node),
                 });
             }

@@ -12,6 +12,7 @@ use tf_provider::Diagnostics;
 use tokio::time::sleep;
 
 use super::capacity::Capacity;
+use super::errors::health_check_error;
 use super::progress::Position;
 use super::run::{Context, ObservedNode};
 use super::steps::bootstrap::bootstrap_etcd;
@@ -70,10 +71,13 @@ pub(crate) async fn run_step(
             if matches!(action, Action::Contact | Action::Verify | Action::Discard) {
                 run_action(cx, *action, &nodes, 0).await?;
             } else {
-                Box::pin(roll(cx, *action, &nodes, *at_once, position)).await?;
+                Box::pin(roll(cx, *action, &nodes, targets, *at_once, position)).await?;
             }
         }
         Step::Create { nodes, kubernetes } => {
+            if nodes.iter().any(|node| node.awaits_health_checks) {
+                wait_for_health_checks(cx).await?;
+            }
             Box::pin(create_machines(cx, nodes, kubernetes)).await?;
         }
         Step::RemoveLostMembers => Box::pin(remove_lost_members(cx)).await?,
@@ -91,6 +95,13 @@ pub(crate) async fn run_step(
         }
     }
     Ok(())
+}
+
+async fn wait_for_health_checks(cx: &Context<'_>) -> Result<(), Diagnostics> {
+    let checks = &cx.run.spec.health_checks;
+    Box::pin(cx.operation.wait_for_health_checks(checks))
+        .await
+        .map_err(health_check_error)
 }
 
 fn subject(cx: &Context<'_>, step: &Step) -> String {
@@ -174,6 +185,7 @@ async fn roll(
     cx: &Context<'_>,
     action: Action,
     nodes: &[(ObservedNode<'_>, Trust)],
+    targets: &[Target],
     at_once: usize,
     position: Position<'_>,
 ) -> Result<(), Diagnostics> {
@@ -200,6 +212,12 @@ async fn roll(
         let is_changing = !running.is_empty();
         let check = async {
             let (node, _) = next?;
+            let target = targets.iter().find(|target| target.id == node.state.id);
+            if target.is_some_and(|target| target.awaits_health_checks)
+                && let Err(error) = wait_for_health_checks(cx).await
+            {
+                return Some(Err(error));
+            }
             loop {
                 match capacity.is_as_observed(cx).await {
                     // A node can be not ready for a moment after its reboot. Ending the step for

@@ -41,6 +41,15 @@ pub(crate) fn short_wait_error(error: lifecycle::Error, next_step: &str) -> Diag
     }
 }
 
+/// Converts the error of a wait for the blocks `health_check`.
+pub(crate) fn health_check_error(error: lifecycle::Error) -> Diagnostics {
+    short_wait_error(
+        error,
+        "No further node was drained. Apply again when the objects are healthy, or set a longer \
+         `drain_timeout`. To continue regardless, remove the `health_check` block.",
+    )
+}
+
 fn incomplete(error: &lifecycle::Error, next_step: &str) -> Diagnostics {
     Diagnostic::error("The changes to the cluster did not complete")
         .detail(format!(

@@ -7,6 +7,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Model, Set, Timeouts, Value, parse_duration, path};
 
 use super::firewall::{self, FirewallRule};
+use super::health_checks::{self, HealthCheck};
 use super::node::Node;
 use super::pools::{ControlPlane, WorkerPool};
 use super::rollout::Rollout;
@@ -302,6 +303,10 @@ pub(crate) struct ClusterModel {
     /// the blocks does not matter.
     #[block]
     pub(crate) worker_pool: Value<Vec<WorkerPool>>,
+    /// Kubernetes objects that must be healthy before an update drains a node that is in service.
+    /// The apply waits for them for `drain_timeout`.
+    #[block(validate = health_checks::validate)]
+    pub(crate) health_check: Value<Vec<HealthCheck>>,
     /// Snapshots of etcd in a bucket. An apply takes one before it upgrades Talos or Kubernetes, or
     /// removes control-plane nodes. If the snapshot fails, no node is changed.
     #[block]

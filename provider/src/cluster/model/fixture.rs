@@ -78,6 +78,7 @@ pub(crate) fn configured() -> ClusterModel {
         talosconfig: Value::Null,
         control_plane: control_plane().into(),
         worker_pool: Value::Known(vec![pool("general", 2)]),
+        health_check: Value::Known(Vec::new()),
         etcd_snapshots: Value::Null,
         restore_from: Value::Null,
         aws: Value::Null,

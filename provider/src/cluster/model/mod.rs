@@ -6,6 +6,7 @@ mod firewall;
 #[cfg(test)]
 pub(crate) mod fixture;
 mod groups;
+mod health_checks;
 mod node;
 pub(crate) mod patch_blocks;
 mod pools;
@@ -17,6 +18,7 @@ mod validators;
 pub(crate) use self::cluster::{ClusterModel, parse_region_id};
 pub(crate) use self::firewall::{firewall_rules, firewall_rules_value};
 pub(crate) use self::groups::{Autoscaling, Spot};
+pub(crate) use self::health_checks::HealthCheck;
 pub(crate) use self::node::{Node, node_state, pool_value};
 pub(crate) use self::pools::{ControlPlane, WorkerPool};
 pub(crate) use self::rollout::Rollout;

@@ -28,6 +28,7 @@ impl ClusterModel {
             deletion_protection: plan.deletion_protection.clone(),
             delete_volumes: plan.delete_volumes.clone(),
             drain_timeout: plan.drain_timeout.clone(),
+            health_check: plan.health_check.clone(),
             accept_config_loss: plan.accept_config_loss.clone(),
             accept_volume_loss: plan.accept_volume_loss.clone(),
             unchecked_disruption_budgets: plan.unchecked_disruption_budgets.clone(),

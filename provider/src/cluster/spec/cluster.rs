@@ -7,6 +7,7 @@ use clouds::ProviderType;
 use planner::{NodeName, Trust};
 use sha2::{Digest, Sha256};
 use talos::config::MachineConfig;
+use talos::kubernetes::HealthCheck;
 use talos::secrets::SecretsBundle;
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Set, Value};
@@ -18,7 +19,7 @@ use super::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
 use super::nodes::{DesiredNode, desired_nodes};
 use super::snapshots::SnapshotSettings;
 use crate::cloud_blocks::Setting;
-use crate::cluster::model::{ClusterModel, WorkerPool, parse_region_id};
+use crate::cluster::model::{self, ClusterModel, WorkerPool, parse_region_id};
 use crate::ids::MemberId;
 use crate::values::string_map;
 
@@ -44,6 +45,7 @@ pub(crate) struct Spec {
     pub(crate) unchecked_budgets: ObjectNames,
     pub(crate) ingress: bool,
     pub(crate) drain_timeout: Duration,
+    pub(crate) health_checks: Vec<HealthCheck>,
     pub(crate) disk_key: Option<String>,
     pub(crate) worker_identity: Option<String>,
     pub(crate) group_role: Option<String>,
@@ -129,6 +131,14 @@ impl Spec {
             unchecked_budgets: ObjectNames(names(&model.unchecked_disruption_budgets)?),
             ingress: *model.ingress.known()?,
             drain_timeout: model.drain_timeout(),
+            health_checks: match &model.health_check {
+                Value::Null => Vec::new(),
+                checks => checks
+                    .known()?
+                    .iter()
+                    .map(model::HealthCheck::parse)
+                    .collect::<Option<_>>()?,
+            },
             disk_key: optional(&model.setting(Setting::DiskKey))?,
             worker_identity: optional(&model.setting(Setting::WorkerIdentity))?,
             group_role: model.setting(Setting::GroupRole).into_known(),

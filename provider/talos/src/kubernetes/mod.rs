@@ -4,6 +4,7 @@
 mod budgets;
 mod client;
 mod error;
+mod health_checks;
 mod manifests;
 mod node_watch;
 mod pod_status;
@@ -20,6 +21,7 @@ mod workloads;
 pub(crate) use client::UNINITIALIZED_TAINT;
 pub use client::{KubernetesClient, Node};
 pub use error::Error;
+pub use health_checks::{Expectation, HealthCheck};
 pub use manifests::Applied;
 pub use node_watch::NodeWatch;
 pub use pod_status::{PodStatus, PodVersions, StaticPod};

@@ -10,7 +10,7 @@ use super::{
     wait::{Check, first_few},
 };
 use crate::config::EXCLUDE_FROM_LOAD_BALANCERS;
-use crate::kubernetes::{self, Eviction, Node, Pod};
+use crate::kubernetes::{self, Eviction, HealthCheck, Node, Pod};
 
 /// How many pods are evicted in parallel.
 const PARALLEL_EVICTIONS: usize = 8;
@@ -68,6 +68,24 @@ impl Operation<'_> {
             }),
             Err(error) => Err(error),
         }
+    }
+
+    /// Waits until all checks pass in one round, at most for [`Operation::drain_timeout`]. A check
+    /// that cannot be read does not pass.
+    pub async fn wait_for_health_checks(&self, checks: &[HealthCheck]) -> Result<(), Error> {
+        let operation = self.with_deadline(self.deadline.min(Instant::now() + self.drain_timeout));
+        let round = || async {
+            for check in checks {
+                let problem = self.kubernetes.health_problem(check).await;
+                if let Some(problem) = problem.unwrap_or_else(|error| Some(error.to_string())) {
+                    return Ok(Check::Pending(problem));
+                }
+            }
+            Ok(Check::Ready(()))
+        };
+        operation
+            .wait_until("Waiting for health checks", round)
+            .await
     }
 
     /// Evicts all pods that can be evicted now. Returns the name of a pod if it can never be

@@ -80,7 +80,9 @@ impl Apply {
         {
             stop = Some(violation.into());
         }
+        // A failing health check also holds back the drains of a revert.
         let is_revert = before.applied == Some(self.config)
+            && !before.is_degraded()
             && !before.is_committed
             && !before.had_fault
             && self.fault.is_none();
@@ -136,6 +138,14 @@ impl Apply {
         Property::Foresight.forbids(
             what == VOLUMES && before.voters() % 2 > world.voters() % 2 && !only_lacks_lost_members,
             "unreadable volumes leave etcd with an even number of members",
+        )?;
+        Property::Health.forbids(
+            before.is_degraded()
+                && world.voters()
+                    > before
+                        .voters()
+                        .max(executor.provider.config.control_plane.count.into()),
+            "a health check leaves etcd with a member too many",
         )?;
         // New machines need the new CAs or the new issuer, from which there is no way back.
         let config = &executor.provider.config;

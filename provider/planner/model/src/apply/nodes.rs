@@ -1,7 +1,7 @@
 //! The steps for single machines. They do what the planner says, without safety checks that could
 //! hide its bugs.
 
-use planner::{Action, NewNode, Target, Trust, Version};
+use planner::{Action, NewNode, Removal, Target, Trust, Version};
 
 use super::executor::{EVICTION, Executor, Outcome, SPACE, Stop, require};
 use crate::config::{Pod, Pool, minor};
@@ -10,6 +10,10 @@ use crate::properties::Property;
 
 impl Executor {
     pub(super) fn create(&mut self, new: &NewNode, kubernetes: &Version) -> Outcome {
+        require(
+            !new.awaits_health_checks || !self.world.is_degraded(),
+            EVICTION,
+        )?;
         let config = self.provider.config;
         let pool = Pool::named(&new.node.pool.to_string());
         let id = self
@@ -62,12 +66,41 @@ impl Executor {
             let mut ids = Vec::new();
             for target in batch {
                 let machine = self.find(&target.id)?;
+                if target.awaits_health_checks {
+                    self.wait_for_health_checks(&machine)?;
+                } else {
+                    self.check_health_is_irrelevant(action, &machine)?;
+                }
                 self.begin_action(action, &machine, target.trust)?;
                 ids.push(machine.id);
             }
             ids.into_iter()
                 .try_for_each(|id| self.complete_action(action, id, index == 0))?;
         }
+        Ok(())
+    }
+
+    fn wait_for_health_checks(&self, machine: &Machine) -> Outcome {
+        let observed = self.observed(machine.id);
+        Property::Progress.forbids(
+            self.world.is_degraded() && observed.is_some_and(|it| !it.is_up()),
+            "a node that is down waits for a health check",
+        )?;
+        require(!self.world.is_degraded(), EVICTION)
+    }
+
+    fn check_health_is_irrelevant(&self, action: Action, machine: &Machine) -> Outcome {
+        let is_in_service = |it: Machine| it.serves() && it.is_control_plane() == it.votes();
+        // The creation of its replacement has waited.
+        let was_checked = machine.is_control_plane() && action == Action::Remove(Removal::Replaced);
+        Property::Health.forbids(
+            self.world.is_degraded()
+                && (action.drains() || matches!(action, Action::Remove(_)))
+                && !was_checked
+                && self.observed_world().api_responds()
+                && self.observed(machine.id).is_some_and(is_in_service),
+            "a node goes down while a health check fails",
+        )?;
         Ok(())
     }
 

@@ -67,6 +67,15 @@ fn a_fault_while_a_control_plane_node_has_a_local_volume() {
     ]);
 }
 
+#[test]
+fn each_change_while_a_health_check_fails() {
+    let bases = [with_pod(Pod::Degraded, servers(3, 2))];
+    holds(&[
+        updates(&bases, &singles(), UNDISTURBED),
+        updates(&bases, &[Vec::new()], AFTER_A_FAULT),
+    ]);
+}
+
 /// As after the failure of a zone: a member of etcd is lost, and a worker is dead.
 #[test]
 fn two_faults_while_the_volumes_cannot_be_read() {

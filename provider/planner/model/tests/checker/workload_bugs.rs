@@ -235,6 +235,46 @@ fn repairing_a_worker_before_a_lost_member() {
     );
 }
 
+fn awaiting_health_checks(
+    spec: &Spec,
+    observed: &Observation,
+    awaits: bool,
+) -> Result<Plan, Refusal> {
+    altering(spec, observed, |it| {
+        if let Step::Nodes { targets, .. } = &mut it.step {
+            for target in targets {
+                target.awaits_health_checks = awaits;
+            }
+        }
+    })
+}
+
+#[test]
+fn ignoring_health_checks() {
+    let base = with_pod(Pod::Degraded, servers(1, 2));
+    for change in ["reboot patch", "worker taint", "fewer workers"] {
+        finds(
+            Property::Health,
+            base,
+            &[change],
+            UNDISTURBED,
+            |spec, observed| awaiting_health_checks(spec, observed, false),
+        );
+    }
+}
+
+#[test]
+fn repairing_only_when_health_checks_pass() {
+    let base = with_pod(Pod::Degraded, servers(1, 2));
+    finds(
+        Property::Progress,
+        base,
+        &[],
+        AFTER_A_FAULT,
+        |spec, observed| awaiting_health_checks(spec, observed, true),
+    );
+}
+
 #[test]
 fn not_naming_a_budget() {
     let base = with_pod(Pod::Protected, servers(1, 2));

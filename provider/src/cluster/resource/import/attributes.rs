@@ -148,6 +148,7 @@ pub(super) async fn read(
         talosconfig: Value::Null,
         control_plane: Value::Null,
         worker_pool: Value::Known(Vec::new()),
+        health_check: Value::Known(Vec::new()),
         etcd_snapshots: Value::Null,
         restore_from: Value::Null,
         aws: Value::Null,

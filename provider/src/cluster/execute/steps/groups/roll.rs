@@ -12,7 +12,7 @@ use super::pool::PoolGroups;
 use super::wait::Wait;
 use crate::cluster::access::machines::OUTDATED_TAINT;
 use crate::cluster::access::machines::launched_node;
-use crate::cluster::execute::errors::lifecycle_error;
+use crate::cluster::execute::errors::{health_check_error, lifecycle_error};
 use crate::cluster::spec::groups::{is_outdated, surplus};
 use crate::diagnostics;
 
@@ -222,8 +222,16 @@ impl PoolGroups<'_> {
             .list_kubernetes_nodes()
             .await
             .map_err(lifecycle_error)?;
+        let node = launched_node(machine, &nodes);
+        // A node that is down or drained can be the reason why a check fails.
+        if node.is_some_and(|node| node.ready && !node.cordoned_by_drain) {
+            let checks = &self.run.spec.health_checks;
+            Box::pin(self.operation.wait_for_health_checks(checks))
+                .await
+                .map_err(health_check_error)?;
+        }
         let mut drained = None;
-        if let Some(node) = launched_node(machine, &nodes)
+        if let Some(node) = node
             && let Drained::Empty { uid } | Drained::Dead { uid, .. } = self
                 .operation
                 .drain(&node.name)
