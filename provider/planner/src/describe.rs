@@ -1,12 +1,12 @@
 //! Plans in words: one line for each run of steps that belong together.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::identity::Trust;
 use crate::observation::{ConfigChange, Group, Observation, Task};
 use crate::outline::Outline;
 use crate::plan::{Plan, PlannedStep};
-use crate::spec::{NodeName, Spec};
+use crate::spec::{NodeName, PoolName, Spec};
 use crate::step::{Action, Removal, Step, Target};
 
 /// Maximum number of nodes that a line lists by name.
@@ -33,12 +33,21 @@ struct Writer<'a> {
 
 impl Plan {
     /// Returns the steps as a numbered list. `extensions` names the specified system extensions.
-    pub fn describe(&self, spec: &Spec, observed: &Observation, extensions: &str) -> String {
+    /// `config_changes` returns the sentences for a line that gives pools a new config.
+    pub fn describe(
+        &self,
+        spec: &Spec,
+        observed: &Observation,
+        extensions: &str,
+        config_changes: impl Fn(&BTreeSet<PoolName>) -> Vec<String>,
+    ) -> String {
         let lines = self.lines(spec, observed, extensions);
-        let numbered = lines
-            .iter()
-            .zip(1..)
-            .map(|(line, number)| format!("{number}. {}", line.text()));
+        let numbered = lines.iter().zip(1..).map(|(line, number)| {
+            format!(
+                "{number}. {}",
+                line.text(config_changes(&line.configured_pools()))
+            )
+        });
         numbered.collect::<Vec<_>>().join("\n")
     }
 
@@ -168,6 +177,7 @@ impl<'a> Writer<'a> {
         Some(match action {
             Action::Contact | Action::Verify if mentions().next().is_some() => return None,
             Action::Remove(Removal::Replaced) if mentions().any(Option::is_some) => return None,
+            Action::RepelPods(true) => return None,
             Action::Start => phrase("Start", ""),
             Action::Contact | Action::Verify => {
                 phrase("Wait for", " to be healthy and schedulable")
@@ -175,10 +185,16 @@ impl<'a> Writer<'a> {
             Action::Configure(ConfigChange::Reboot) => {
                 phrase("Update and reboot", ", one at a time")
             }
+            Action::Configure(ConfigChange::Drain) => phrase(
+                "Drain and update",
+                " for a `NoExecute` taint, one at a time",
+            ),
             Action::Configure(ConfigChange::Unknown) => {
                 phrase("Update, and reboot if necessary,", ", one at a time")
             }
-            Action::Configure(_) | Action::Label => phrase("Update", " in place"),
+            Action::Configure(_) | Action::Label | Action::RepelPods(false) => {
+                phrase("Update", " in place")
+            }
             Action::SetVersion(component) => {
                 let is_revert = machine.and_then(|machine| machine.components.get(&component))
                     > Some(kubernetes);
@@ -305,6 +321,9 @@ impl<'a> Writer<'a> {
                 "Restart system pods, Deployments and DaemonSets. Other pods cannot use the \
                  Kubernetes API until they are drained"
             }
+            Step::Task(Task::AwaitReverts) => {
+                "Wait until Talos reverts the network settings that an interrupted apply has tried"
+            }
             Step::Task(Task::Bootstrap) => "Bootstrap etcd",
             Step::Task(Task::Snapshot) => "Take a snapshot of etcd",
             Step::Task(Task::SnapshotWithNewCas) => "Take a snapshot of etcd with the new CAs",
@@ -324,7 +343,31 @@ impl<'a> Writer<'a> {
 }
 
 impl Line<'_> {
-    fn text(&self) -> String {
+    /// Returns the pools in which it changes the config of a node, or replaces a node.
+    fn configured_pools(&self) -> BTreeSet<PoolName> {
+        let mut pools = BTreeSet::new();
+        for planned in &self.steps {
+            match &planned.step {
+                Step::Nodes {
+                    action:
+                        Action::Configure(_) | Action::Remove(Removal::Outdated | Removal::Unhealthy),
+                    targets,
+                    ..
+                } => {
+                    pools.extend(targets.iter().map(|target| target.node.pool.clone()));
+                }
+                Step::Create { nodes, .. } => {
+                    let replacements = nodes.iter().filter(|new| new.replaces.is_some());
+                    pools.extend(replacements.map(|new| new.node.pool.clone()));
+                }
+                Step::RollGroups { pool, .. } => pools.extend([PoolName::Workers(pool.clone())]),
+                _ => {}
+            }
+        }
+        pools
+    }
+
+    fn text(&self, config_changes: Vec<String>) -> String {
         let (verb, details) = &self.phrase;
         let name = |node: &NodeName, zone: Option<&str>| {
             zone.map_or_else(|| node.to_string(), |zone| format!("{node} ({zone})"))
@@ -364,9 +407,10 @@ impl Line<'_> {
             .iter()
             .any(|planned| planned.is_irreversible)
             .then_some("This step cannot be undone.");
-        [Some(first.as_str()), outage, irreversible]
-            .into_iter()
-            .flatten()
+        let notes = outage.into_iter().chain(irreversible).map(str::to_owned);
+        std::iter::once(first)
+            .chain(config_changes)
+            .chain(notes)
             .collect::<Vec<_>>()
             .join("\n   ")
     }

@@ -51,6 +51,8 @@ pub enum Task {
     Bootstrap,
     /// Deletes the old cluster's nodes from restored data, and updates its manifests.
     AdaptRestoredObjects,
+    /// Waits until the nodes have reverted their unconfirmed configs.
+    AwaitReverts,
     /// Stores a snapshot of etcd.
     Snapshot,
     /// Stores a snapshot of etcd whose restore does not bring the old CAs back.
@@ -109,6 +111,8 @@ pub struct Machine {
     pub is_drained: bool,
     /// Whether someone else has cordoned it. No step uncordons it.
     pub is_cordoned: bool,
+    /// Whether it has the taint with which pods avoid a node that is about to go.
+    pub repels_pods: bool,
     /// Whether an apply has seen it healthy with the machine config that it runs.
     pub is_verified: bool,
     /// Its membership in etcd. `None` for workers.
@@ -126,6 +130,8 @@ pub struct Machine {
     pub config: ConfigChange,
     /// Whether its version of Talos accepts the specified machine config.
     pub accepts_config: bool,
+    /// Whether it runs network settings that an interrupted apply has tried, and Talos will revert.
+    pub has_unconfirmed_config: bool,
     /// The CAs in its machine config.
     pub trust: Trust,
     /// Whether it accepts the CAs of an earlier generation, as after a reset to its user data.
@@ -193,6 +199,8 @@ pub enum ConfigChange {
     None,
     /// No reboot.
     InPlace,
+    /// A drain, but no reboot. A new `NoExecute` taint would delete pods despite their budgets.
+    Drain,
     /// A reboot.
     Reboot,
     /// Its config is unknown, so it may take a reboot.
@@ -309,6 +317,11 @@ impl ConfigChange {
     /// Returns whether the machine may reboot.
     pub fn may_reboot(self) -> bool {
         matches!(self, Self::Reboot | Self::Unknown)
+    }
+
+    /// Returns whether the machine may be out of service for a while.
+    pub fn may_drain(self) -> bool {
+        self == Self::Drain || self.may_reboot()
     }
 }
 

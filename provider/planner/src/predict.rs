@@ -126,6 +126,7 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
         Action::SetTrust => machine.trust = target.trust,
         Action::SetIssuer(issuer) => machine.issuer = issuer,
         Action::Label => machine.has_other_labels = false,
+        Action::RepelPods(repels) => machine.repels_pods = repels,
         Action::ChangeDisk => {
             machine.has_unused_disk_space |= machine.disk == Disk::TooSmall;
             machine.disk = Disk::Current;
@@ -147,9 +148,9 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
     if action.reboots() {
         machine.has_unused_disk_space = false;
         machine.has_pending_installation = false;
-        if machine.is_voter() || !machine.is_control_plane() {
-            return_to_service(machine);
-        }
+    }
+    if action.drains() && (machine.is_voter() || !machine.is_control_plane()) {
+        return_to_service(machine);
     }
 }
 
@@ -178,6 +179,7 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
         is_unhealthy: false,
         is_drained: false,
         is_cordoned: false,
+        repels_pods: false,
         is_verified: false,
         etcd: node.is_control_plane().then_some(Etcd::Joining),
         talos: spec.talos_of(node).clone(),
@@ -188,6 +190,7 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
             .collect(),
         config: ConfigChange::None,
         accepts_config: true,
+        has_unconfirmed_config: false,
         trust: new.trust,
         accepts_revoked_cas: false,
         issuer: Issuer::Current,

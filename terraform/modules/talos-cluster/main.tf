@@ -42,6 +42,7 @@ resource "inferadb_cluster" "this" {
   node_generations             = var.node_generations
   ca_generation                = var.ca_generation
   max_disruption               = var.max_disruption
+  accept_config_loss           = var.accept_config_loss
   accept_volume_loss           = var.accept_volume_loss
   unchecked_disruption_budgets = var.unchecked_disruption_budgets
   drain_timeout                = var.drain_timeout
@@ -149,6 +150,20 @@ resource "inferadb_cluster" "this" {
           expected_bucket_owner = aws.value.expected_bucket_owner
         }
       }
+    }
+  }
+
+  dynamic "health_check" {
+    for_each = var.health_checks
+
+    content {
+      api_version = health_check.value.api_version
+      kind        = health_check.value.kind
+      namespace   = health_check.value.namespace
+      name        = health_check.value.name
+      condition   = health_check.value.condition
+      field       = health_check.value.field
+      values      = health_check.value.values
     }
   }
 

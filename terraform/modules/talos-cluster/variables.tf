@@ -151,6 +151,12 @@ variable "worker_pools" {
   }
 }
 
+variable "accept_config_loss" {
+  description = "Paths of the settings that the nodes may lose in the first update after an import, as the plan lists them."
+  type        = set(string)
+  default     = null
+}
+
 variable "accept_volume_loss" {
   description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node."
   type        = set(string)
@@ -167,6 +173,21 @@ variable "max_disruption" {
   description = "Most that an update may do to running nodes: `none`, `reboot` or `replace`. Defaults to `replace`."
   type        = string
   default     = null
+}
+
+variable "health_checks" {
+  description = "Kubernetes objects that must be healthy before a node is drained. Each has a `condition`, or a `field` and its `values`."
+  type = list(object({
+    api_version = string
+    kind        = string
+    namespace   = optional(string)
+    name        = optional(string)
+    condition   = optional(string)
+    field       = optional(string)
+    values      = optional(set(string))
+  }))
+  default  = []
+  nullable = false
 }
 
 variable "drain_timeout" {

@@ -43,10 +43,10 @@ async fn command(workspace: &Workspace, arguments: &[&str]) -> Outcome {
 }
 
 /// Credentials with which one can plan, until [`Planner::end`].
-struct Planner(Option<InjectionId>);
+pub(crate) struct Planner(pub(crate) Option<InjectionId>);
 
 impl Planner {
-    fn begin(world: &World, workspace: &mut Workspace) -> Self {
+    pub(crate) fn begin(world: &World, workspace: &mut Workspace) -> Self {
         match world.cloud() {
             Cloud::Aws => world
                 .aws()
@@ -65,7 +65,7 @@ impl Planner {
         Self(None)
     }
 
-    fn end(self, world: &World, workspace: &mut Workspace) {
+    pub(crate) fn end(self, world: &World, workspace: &mut Workspace) {
         if let Some(injection) = self.0 {
             world.ledger().withdraw(injection);
         }
@@ -125,6 +125,7 @@ async fn the_plan_role_can_plan_but_gets_no_credentials(kind: Kind) {
     let changes = planned["resource_changes"].as_array().unwrap();
     let change = changes.iter().find(|it| it["name"] == "demo").unwrap();
     let rollout = &change["change"]["after"]["rollout"];
+    assert_eq!(rollout["status"], "assumed");
     assert_eq!(
         rollout["rebooted_nodes"],
         json!(["control-plane-0", "general-0"])
@@ -306,6 +307,10 @@ async fn refuses_what_would_expose_or_mix_secrets(kind: Kind) {
             &format!("{STORE}\ncredentials_in_state = true"),
             "admin credentials",
         ),
+        (
+            &format!("{STORE}\nsecrets_wo = var.secret\nca_generation = 1"),
+            "would bring revoked CAs back",
+        ),
     ] {
         write(&workspace, &with(extra));
         workspace.plan().await.unwrap().fails().says(&[error]);
@@ -388,6 +393,40 @@ async fn viewers_of_the_project_are_named_and_cannot_read_the_buckets(kind: Kind
         !policy.contains("projectViewer") && !policy.contains("projectEditor"),
         "{policy}"
     );
+}
+
+#[acceptance(digitalocean, needs = "unzip")]
+async fn the_secrets_of_another_cluster_are_drift(kind: Kind) {
+    let world = World::start().await;
+    let configuration = world.two_nodes(STORE).with_cluster(|it| it.workers = 0);
+    let workspace = world.workspace(kind, &configuration);
+    let stored_copy = async || {
+        let bucket = world.inventory().await.of("bucket")[0].name.clone();
+        let mut objects = world.digitalocean().objects(&bucket).unwrap().into_iter();
+        let (key, content) = objects.find(|it| it.0.starts_with("secrets/")).unwrap();
+        (bucket, key, content)
+    };
+    workspace.apply().await.unwrap().succeeds();
+    let (_, _, foreign) = stored_copy().await;
+    workspace.destroy().await.unwrap().succeeds();
+    workspace.apply().await.unwrap().succeeds();
+
+    let (bucket, key, _) = stored_copy().await;
+    let cloud = world.digitalocean();
+    cloud.put_object(&bucket, &key, foreign.clone()).unwrap();
+    workspace.plan().await.unwrap().has_changes();
+    workspace.apply_plan().await.unwrap().succeeds();
+    assert!(stored_copy().await.2 != foreign);
+    workspace.plan().await.unwrap().is_empty_plan();
+    assert_eq!(world.created_instances(), 2, "one node for each cluster");
+
+    // The machine's fingerprint lacks the token issuer that the cluster gets now.
+    let integrated = configuration.with_cluster(|it| {
+        it.extra += "\ncloud_integration = true\ndigitalocean {\ncontroller_token = \"dop_a\"\n}";
+    });
+    write(&workspace, &integrated);
+    workspace.apply().await.unwrap().succeeds();
+    workspace.plan().await.unwrap().is_empty_plan();
 }
 
 #[acceptance(gcp)]

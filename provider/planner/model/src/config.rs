@@ -36,6 +36,8 @@ pub enum Pod {
     Protected,
     /// It never terminates, which no plan can see.
     Stuck,
+    /// It lacks a replica, so that the user's health check fails.
+    Degraded,
     /// Its volume is on the disk of its machine.
     LocalVolume,
     /// The same, but the API refuses to list the volumes.
@@ -69,6 +71,7 @@ pub struct Config {
     pub extensions: u8,
     pub patch: u8,
     pub reboot_patch: u8,
+    pub network_patch: u8,
     /// The oldest version of Talos that accepts the patches.
     pub patches_need: u8,
     pub labels: u8,
@@ -87,6 +90,8 @@ pub struct Nodes {
     pub zones: &'static str,
     /// Generation of the first node.
     pub generation: u8,
+    /// Value of a `NoExecute` taint.
+    pub taint: u8,
     pub defect: Option<Defect>,
 }
 
@@ -114,6 +119,7 @@ impl Change {
         Self("worker type", |it| it.workers.machine_type += 1),
         Self("worker zones", |it| it.workers.zones = "bc"),
         Self("worker generation", |it| it.workers.generation += 1),
+        Self("worker taint", |it| it.workers.taint += 1),
         Self("rename", |it| it.main_pool = Pool::Apps),
         Self("autoscaling", |it| it.autoscales ^= true),
         Self("storage pool", |it| it.has_storage_pool ^= true),
@@ -131,6 +137,7 @@ impl Change {
             it.labels += 1;
         }),
         Self("reboot patch", |it| it.reboot_patch += 1),
+        Self("network patch", |it| it.network_patch += 1),
         Self("bad control-plane patch", |it| {
             it.control_plane.defect = Some(Defect::Kubelet);
         }),
@@ -205,6 +212,7 @@ impl Config {
             machine_type: 0,
             zones: "abc",
             generation: 0,
+            taint: 0,
             defect: None,
         };
         Self {
@@ -225,6 +233,7 @@ impl Config {
             extensions: 0,
             patch: 0,
             reboot_patch: 0,
+            network_patch: 0,
             patches_need: 0,
             labels: 0,
             disk: 0,
@@ -260,6 +269,7 @@ impl Config {
                 machine_type: 0,
                 zones: "c",
                 generation: 0,
+                taint: 0,
                 defect: None,
             },
             _ if pool == self.main_pool && !self.autoscales => self.workers,

@@ -33,10 +33,13 @@ pub enum Operation {
     Cordon,
     Uncordon,
     Configure,
+    Try,
+    Revert,
     Install,
     Reboot,
     GrowDisk,
     Label,
+    Taint,
     Record,
     SetTargets,
     LeaveEtcd,
@@ -86,6 +89,9 @@ pub(crate) struct MachineConfig {
     pub(crate) versions: [Option<u8>; 5],
     pub(crate) patch: u8,
     pub(crate) reboot_patch: u8,
+    pub(crate) network_patch: u8,
+    pub(crate) is_unconfirmed: bool,
+    pub(crate) taint: u8,
     pub(crate) needs_talos: u8,
     pub(crate) defect: Option<Defect>,
     pub(crate) cas: Cas,
@@ -128,6 +134,8 @@ pub struct Machine {
     pub(crate) image: Image,
     pub(crate) next_boot: Option<Image>,
     pub(crate) config: MachineConfig,
+    /// The network settings that Talos returns to, while it tries others.
+    pub(crate) network_before_trial: Option<u8>,
     pub(crate) disk: u8,
     pub(crate) partition: u8,
     pub(crate) labels: u8,
@@ -135,6 +143,7 @@ pub struct Machine {
     pub(crate) has_provider_id: bool,
     pub(crate) is_cordoned: bool,
     pub(crate) is_cordoned_by_user: bool,
+    pub(crate) repels_pods: bool,
     pub(crate) pod: Option<Pod>,
     pub(crate) is_target: bool,
     pub(crate) is_detached: bool,
@@ -199,6 +208,10 @@ impl MachineConfig {
             || (self.defect == Some(Defect::Boot)) != (next.defect == Some(Defect::Boot))
     }
 
+    pub(crate) fn evicts_pods_with(&self, next: &Self) -> bool {
+        next.taint != 0 && next.taint != self.taint
+    }
+
     pub(crate) fn api_server(&self) -> Option<u8> {
         self.versions[0]
     }
@@ -220,6 +233,9 @@ impl Template {
                 versions: [others, others, others, others, kubelet],
                 patch: config.patch,
                 reboot_patch: config.reboot_patch,
+                network_patch: config.network_patch,
+                is_unconfirmed: false,
+                taint: nodes.taint,
                 needs_talos: config.patches_need,
                 defect: nodes.defect,
                 cas,
@@ -254,6 +270,7 @@ impl Machine {
             image,
             next_boot: None,
             config,
+            network_before_trial: None,
             disk,
             partition: disk,
             labels: 0,
@@ -261,6 +278,7 @@ impl Machine {
             has_provider_id: config.has_cloud_provider,
             is_cordoned: false,
             is_cordoned_by_user: false,
+            repels_pods: false,
             pod: None,
             is_target: false,
             is_detached: false,
@@ -337,7 +355,15 @@ impl Machine {
             || self.member == Member::Left
     }
 
+    pub(crate) fn revert_trial(&mut self) {
+        if let Some(previous) = self.network_before_trial.take() {
+            self.config.network_patch = previous;
+            self.config.is_unconfirmed = false;
+        }
+    }
+
     pub(crate) fn go_down(&mut self, status: Status) {
+        self.revert_trial();
         self.status = status;
         self.partition = self.disk;
         self.image = self.next_boot.take().unwrap_or(self.image);

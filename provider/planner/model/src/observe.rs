@@ -321,6 +321,7 @@ impl Provider {
                 && (has_node || machine.status == Status::Dead),
             is_drained: has_node && machine.is_cordoned,
             is_cordoned: has_node && machine.is_cordoned_by_user,
+            repels_pods: has_node && machine.repels_pods,
             is_verified: machine.record.config.is_some() && !self.started.contains(&id),
             etcd: machine.is_control_plane().then(|| etcd(world, machine)),
             talos: version(image.talos),
@@ -335,6 +336,7 @@ impl Provider {
                 self.config_change(world, id.pool, running)
             }),
             accepts_config: running.is_none() || image.talos >= specified.config.needs_talos,
+            has_unconfirmed_config: running.is_some_and(|it| it.is_unconfirmed),
             trust: match running {
                 _ if !self.rotates() => Trust::New,
                 Some(running) => self
@@ -372,6 +374,8 @@ impl Provider {
             ConfigChange::None
         } else if running.needs_reboot_for(&next) {
             ConfigChange::Reboot
+        } else if world.applied.is_some() && running.evicts_pods_with(&next) {
+            ConfigChange::Drain
         } else {
             ConfigChange::InPlace
         }

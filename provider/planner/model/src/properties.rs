@@ -26,6 +26,10 @@ pub enum Property {
     Capacity,
     /// A node leaves its load balancer before it stops.
     Traffic,
+    /// Pods leave a node by eviction, never because of a new taint, and avoid workers that go.
+    Evictions,
+    /// While a health check of the user fails, no named node in service is drained.
+    Health,
     /// No workload keeps a missing node from being created.
     Progress,
     /// A plan names what will block it, and its apply destroys nothing until then.
@@ -40,6 +44,8 @@ pub enum Property {
     /// Nodes accept each other's certificates and tokens, and use no key that a kill would lose.
     /// Revoked CAs stay revoked, or the plan says that they are back.
     Credentials,
+    /// Network settings become permanent only if a new connection has reached the node with them.
+    Access,
     /// A snapshot precedes risks to etcd. A cluster that was never in service takes none.
     Snapshots,
     /// An apply disrupts only what its plan showed, and needs no second plan unless something
@@ -219,15 +225,27 @@ fn accepts_tokens(world: &World) -> bool {
     })
 }
 
-/// Checks that an action is worth its time. `world` is what the planner had to decide on.
+/// Checks that an action is safe and worth its time. `world` is what the planner had to decide on.
 pub(crate) fn check_action(
     world: &World,
     config: &Config,
     action: Action,
     machine: &Machine,
 ) -> Result<(), Violation> {
+    let stores_config = matches!(
+        action,
+        Action::Configure(_) | Action::SetVersion(_) | Action::SetTrust | Action::SetIssuer(_)
+    );
+    Property::Access.forbids(
+        stores_config && machine.network_before_trial.is_some(),
+        "a step confirms the network settings of an interrupted trial",
+    )?;
     let is_needed = match action {
-        Action::Remove(_) | Action::Discard | Action::SetTrust | Action::SetIssuer(_) => true,
+        Action::Remove(_)
+        | Action::Discard
+        | Action::RepelPods(true)
+        | Action::SetTrust
+        | Action::SetIssuer(_) => true,
         Action::SetVersion(_) => machine.is_control_plane(),
         Action::Start | Action::Contact | Action::Verify | Action::Configure(_) => {
             machine.is_control_plane() && !world.api_responds()
@@ -237,6 +255,19 @@ pub(crate) fn check_action(
     Property::NoWaste.forbids(
         machine.is_obsolete(config) && !is_needed,
         "a step is spent on a machine that has to go",
+    )?;
+    let attracts_pods = |it: &Machine| {
+        !it.is_control_plane() && it.is_obsolete(config) && it.takes_pods() && !it.repels_pods
+    };
+    let evicts = (action.drains() || action.deletes())
+        && machine.takes_pods()
+        && !machine.is_control_plane();
+    Property::Evictions.forbids(
+        evicts
+            && world.applied.is_some()
+            && world.api_responds()
+            && world.named().any(attracts_pods),
+        "evicted pods can land on a worker that goes",
     )
 }
 
@@ -308,6 +339,10 @@ pub(crate) fn check_result(
         )?;
         if world.api_responds() {
             forbid(!machine.serves(), "a node does not serve")?;
+            forbid(
+                machine.repels_pods && !world.is_etcd_full,
+                "pods avoid a node that stays",
+            )?;
             forbid(machine.labels != config.labels, "a node has other labels")?;
             forbid(
                 config.integration && !machine.has_provider_id,

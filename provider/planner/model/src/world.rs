@@ -109,6 +109,11 @@ impl World {
         self.api_responds() && !self.any(|machine| machine.pod == Some(Pod::UnlistedVolume))
     }
 
+    /// Returns whether a health check of the user fails.
+    pub(crate) fn is_degraded(&self) -> bool {
+        self.any(|machine| machine.pod == Some(Pod::Degraded))
+    }
+
     pub(crate) fn oldest_api_server(&self) -> Option<u8> {
         self.machines
             .iter()
@@ -178,7 +183,10 @@ impl World {
             machine.is_control_plane()
                 || self.any(|other| other.is_control_plane() && other.is_up())
         };
-        let operation = if machine.status == Status::Booting && has_certificate() {
+        let operation = if machine.network_before_trial.is_some() {
+            next.revert_trial();
+            Operation::Revert
+        } else if machine.status == Status::Booting && has_certificate() {
             next.status = Status::Up;
             Operation::Boot
         } else if machine.runs_etcd() && machine.member == Member::No && self.etcd_accepts(machine)

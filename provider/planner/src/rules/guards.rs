@@ -3,6 +3,7 @@
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
+use crate::impact::{awaits_health_checks, replacement_awaits_health_checks};
 use crate::observation::{Machine, Power, Task};
 use crate::placement;
 use crate::refusal::Refusal;
@@ -34,7 +35,12 @@ impl<'a> View<'a> {
         };
         let targets: Vec<Target> = machines
             .into_iter()
-            .map(|machine| Target::new(machine, trust(machine)))
+            .map(|machine| Target {
+                node: machine.node.clone(),
+                id: machine.id.clone(),
+                trust: trust(machine),
+                awaits_health_checks: awaits_health_checks(self.observed, action, machine),
+            })
             .collect();
         if targets.is_empty() {
             return Continue(());
@@ -138,7 +144,7 @@ impl<'a> View<'a> {
         // One pool at a time, because the limits below are those of a single pool.
         machines.retain(|machine| machine.node.pool == first.node.pool);
         // One node at a time, so that a bad change stops at the first node that it breaks.
-        if !action.reboots() && !action.deletes() {
+        if !action.drains() && !action.deletes() {
             return self.step(action, machines, 1);
         }
         // Never two at once, and each after a new observation: of three members, two that are down
@@ -245,7 +251,7 @@ impl<'a> View<'a> {
     fn keep_quorum(&self, action: Action, machine: &Machine) -> Rule {
         let voters = self.observed.voters() - usize::from(action.deletes() && machine.is_voter());
         // A single member could otherwise never reboot. The plan announces that outage.
-        let is_announced_outage = action.reboots() && voters == 1;
+        let is_announced_outage = action.drains() && voters == 1;
         // A machine that is not a healthy voter adds nothing to the quorum, and may need this
         // action to recover.
         if !machine.is_healthy_voter()
@@ -287,11 +293,13 @@ impl<'a> View<'a> {
                 let Some(Some(zone)) = zones.get(node.index as usize) else {
                     return Break(Err(Refusal::NoZone(name.clone())));
                 };
-                let replaces = self.machine_of(node).map(|machine| machine.id.clone());
+                let replaced = self.machine_of(node);
                 nodes.push(NewNode {
                     node: node.clone(),
                     zone: (*zone).clone(),
-                    replaces,
+                    replaces: replaced.map(|machine| machine.id.clone()),
+                    awaits_health_checks: replaced
+                        .is_some_and(|it| replacement_awaits_health_checks(self.observed, it)),
                     trust: self.rotation.trust_of_new(node),
                 });
             }

@@ -47,6 +47,8 @@ fn update(view: &View<'_>) -> Rule {
     versions::refuse_skew(view)?;
     // Before any wait, because a stopped machine never responds, and may be needed for the quorum.
     repair::start(view)?;
+    // Before any change of a config, which would make settings permanent that nobody has tested.
+    repair::await_reverts(view)?;
     // A node with a reverted installation on its disk would start it in any reboot, and Talos is
     // never downgraded. So the revert precedes all reboots.
     versions::revert_installations(view)?;
@@ -70,34 +72,52 @@ fn change(view: &View<'_>) -> Rule {
     // first one is still out of service.
     control_plane::remove_broken(view)?;
     repair::verify_control_plane(view)?;
-    workers::remove_broken(view)?;
-    repair::verify_workers(view)?;
+    let repair = repair_workers(view);
+    // A worker's repair can wait for the volumes, or for a node that never becomes healthy. etcd
+    // must not lack a member meanwhile.
+    if repair.is_break() && prepare_for_new_nodes(view).is_continue() {
+        control_plane::create_missing(view)?;
+    }
+    repair?;
     // Before old workers go. Otherwise, the load balancer could run out of targets.
     workers::add_targets(view)?;
 
     // Nodes are added before any eviction. A workload can block an eviction for days, and may
     // itself be waiting for a missing node, which would then never be created.
     let next = roll_out(view);
-    if let Break(Ok(step)) = &next
-        && (needs_evictions(view.observed, step) || !view.observed.workloads.budgets.is_empty())
-    {
-        add_nodes(view)?;
+    if let Break(Ok(step)) = &next {
+        let evicts = needs_evictions(view.observed, step);
+        if evicts || !view.observed.workloads.budgets.is_empty() {
+            add_nodes(view)?;
+        }
+        if evicts {
+            workers::repel_pods(view)?;
+        }
     }
     next
+}
+
+fn repair_workers(view: &View<'_>) -> Rule {
+    workers::remove_broken(view)?;
+    repair::verify_workers(view)
 }
 
 /// Adds redundancy and capacity earlier than `roll_out` would.
 fn add_nodes(view: &View<'_>) -> Rule {
     let addition = next_addition(view);
-    // These rules come first here too, as in `roll_out`. A new machine could not join a cluster
-    // that lacks its token issuer, its CAs or a Kubernetes version that its Talos supports.
     if addition.is_break() {
-        settings::enable_integration(view)?;
-        settings::trust_new_machines(view)?;
-        versions::prepare_for_talos(view)?;
-        versions::resume_upgrade(view)?;
+        prepare_for_new_nodes(view)?;
     }
     addition
+}
+
+/// The rules that precede new machines in `roll_out` too. A machine could not join a cluster that
+/// lacks its token issuer, its CAs or a Kubernetes version that its Talos supports.
+fn prepare_for_new_nodes(view: &View<'_>) -> Rule {
+    settings::enable_integration(view)?;
+    settings::trust_new_machines(view)?;
+    versions::prepare_for_talos(view)?;
+    versions::resume_upgrade(view)
 }
 
 fn next_addition(view: &View<'_>) -> Rule {
@@ -133,6 +153,7 @@ fn roll_out(view: &View<'_>) -> Rule {
     settings::configure_control_plane(view)?;
     workers::recreate_lost(view)?;
     settings::configure(view)?;
+    workers::attract_pods(view)?;
 
     // New workers come after the upgrades, so that they need none themselves. They come before the
     // removals, so that evicted pods have somewhere to run.

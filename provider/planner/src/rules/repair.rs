@@ -17,6 +17,14 @@ pub(super) fn start(view: &View<'_>) -> Rule {
     )
 }
 
+pub(super) fn await_reverts(view: &View<'_>) -> Rule {
+    if view.all().any(|machine| machine.has_unconfirmed_config) {
+        view.once(Task::AwaitReverts)
+    } else {
+        Continue(())
+    }
+}
+
 /// Gives broken control-plane nodes the specified config, which may be what etcd or the API needs
 /// to come back.
 pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {
@@ -135,7 +143,7 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
     let is_unfinished = |machine: &&Machine| {
         !machine.is_verified
             || machine.etcd == Some(Etcd::Joining)
-            || (machine.is_drained && !view.needs_reboot(machine))
+            || (machine.is_drained && !view.needs_drain(machine))
     };
     // Dead machines are left to the repairs. Waiting for them would block every other change.
     let unfinished: Vec<&Machine> = machines
@@ -196,6 +204,6 @@ fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
     machine.config != ConfigChange::None
         && machine.accepts_config
         && machine.issuer == Issuer::Current
-        && !(machine.pending_change().may_reboot() && is_relied_on)
+        && !(machine.pending_change().may_drain() && is_relied_on)
         && !starts_controller_early
 }

@@ -17,6 +17,8 @@ pub(crate) const CONTRACT_TAG: &str = "inferadb.com/contract";
 /// Tag of machines with the boot ID in which an installer was started for the next boot. Talos does
 /// not tell what the next boot starts: that is in the boot loader's partition. While the boot ID is
 /// the same, the node can boot another version or other extensions than it runs.
+///
+/// After the installer has succeeded, the value is `INSTALLATION@BOOT_ID`.
 pub(crate) const INSTALLS_TAG: &str = "inferadb.com/installs";
 
 /// Tag of machines with a [`DiskTag`].
@@ -27,6 +29,10 @@ pub(crate) const RESTORE_TAG: &str = "inferadb.com/restores";
 
 /// The tags that an apply sets on existing machines. A change of any other is drift.
 pub(crate) const CHANGING_TAGS: [&str; 4] = [BOOTSTRAP_TAG, DISK_TAG, INSTALLS_TAG, RESTORE_TAG];
+
+/// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in
+/// `pkg/instancegroups/instancegroups.go`).
+pub(crate) const OUTDATED_TAINT: &str = "inferadb.com/outdated:PreferNoSchedule";
 
 /// The root disk of a machine, as `SIZE:TYPE@BOOT_ID`.
 #[derive(Clone, Copy)]

@@ -12,6 +12,7 @@ use tf_provider::Diagnostics;
 use tokio::time::sleep;
 
 use super::capacity::Capacity;
+use super::errors::health_check_error;
 use super::progress::Position;
 use super::run::{Context, ObservedNode};
 use super::steps::bootstrap::bootstrap_etcd;
@@ -24,8 +25,9 @@ use super::steps::create_machines::{create_machines, start_machine};
 use super::steps::groups::apply::{apply_groups, remove_groups, roll_groups};
 use super::steps::integration::{initialize_nodes, set_issuer};
 use super::steps::load_balancers::set_ingress_targets;
+use super::steps::network::await_reverts;
 use super::steps::rebuild::rebuild_machine;
-use super::steps::remove::{discard_machines, remove_lost_members, remove_node};
+use super::steps::remove::{discard_machines, remove_lost_members, remove_node, repel_pods};
 use super::steps::restore_etcd::adapt_restored_objects;
 use super::steps::snapshot::snapshot_etcd;
 use super::steps::upgrade_kubernetes::{prepare_kubernetes, set_version, update_manifests};
@@ -69,10 +71,13 @@ pub(crate) async fn run_step(
             if matches!(action, Action::Contact | Action::Verify | Action::Discard) {
                 run_action(cx, *action, &nodes, 0).await?;
             } else {
-                Box::pin(roll(cx, *action, &nodes, *at_once, position)).await?;
+                Box::pin(roll(cx, *action, &nodes, targets, *at_once, position)).await?;
             }
         }
         Step::Create { nodes, kubernetes } => {
+            if nodes.iter().any(|node| node.awaits_health_checks) {
+                wait_for_health_checks(cx).await?;
+            }
             Box::pin(create_machines(cx, nodes, kubernetes)).await?;
         }
         Step::RemoveLostMembers => Box::pin(remove_lost_members(cx)).await?,
@@ -90,6 +95,13 @@ pub(crate) async fn run_step(
         }
     }
     Ok(())
+}
+
+async fn wait_for_health_checks(cx: &Context<'_>) -> Result<(), Diagnostics> {
+    let checks = &cx.run.spec.health_checks;
+    Box::pin(cx.operation.wait_for_health_checks(checks))
+        .await
+        .map_err(health_check_error)
 }
 
 fn subject(cx: &Context<'_>, step: &Step) -> String {
@@ -118,6 +130,7 @@ fn run_task<'a>(
     task: Task,
 ) -> BoxFuture<'a, Result<(), Diagnostics>> {
     match task {
+        Task::AwaitReverts => Box::pin(await_reverts(cx)),
         Task::Bootstrap => Box::pin(bootstrap_etcd(cx)),
         Task::AdaptRestoredObjects => Box::pin(adapt_restored_objects(cx)),
         Task::Snapshot | Task::SnapshotWithNewCas => Box::pin(snapshot_etcd(cx, plan, task)),
@@ -153,6 +166,7 @@ fn run_action<'a>(
         Action::SetTrust => Box::pin(set_trust(cx, node, trust)),
         Action::SetIssuer(issuer) => Box::pin(set_issuer(cx, node, issuer)),
         Action::Label => Box::pin(label_node(cx, node)),
+        Action::RepelPods(repels) => Box::pin(repel_pods(cx, node, repels)),
         Action::ChangeDisk => Box::pin(change_disk(cx, node)),
         Action::UpgradeTalos => Box::pin(upgrade_talos(cx, node, index == 0)),
         Action::KeepInstallation => Box::pin(keep_installation(cx, node)),
@@ -171,6 +185,7 @@ async fn roll(
     cx: &Context<'_>,
     action: Action,
     nodes: &[(ObservedNode<'_>, Trust)],
+    targets: &[Target],
     at_once: usize,
     position: Position<'_>,
 ) -> Result<(), Diagnostics> {
@@ -197,6 +212,12 @@ async fn roll(
         let is_changing = !running.is_empty();
         let check = async {
             let (node, _) = next?;
+            let target = targets.iter().find(|target| target.id == node.state.id);
+            if target.is_some_and(|target| target.awaits_health_checks)
+                && let Err(error) = wait_for_health_checks(cx).await
+            {
+                return Some(Err(error));
+            }
             loop {
                 match capacity.is_as_observed(cx).await {
                     // A node can be not ready for a moment after its reboot. Ending the step for

@@ -7,6 +7,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Model, Set, Timeouts, Value, parse_duration, path};
 
 use super::firewall::{self, FirewallRule};
+use super::health_checks::{self, HealthCheck};
 use super::node::Node;
 use super::pools::{ControlPlane, WorkerPool};
 use super::rollout::Rollout;
@@ -162,6 +163,10 @@ pub(crate) struct ClusterModel {
     /// PodDisruptionBudget protects can take that long. Defaults to `15m`.
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
+    /// Paths of the settings that the nodes may lose in the first update after an import, as the
+    /// plan lists them. For all other settings, such a plan fails.
+    #[attr(optional)]
+    pub(crate) accept_config_loss: Value<Set<String>>,
     /// PersistentVolumeClaims that an update may leave without a node for their pods, as
     /// `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node. For
     /// all other claims, such a plan fails.
@@ -277,8 +282,9 @@ pub(crate) struct ClusterModel {
     /// each node. The nodes of spot and autoscaling pools are not included.
     #[attr(computed, stable)]
     pub(crate) nodes: Value<BTreeMap<String, Value<Node>>>,
-    /// Steps of the planned update, with the nodes that they reboot or delete. A plan without changes
-    /// keeps those of the last update. See the guide "Review plans and automate applies".
+    /// Steps of the planned update, with the nodes that they reboot or delete, and the settings
+    /// that they change. A plan without steps keeps those of the last update. See the guide "Review
+    /// plans and automate applies".
     #[attr(computed, stable)]
     pub(crate) rollout: Value<Rollout>,
     /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless
@@ -297,6 +303,10 @@ pub(crate) struct ClusterModel {
     /// the blocks does not matter.
     #[block]
     pub(crate) worker_pool: Value<Vec<WorkerPool>>,
+    /// Kubernetes objects that must be healthy before an update drains a node that is in service.
+    /// The apply waits for them for `drain_timeout`.
+    #[block(validate = health_checks::validate)]
+    pub(crate) health_check: Value<Vec<HealthCheck>>,
     /// Snapshots of etcd in a bucket. An apply takes one before it upgrades Talos or Kubernetes, or
     /// removes control-plane nodes. If the snapshot fails, no node is changed.
     #[block]

@@ -12,7 +12,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::compare_workloads::{revisions, workloads};
-use super::configs::{at_running_versions, other_version, specified_config};
+use super::configs::{comparable, other_version, specified_config};
 use super::facts::{Facts, GroupFacts, MachineFacts, TalosFacts};
 use super::journal::{Journal, Record, Records};
 use crate::cluster::access::keyring::Keyring;
@@ -173,6 +173,10 @@ impl Comparison<'_> {
                 .kubernetes
                 .as_ref()
                 .is_some_and(|node| node.is_cordoned),
+            repels_pods: facts
+                .kubernetes
+                .as_ref()
+                .is_some_and(|node| node.repels_pods),
             is_verified: record.is_some_and(|record| record.config.is_some())
                 && !journal.unverified.contains(&facts.id),
             etcd: facts.etcd.map(|part| {
@@ -188,6 +192,7 @@ impl Comparison<'_> {
             components: self.components(&node, running.as_ref(), specified.as_ref())?,
             config,
             accepts_config,
+            has_unconfirmed_config: running.as_ref().is_some_and(MachineConfig::is_unconfirmed),
             // If the config is unknown, assume the least that the user data has. Otherwise, the
             // rotation could advance and cut the node off.
             trust: match &running {
@@ -219,7 +224,7 @@ impl Comparison<'_> {
     }
 
     /// Returns the config that a machine runs or, if it does not respond, ran last.
-    fn running_config(
+    pub(crate) fn running_config(
         &self,
         facts: &MachineFacts,
         specified: Option<&MachineConfig>,
@@ -258,15 +263,11 @@ impl Comparison<'_> {
         let Some(running) = running else {
             return (ConfigChange::Unknown, can_parse(specified));
         };
-        // Compare without the CAs and the versions of components, which have steps of their own.
-        // Otherwise, a config update would change them out of order.
-        let running = &self.keyring.with_trust(running.clone(), Trust::New);
-        let next = if self.phase == Phase::Running {
-            at_running_versions(self.spec, running, specified)
+        let [running, next] = &if self.phase == Phase::Running {
+            comparable(self.spec, self.keyring, running, specified)
         } else {
-            specified.clone()
+            [running, specified].map(|config| self.keyring.with_trust(config.clone(), Trust::New))
         };
-        let next = &self.keyring.with_trust(next, Trust::New);
         if running.is_equivalent(next, upgraded) {
             // An interrupted apply can have staged another config. Unless the current one is
             // applied again, the node's next reboot would activate that one.
@@ -288,6 +289,8 @@ impl Comparison<'_> {
         (
             if reboots {
                 ConfigChange::Reboot
+            } else if self.phase == Phase::Running && running.evicts_pods_with(next) {
+                ConfigChange::Drain
             } else {
                 ConfigChange::InPlace
             },

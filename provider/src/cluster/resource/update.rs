@@ -70,7 +70,9 @@ pub(super) async fn update(
         .map_err(failed)?;
     let recorded = async || {
         if prior.uses_secret_store() {
-            secret_store::read(cloud, &anchor).await?.allowed(&anchor)
+            let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
+            let stored = secret_store::read(cloud, &anchor, &prior, &machines).await?;
+            stored.allowed(&anchor)
         } else {
             Ok(private.keyring.clone())
         }
@@ -97,7 +99,11 @@ pub(super) async fn update(
         .await?
         .ok_or_else(|| missing_secrets(name))?;
     // The state starts with the prior values. Each step records what it has changed.
-    let recorder = StateRecorder::new(cx, prior.clone(), ClusterPrivate::new(keyring.clone()));
+    let unfinished = ClusterPrivate {
+        is_imported: private.is_imported,
+        ..ClusterPrivate::new(keyring.clone())
+    };
+    let recorder = StateRecorder::new(cx, prior.clone(), unfinished);
     recorder.set_known_machines(&machines);
     secret_store::apply(cloud, &anchor, &plan, &keyring).await?;
     // `secrets_in_state` is recorded before a rotation begins, so that the new keys never reach a

@@ -7,6 +7,7 @@ use clouds::ProviderType;
 use planner::{NodeName, Trust};
 use sha2::{Digest, Sha256};
 use talos::config::MachineConfig;
+use talos::kubernetes::HealthCheck;
 use talos::secrets::SecretsBundle;
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Set, Value};
@@ -18,7 +19,7 @@ use super::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
 use super::nodes::{DesiredNode, desired_nodes};
 use super::snapshots::SnapshotSettings;
 use crate::cloud_blocks::Setting;
-use crate::cluster::model::{ClusterModel, WorkerPool, parse_region_id};
+use crate::cluster::model::{self, ClusterModel, WorkerPool, parse_region_id};
 use crate::ids::MemberId;
 use crate::values::string_map;
 
@@ -39,10 +40,12 @@ pub(crate) struct Spec {
     /// What the control plane boots.
     pub(crate) installation: Installation,
     pool_installations: BTreeMap<String, Installation>,
+    pub(crate) accepted_config_loss: BTreeSet<String>,
     pub(crate) accepted_volume_loss: ObjectNames,
     pub(crate) unchecked_budgets: ObjectNames,
     pub(crate) ingress: bool,
     pub(crate) drain_timeout: Duration,
+    pub(crate) health_checks: Vec<HealthCheck>,
     pub(crate) disk_key: Option<String>,
     pub(crate) worker_identity: Option<String>,
     pub(crate) group_role: Option<String>,
@@ -62,15 +65,18 @@ pub(crate) struct Rollout {
 #[derive(Clone, Default)]
 pub(crate) struct ObjectNames(BTreeSet<String>);
 
-impl ObjectNames {
-    fn parse(set: &Value<Set<String>>) -> Option<Self> {
-        if set.is_null() {
-            return Some(Self::default());
-        }
-        let names = set.known()?.iter().map(|name| name.known().cloned());
-        names.collect::<Option<_>>().map(Self)
+/// Returns the elements of a set, or `None` if one is unknown.
+fn names(set: &Value<Set<String>>) -> Option<BTreeSet<String>> {
+    if set.is_null() {
+        return Some(BTreeSet::new());
     }
+    set.known()?
+        .iter()
+        .map(|name| name.known().cloned())
+        .collect()
+}
 
+impl ObjectNames {
     pub(crate) fn contains(&self, name: &str) -> bool {
         let namespace = name
             .split_once('/')
@@ -120,10 +126,19 @@ impl Spec {
                 .pools()
                 .map(|(_, name, _)| Some((name.to_owned(), Installation::parse(model, name)?)))
                 .collect::<Option<_>>()?,
-            accepted_volume_loss: ObjectNames::parse(&model.accept_volume_loss)?,
-            unchecked_budgets: ObjectNames::parse(&model.unchecked_disruption_budgets)?,
+            accepted_config_loss: names(&model.accept_config_loss)?,
+            accepted_volume_loss: ObjectNames(names(&model.accept_volume_loss)?),
+            unchecked_budgets: ObjectNames(names(&model.unchecked_disruption_budgets)?),
             ingress: *model.ingress.known()?,
             drain_timeout: model.drain_timeout(),
+            health_checks: match &model.health_check {
+                Value::Null => Vec::new(),
+                checks => checks
+                    .known()?
+                    .iter()
+                    .map(model::HealthCheck::parse)
+                    .collect::<Option<_>>()?,
+            },
             disk_key: optional(&model.setting(Setting::DiskKey))?,
             worker_identity: optional(&model.setting(Setting::WorkerIdentity))?,
             group_role: model.setting(Setting::GroupRole).into_known(),

@@ -10,7 +10,8 @@ use talos::config::{
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::validate::{
-    Violation, forbidden_on_workers, removed_by_kubernetes, reserved_arguments, validate,
+    Violation, boot_failures, forbidden_on_workers, ignored_settings, removed_by_kubernetes,
+    reserved_arguments, validate,
 };
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Value};
@@ -200,6 +201,18 @@ impl<'a> ConfigGenerator<'a> {
     /// after they have booted, which is the secrets, the config contract, the CIDR blocks and the
     /// issuer of service-account tokens.
     pub(crate) fn bundle_fingerprint(&self) -> String {
+        self.fingerprint_with(self.issuer())
+    }
+
+    /// Returns whether a machine with this `bundle_fingerprint` was created with these secrets. It
+    /// can be older than the cluster's `cloud_integration`.
+    pub(crate) fn has_secrets_of(&self, fingerprint: &str) -> bool {
+        [self.issuer(), None]
+            .into_iter()
+            .any(|issuer| self.fingerprint_with(issuer) == fingerprint)
+    }
+
+    fn fingerprint_with(&self, issuer: Option<&str>) -> String {
         let input = &self.input.cluster;
         let mut hash = Sha256::new();
         let cidrs = input
@@ -210,7 +223,7 @@ impl<'a> ConfigGenerator<'a> {
         let parts = [self.secrets.fingerprint(), input.contract.to_string()]
             .into_iter()
             .chain(cidrs);
-        for part in parts.chain(input.service_account_issuer.clone()) {
+        for part in parts.chain(issuer.map(str::to_owned)) {
             hash.update(part.as_bytes());
             hash.update([0]);
         }
@@ -353,9 +366,14 @@ impl<'a> ConfigGenerator<'a> {
                 .join("\n")
         };
         let mut violations = validate(&config, self.talos_version_of(node));
+        violations.extend(boot_failures(&config, self.talos_version_of(node)));
         violations.extend(reserved_arguments(&config, self.talos_version_of(node)));
         if !violations.is_empty() {
             return Err(invalid("Talos", node, &lines(violations)));
+        }
+        let ignored = ignored_settings(&config);
+        if !ignored.is_empty() {
+            return Err(without_effect(node, &lines(ignored)));
         }
         if node.is_control_plane() && config.inline_manifest(join_token::MANIFEST).is_none() {
             return Err(join_token_removed(node));
@@ -428,6 +446,15 @@ fn invalid(judge: &str, node: &DesiredNode, problems: &str) -> Diagnostics {
     .detail(format!("{problems}\n\n{CORRECT_CONFIG}"))
     .at(node.config_path())
     .into()
+}
+
+fn without_effect(node: &DesiredNode, settings: &str) -> Diagnostics {
+    Diagnostic::error(format!("A patch of {} would have no effect", node.group()))
+        .detail(format!(
+            "{settings}\n\nRemove these settings from the patches. No node was changed."
+        ))
+        .at(node.config_path())
+        .into()
 }
 
 fn join_token_removed(node: &DesiredNode) -> Diagnostics {

@@ -1,6 +1,8 @@
 //! Calls of the machine service: version, services, machine config, reboot. Those for etcd are in
 //! `etcd`.
 
+use std::time::Duration;
+
 use proto::talos::machine::{self as wire, apply_configuration_request::Mode};
 use zeroize::Zeroizing;
 
@@ -42,6 +44,18 @@ pub enum ApplyMode {
     NoReboot,
     /// After the next boot.
     Staged,
+    /// Immediately, but only for this time. Any other call with a config ends the countdown, even a
+    /// dry run. A second call in this mode reverts to the config of the first one.
+    Try(Duration),
+}
+
+/// How a node reboots.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RebootMode {
+    /// With kexec where the platform allows it, which skips the firmware and the boot loader.
+    Default,
+    /// Through the firmware and the boot loader.
+    PowerCycle,
 }
 
 impl From<wire::ServiceInfo> for Service {
@@ -161,9 +175,10 @@ impl Client {
         dry_run: bool,
     ) -> Result<Vec<String>, Error> {
         const CALL: &str = "ApplyConfiguration";
-        let mode = match mode {
-            ApplyMode::NoReboot => Mode::NoReboot,
-            ApplyMode::Staged => Mode::Staged,
+        let (mode, try_mode_timeout) = match mode {
+            ApplyMode::NoReboot => (Mode::NoReboot, None),
+            ApplyMode::Staged => (Mode::Staged, None),
+            ApplyMode::Try(timeout) => (Mode::Try, timeout.try_into().ok()),
         };
         let response = self
             .machine(
@@ -174,7 +189,7 @@ impl Client {
                         data: config.as_bytes().to_vec(),
                         mode: mode.into(),
                         dry_run,
-                        try_mode_timeout: None,
+                        try_mode_timeout,
                     };
                     async move {
                         Ok(api
@@ -190,14 +205,16 @@ impl Client {
     }
 
     /// Starts a reboot.
-    pub async fn reboot(&self) -> Result<(), Error> {
+    pub async fn reboot(&self, mode: RebootMode) -> Result<(), Error> {
         const CALL: &str = "Reboot";
+        let mode = match mode {
+            RebootMode::Default => wire::reboot_request::Mode::Default,
+            RebootMode::PowerCycle => wire::reboot_request::Mode::Powercycle,
+        };
         let response = self
             .machine(CALL, Retry::No, |mut api| async move {
-                Ok(api
-                    .reboot(self.request(wire::RebootRequest::default()))
-                    .await?
-                    .into_inner())
+                let request = wire::RebootRequest { mode: mode.into() };
+                Ok(api.reboot(self.request(request)).await?.into_inner())
             })
             .await?;
         self.single_message(CALL, response.messages).map(drop)

@@ -6,7 +6,7 @@ use tokio::{sync::Mutex, time::Instant};
 
 use super::{Error, Operation, wait::Check};
 use crate::{
-    client::{self, ApplyMode, Client, Stage},
+    client::{self, ApplyMode, Client, RebootMode, Stage},
     yaml::{self, Value},
 };
 
@@ -21,16 +21,21 @@ const REBOOT_START_TIMEOUT: Duration = Duration::from_mins(1);
 
 impl Operation<'_> {
     /// Applies `config` without a reboot, even if the node already uses it. This also replaces a
-    /// config that was staged for the next boot.
-    pub async fn replace_config(&self, node: &str, config: &str) -> Result<(), Error> {
-        self.send_config(&self.talos.node(node), config, ApplyMode::NoReboot)
+    /// config that was staged for the next boot. Returns Talos' warnings.
+    pub async fn replace_config(&self, node: &str, config: &str) -> Result<Vec<String>, Error> {
+        let client = &self.talos.node(node);
+        let warnings = self
+            .send_config(client, config, ApplyMode::NoReboot)
             .await?;
-        self.wait_for_config(node, config).await
+        // An established connection can outlast a config that admits no new one.
+        client.disconnect().await;
+        self.wait_for_config(node, config).await?;
+        Ok(warnings)
     }
 
     /// Stores `config` on a node for its next boot. Reboot it with [`Operation::reboot_node`], or
-    /// restart its container. Then call [`Operation::wait_for_config`].
-    pub async fn stage_config(&self, node: &str, config: &str) -> Result<(), Error> {
+    /// restart its container. Then call [`Operation::wait_for_config`]. Returns Talos' warnings.
+    pub async fn stage_config(&self, node: &str, config: &str) -> Result<Vec<String>, Error> {
         self.send_config(&self.talos.node(node), config, ApplyMode::Staged)
             .await
     }
@@ -56,7 +61,8 @@ impl Operation<'_> {
         const STEP: &str = "Rebooting the node";
         let boot_id = self.boot_id(node).await?;
         (self.progress)(&format!("{STEP}: `{node}` reboots"));
-        self.reboot(STEP, &self.talos.node(node), &boot_id).await
+        self.reboot(STEP, &self.talos.node(node), &boot_id, RebootMode::Default)
+            .await
     }
 
     /// Returns the kernel's boot ID of a node, which changes with every reboot.
@@ -68,21 +74,37 @@ impl Operation<'_> {
         .await
     }
 
-    /// Sends a config after a dry run, which rejects an invalid one before anything changes.
-    async fn send_config(&self, node: &Client, config: &str, mode: ApplyMode) -> Result<(), Error> {
+    /// Checks that a node accepts a config.
+    pub(super) async fn dry_run(
+        &self,
+        node: &Client,
+        config: &str,
+        mode: ApplyMode,
+    ) -> Result<(), Error> {
         let node = &node.with_timeout(APPLY_TIMEOUT);
         self.poll_node(STEP, || async move {
             node.dry_run_configuration(config, mode)
                 .await
                 .map(Check::Ready)
         })
-        .await?;
+        .await
+    }
+
+    /// Sends a config after a dry run, which rejects an invalid one before anything changes.
+    async fn send_config(
+        &self,
+        node: &Client,
+        config: &str,
+        mode: ApplyMode,
+    ) -> Result<Vec<String>, Error> {
+        let node = &node.with_timeout(APPLY_TIMEOUT);
+        self.dry_run(node, config, mode).await?;
         // Applying the same config twice is harmless, so this can be retried if the response is
         // lost.
         self.poll_node(STEP, || async move {
             node.apply_configuration(config, mode)
                 .await
-                .map(|_warnings| Check::Ready(()))
+                .map(Check::Ready)
         })
         .await
     }
@@ -93,6 +115,7 @@ impl Operation<'_> {
         step: &'static str,
         node: &Client,
         boot_id: &str,
+        mode: RebootMode,
     ) -> Result<(), Error> {
         let requested = &Mutex::new(None::<Instant>);
         self.poll_node(step, || async move {
@@ -103,7 +126,7 @@ impl Operation<'_> {
             let mut requested = requested.lock().await;
             let overdue = requested.is_none_or(|at| at.elapsed() > REBOOT_START_TIMEOUT);
             if overdue && reader.machine_status().await?.stage != Stage::Rebooting {
-                node.reboot().await?;
+                node.reboot(mode).await?;
                 *requested = Some(Instant::now());
             }
             Ok(Check::Pending(format!(
@@ -116,7 +139,7 @@ impl Operation<'_> {
 }
 
 /// Returns whether the node uses this config: the same text or equal documents.
-async fn uses_config(node: &Client, config: &str) -> Result<bool, client::Error> {
+pub(super) async fn uses_config(node: &Client, config: &str) -> Result<bool, client::Error> {
     let running = node.machine_config().await?;
     Ok(equal_documents(&running, config))
 }

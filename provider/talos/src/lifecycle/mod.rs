@@ -21,11 +21,13 @@ mod kubernetes;
 mod learners;
 mod machines;
 mod manifests;
+mod network;
 mod root_ca;
 mod services;
 mod snapshots;
 mod static_pods;
 mod upgrade;
+mod volumes;
 mod wait;
 
 use std::time::Duration;
@@ -34,7 +36,8 @@ use tokio::time::Instant;
 
 pub use self::{
     bootstrap::Bootstrap, drain::Drained, error::Error, etcd_health::EtcdHealth, images::Images,
-    kubernetes::NodeReadiness, learners::is_stranded_learner, upgrade::Installation,
+    kubernetes::NodeReadiness, learners::is_stranded_learner, network::Trial,
+    upgrade::Installation, upgrade::InstallerRuns,
 };
 use crate::{client::Clients, kubernetes::KubernetesClient};
 

@@ -1,7 +1,7 @@
 //! The steps for single machines. They do what the planner says, without safety checks that could
 //! hide its bugs.
 
-use planner::{Action, NewNode, Target, Trust, Version};
+use planner::{Action, NewNode, Removal, Target, Trust, Version};
 
 use super::executor::{EVICTION, Executor, Outcome, SPACE, Stop, require};
 use crate::config::{Pod, Pool, minor};
@@ -10,6 +10,10 @@ use crate::properties::Property;
 
 impl Executor {
     pub(super) fn create(&mut self, new: &NewNode, kubernetes: &Version) -> Outcome {
+        require(
+            !new.awaits_health_checks || !self.world.is_degraded(),
+            EVICTION,
+        )?;
         let config = self.provider.config;
         let pool = Pool::named(&new.node.pool.to_string());
         let id = self
@@ -56,18 +60,47 @@ impl Executor {
         at_once: usize,
     ) -> Outcome {
         for (index, batch) in targets.chunks(at_once).enumerate() {
-            if self.is_surprised && (action.reboots() || action.deletes()) {
+            if self.is_surprised && (action.drains() || action.deletes()) {
                 break;
             }
             let mut ids = Vec::new();
             for target in batch {
                 let machine = self.find(&target.id)?;
+                if target.awaits_health_checks {
+                    self.wait_for_health_checks(&machine)?;
+                } else {
+                    self.check_health_is_irrelevant(action, &machine)?;
+                }
                 self.begin_action(action, &machine, target.trust)?;
                 ids.push(machine.id);
             }
             ids.into_iter()
                 .try_for_each(|id| self.complete_action(action, id, index == 0))?;
         }
+        Ok(())
+    }
+
+    fn wait_for_health_checks(&self, machine: &Machine) -> Outcome {
+        let observed = self.observed(machine.id);
+        Property::Progress.forbids(
+            self.world.is_degraded() && observed.is_some_and(|it| !it.is_up()),
+            "a node that is down waits for a health check",
+        )?;
+        require(!self.world.is_degraded(), EVICTION)
+    }
+
+    fn check_health_is_irrelevant(&self, action: Action, machine: &Machine) -> Outcome {
+        let is_in_service = |it: Machine| it.serves() && it.is_control_plane() == it.votes();
+        // The creation of its replacement has waited.
+        let was_checked = machine.is_control_plane() && action == Action::Remove(Removal::Replaced);
+        Property::Health.forbids(
+            self.world.is_degraded()
+                && (action.drains() || matches!(action, Action::Remove(_)))
+                && !was_checked
+                && self.observed_world().api_responds()
+                && self.observed(machine.id).is_some_and(is_in_service),
+            "a node goes down while a health check fails",
+        )?;
         Ok(())
     }
 
@@ -92,12 +125,17 @@ impl Executor {
                 let next = self
                     .provider
                     .next_config(&self.world, id.pool, &running, trust);
+                self.try_network(id, &next)?;
                 if running.needs_reboot_for(&next) || change.may_reboot() {
                     self.reboot(id, |it| {
                         it.config = next;
                         it.record.config = None;
                     })
                 } else {
+                    if change.may_drain() {
+                        self.drain(id)?;
+                        self.change(Operation::SetTargets, id, |it| it.is_target = false)?;
+                    }
                     self.configure(id, next)
                 }
             }
@@ -115,6 +153,11 @@ impl Executor {
             ),
             Action::SetIssuer(issuer) => self.configure(id, MachineConfig { issuer, ..running }),
             Action::Label => self.label(id),
+            Action::RepelPods(repels) => {
+                self.wait_for_api()?;
+                require(!self.world.is_etcd_full, SPACE)?;
+                self.change(Operation::Taint, id, |it| it.repels_pods = repels)
+            }
             Action::ChangeDisk => self.change(Operation::GrowDisk, id, |it| {
                 it.disk = it.disk.max(specified.disk);
             }),
@@ -183,7 +226,7 @@ impl Executor {
             self.return_to_service(id)?;
             self.label(id)?;
             self.provider.started.retain(|other| *other != id);
-        } else if action.reboots()
+        } else if action.drains()
             && self.world.applied.is_some()
             && (has_etcd || !before.is_control_plane())
         {
@@ -202,9 +245,24 @@ impl Executor {
         self.wait_for("the Talos API", id, Machine::is_up)
     }
 
+    fn try_network(&mut self, id: Id, next: &MachineConfig) -> Outcome {
+        let running = self.machine(id)?.config.network_patch;
+        if running == next.network_patch || self.world.applied.is_none() {
+            return Ok(());
+        }
+        self.contact(id)?;
+        self.change(Operation::Try, id, |it| {
+            it.network_before_trial = Some(running);
+            it.config.network_patch = next.network_patch;
+            it.config.is_unconfirmed = true;
+            it.record.config = None;
+        })
+    }
+
     fn configure(&mut self, id: Id, next: MachineConfig) -> Outcome {
         self.contact(id)?;
         self.change(Operation::Configure, id, |it| {
+            it.network_before_trial = None;
             it.config = next;
             it.record.config = None;
         })

@@ -1,10 +1,14 @@
 //! Planted bugs for the rules about volumes, budgets, cordons, load balancers and revoked CAs.
 
-use planner::{Action, Affinity, Observation, Plan, Power, Refusal, Spec, Step, Task, plan};
+use planner::{
+    Action, Affinity, ConfigChange, Observation, Plan, Power, Refusal, Spec, Step, Task, plan,
+};
 use planner_model::{Config, Pod, Property};
 
 use crate::planted_bugs::{altering, finds, misreading, skipping};
-use crate::scenarios::{AFTER_A_FAULT, UNDISTURBED, autoscaling, servers, with_pod};
+use crate::scenarios::{
+    AFTER_A_FAULT, AFTER_TWO_FAULTS, UNDISTURBED, autoscaling, servers, with_pod,
+};
 
 fn overlooking(
     spec: &Spec,
@@ -164,6 +168,110 @@ fn draining_before_a_node_is_added() {
             }
             plan(&spec, observed)
         },
+    );
+}
+
+#[test]
+fn tainting_a_node_without_a_drain() {
+    finds(
+        Property::Evictions,
+        servers(1, 2),
+        &["worker taint"],
+        UNDISTURBED,
+        |spec, observed| {
+            misreading(spec, observed, |it| {
+                if it.config == ConfigChange::Drain {
+                    it.config = ConfigChange::InPlace;
+                }
+            })
+        },
+    );
+}
+
+#[test]
+fn evicting_pods_onto_a_worker_that_goes() {
+    for change in ["rename", "fewer workers", "worker type"] {
+        finds(
+            Property::Evictions,
+            servers(1, 3),
+            &[change],
+            UNDISTURBED,
+            |spec, observed| {
+                skipping(spec, observed, |step| {
+                    matches!(
+                        step,
+                        Step::Nodes {
+                            action: Action::RepelPods(_),
+                            ..
+                        }
+                    )
+                })
+            },
+        );
+    }
+}
+
+#[test]
+fn repairing_a_worker_before_a_lost_member() {
+    let base = with_pod(Pod::UnlistedVolume, servers(3, 2));
+    finds(
+        Property::Progress,
+        base,
+        &[],
+        AFTER_TWO_FAULTS,
+        |spec, observed| {
+            let mut plan = plan(spec, observed)?;
+            let is_creation = |step: &Step| matches!(step, Step::Create { .. });
+            if plan
+                .steps
+                .first()
+                .is_some_and(|first| is_creation(&first.step))
+                && let Some(removal) = plan.steps.iter().position(|it| it.step.deletes_nodes())
+            {
+                plan.steps.swap(0, removal);
+            }
+            Ok(plan)
+        },
+    );
+}
+
+fn awaiting_health_checks(
+    spec: &Spec,
+    observed: &Observation,
+    awaits: bool,
+) -> Result<Plan, Refusal> {
+    altering(spec, observed, |it| {
+        if let Step::Nodes { targets, .. } = &mut it.step {
+            for target in targets {
+                target.awaits_health_checks = awaits;
+            }
+        }
+    })
+}
+
+#[test]
+fn ignoring_health_checks() {
+    let base = with_pod(Pod::Degraded, servers(1, 2));
+    for change in ["reboot patch", "worker taint", "fewer workers"] {
+        finds(
+            Property::Health,
+            base,
+            &[change],
+            UNDISTURBED,
+            |spec, observed| awaiting_health_checks(spec, observed, false),
+        );
+    }
+}
+
+#[test]
+fn repairing_only_when_health_checks_pass() {
+    let base = with_pod(Pod::Degraded, servers(1, 2));
+    finds(
+        Property::Progress,
+        base,
+        &[],
+        AFTER_A_FAULT,
+        |spec, observed| awaiting_health_checks(spec, observed, true),
     );
 }
 

@@ -3,17 +3,21 @@
 use std::collections::BTreeMap;
 
 use planner::{ConfigChange, Trust};
-use talos::config::MachineConfig;
-use tf_provider::Diagnostics;
+use talos::config::{Edit, MachineConfig};
+use tf_provider::{Diagnostic, Diagnostics};
 
 use super::controller::apply_controller;
 use super::disruption::while_drained;
+use super::network::try_network;
 use super::node_names::while_rejoining;
+use super::volumes::check_volumes;
 use crate::cluster::execute::errors::{short_wait_error, unhealthy_with_config};
-use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
+use crate::cluster::execute::refusals::bullets;
+use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, Mode, ObservedNode, RESPONSE_TIMEOUT};
 use crate::cluster::observe::compare::label_changes;
-use crate::cluster::observe::configs::at_running_versions;
+use crate::cluster::observe::configs::{at_running_versions, comparable};
 use crate::cluster::snapshots::store::store_secrets;
+use crate::cluster::spec::patches::visible_changes;
 use crate::diagnostics;
 
 /// Applies the specified config.
@@ -28,7 +32,6 @@ pub(crate) async fn configure_node(
     is_first: bool,
 ) -> Result<(), Diagnostics> {
     cx.report("Applying the machine config");
-    let address = &node.address()?;
     let specified = cx.specified(node)?;
     let running = node.facts.config().filter(|_| !cx.run.is_creating());
     // The components keep their versions. Otherwise, this node's kubelet could become newer than
@@ -37,34 +40,46 @@ pub(crate) async fn configure_node(
         || specified.clone(),
         |running| at_running_versions(cx.run.spec, running, &specified),
     );
+    if let Some(running) = &running {
+        check_removals(cx, node, running, &specified)?;
+    }
     let is_final = config.to_yaml() == specified.to_yaml();
     let config = &cx.keyring.with_trust(config, trust);
     let is_booting = cx.run.journal().unverified.contains(&node.machine.id);
     let apply = async {
-        // Taints and the controller come before the config. After a kill, only an outdated config
-        // makes the next apply repeat this step, so anything after it could be lost.
-        if let Some(running) = &running {
-            let has_old_controller = cx
-                .configs()
-                .controller()
-                .is_some_and(|controller| !controller.is_in(running));
-            if !node.is_control_plane() {
+        // The controller and the taints come before the config. After a kill, only an outdated
+        // config makes the next apply repeat this step, so anything after it could be lost.
+        let has_old_controller = running
+            .as_ref()
+            .zip(cx.configs().controller())
+            .is_some_and(|(running, controller)| !controller.is_in(running));
+        if node.is_control_plane()
+            && has_old_controller
+            && is_final
+            && (node.state.is_verified || cx.observed.facts.api_responds)
+        {
+            apply_controller(cx).await?;
+        }
+        // After the drain, because a `NoExecute` taint deletes pods despite their budgets.
+        let update = Box::pin(async {
+            if let Some(running) = running.as_ref().filter(|_| !node.is_control_plane()) {
                 replace_taints(cx, node, running, config).await?;
-            } else if has_old_controller
-                && is_final
-                && (node.state.is_verified || cx.observed.facts.api_responds)
-            {
-                apply_controller(cx).await?;
             }
+            try_network(cx, node, config).await?;
+            if change.may_reboot() {
+                return apply_with_reboot(cx, node, config).await;
+            }
+            cx.replace_config(node, config).await
+        });
+        if change.may_drain() {
+            while_drained(cx, node, update).await?;
+        } else {
+            update.await?;
+            // On every node, because disks differ.
+            check_volumes(cx, node).await?;
         }
         if change.may_reboot() {
-            while_drained(cx, node, Box::pin(apply_with_reboot(cx, node, config))).await?;
             cx.run.recorder.count_reboot(node.machine);
-        } else {
-            cx.within(RESPONSE_TIMEOUT)
-                .replace_config(address, config.to_yaml())
-                .await
-                .map_err(|error| cx.wait_error(error))?;
         }
         // Only a node that can be healthy now is checked, and the planner verifies the others
         // later. For example, a member without a quorum would never pass, and would block the
@@ -82,6 +97,41 @@ pub(crate) async fn configure_node(
         }
     };
     cx.change_config(node, config, Box::pin(apply)).await
+}
+
+/// Stops the apply if a node would lose a setting that the plan has not named, such as one that
+/// somebody has added since.
+fn check_removals(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    running: &MachineConfig,
+    specified: &MachineConfig,
+) -> Result<(), Diagnostic> {
+    let spec = cx.run.spec;
+    // The plan cannot know the settings that earlier steps of this apply add for a while.
+    let is_own = cx.run.journal().configs.contains_key(&node.machine.id);
+    let (Mode::Update { approval, .. }, false) = (&cx.run.mode, is_own) else {
+        return Ok(());
+    };
+    let [running, next] = &comparable(spec, cx.keyring, running, specified);
+    let mut changes = visible_changes(
+        running,
+        next,
+        &spec.installation_of(&node.machine.pool).version,
+    );
+    changes.retain(|it| it.edit == Edit::Remove && !approval.removed_paths.contains(&it.path));
+    if changes.is_empty() {
+        return Ok(());
+    }
+    Err(Diagnostic::error(format!(
+        "Node `{}` has settings that the plan did not see",
+        node.name()
+    ))
+    .detail(format!(
+        "The apply stopped, because it would remove them:\n{}\n\n\
+         Plan again, with a refresh and with credentials that can read the cluster's secrets.",
+        bullets(changes.iter().map(|change| &change.path))
+    )))
 }
 
 /// Waits until the kubelet and the static pods run with the node's config.
@@ -109,10 +159,7 @@ pub(crate) async fn apply_in_place(
     config: &MachineConfig,
 ) -> Result<(), Diagnostics> {
     let apply = async {
-        cx.within(RESPONSE_TIMEOUT)
-            .replace_config(&node.address()?, config.to_yaml())
-            .await
-            .map_err(|error| cx.wait_error(error))?;
+        cx.replace_config(node, config).await?;
         check_health(cx, node).await
     };
     cx.change_config(node, config, Box::pin(apply)).await
@@ -147,10 +194,8 @@ async fn apply_with_reboot(
     let address = &node.address()?;
     let config = config.to_yaml();
     let failed = |error| cx.wait_error(error);
-    operation
-        .stage_config(address, config)
-        .await
-        .map_err(failed)?;
+    let warnings = operation.stage_config(address, config).await;
+    cx.show_warnings(node, warnings.map_err(failed)?);
     if let Some(host) = cx.run.cloud().container_host() {
         let restarted = host.restart_machine(&node.machine.id).await;
         restarted.map_err(|error| {

@@ -1,4 +1,4 @@
-//! What happens before and after every reboot.
+//! What happens before and after every reboot, and around a new `NoExecute` taint.
 
 use std::time::Duration;
 
@@ -6,14 +6,15 @@ use futures_util::future::BoxFuture;
 use tf_provider::Diagnostics;
 
 use super::load_balancers::Membership;
+use super::volumes::check_volumes;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
 
 /// How long to wait for a node after a failure, to uncordon it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Runs `change`, which stops a node. Before, it drains the node and takes it out of its load
-/// balancer.
+/// Runs `change`, which stops the pods of a node. Before, it drains the node and takes it out of
+/// its load balancer.
 ///
 /// Otherwise, pods would be killed regardless of their budgets, and connections would fail. Both
 /// are undone when the node is ready again, also after a failure.
@@ -109,6 +110,7 @@ async fn return_to_service(
         Ok(names)
     };
     let names = Box::pin(wait).await.map_err(|error| cx.wait_error(error))?;
+    Box::pin(check_volumes(cx, node)).await?;
     // The node rejoins its load balancer before it is uncordoned. After a kill, only the cordon
     // shows the next apply that the node is unfinished.
     if let Some(membership) = membership {

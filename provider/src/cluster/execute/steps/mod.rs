@@ -10,6 +10,7 @@ mod disruption;
 pub(crate) mod groups;
 pub(crate) mod integration;
 pub(crate) mod load_balancers;
+pub(crate) mod network;
 pub(crate) mod rebuild;
 pub(crate) mod remove;
 pub(crate) mod restore_etcd;
@@ -17,6 +18,7 @@ pub(crate) mod snapshot;
 pub(crate) mod upgrade_kubernetes;
 pub(crate) mod upgrade_talos;
 pub(crate) mod verify;
+mod volumes;
 
 mod controller;
 mod node_names;

@@ -14,7 +14,7 @@ use tf_provider::{Diagnostic, Diagnostics, path};
 use super::controller::{INVENTORY_SINCE, apply_controller};
 use crate::cluster::access::region_context::check_kubernetes;
 use crate::cluster::execute::errors::short_wait_error;
-use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
+use crate::cluster::execute::run::{Context, ObservedNode};
 use crate::cluster::spec::planning::talos_component;
 
 /// Checks the cluster and pulls all images, so that neither stops the upgrade after it has changed
@@ -149,10 +149,7 @@ pub(crate) async fn set_version(
         ))
     };
     let apply = async {
-        cx.within(RESPONSE_TIMEOUT)
-            .replace_config(address, config.to_yaml())
-            .await
-            .map_err(|error| cx.wait_error(error))?;
+        cx.replace_config(node, config).await?;
         // Without these waits, a version that does not start would reach the next node too, and in
         // the end stop all API servers.
         match component {

@@ -35,6 +35,10 @@ pub struct SharedOptions {
     #[schemars(extend("enum" = ["none", "reboot", "replace"]))]
     #[change(Free)]
     pub max_disruption: Option<String>,
+    /// Paths of the settings that nodes may lose in the first update after an import.
+    #[schemars(example = ["machine.env.HTTP_PROXY"])]
+    #[change(Free)]
+    pub accept_config_loss: Option<Vec<String>>,
     /// PersistentVolumeClaims that an update may leave without a node, as `NAMESPACE/NAME` or
     /// `NAMESPACE/*`.
     #[schemars(example = ["cache/*"])]

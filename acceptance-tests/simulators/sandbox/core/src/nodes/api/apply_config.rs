@@ -60,6 +60,7 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
         Mode::NoReboot | Mode::Try => "Applied configuration without a reboot".to_owned(),
         Mode::Staged => "Staged configuration to be applied after the next reboot".to_owned(),
     };
+    let mut warnings = Vec::new();
     if request.dry_run {
         let diff = if current.has_same_content(&new) {
             "No changes.".to_owned()
@@ -69,6 +70,7 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
         details =
             format!("Dry run summary:\n{details} (skipped in dry-run).\nConfig diff:\n\n{diff}");
     } else {
+        warnings = new.warnings();
         if requested == Ok(Mode::Auto) && requires_reboot {
             details = format!("{details}: {}", reboot_error());
         }
@@ -93,7 +95,7 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
     }
     let answer = ApplyConfiguration {
         metadata: None,
-        warnings: Vec::new(),
+        warnings,
         mode: number,
         mode_details: details,
     };
@@ -130,12 +132,8 @@ fn try_config(call: &Call, current: MachineConfig, new: MachineConfig, timeout: 
     let trial = call.runtime.state.update(|state| {
         let node = state.in_boot(&call.id, call.boot)?;
         node.trials += 1;
-        // A second trial reverts to the config before the first one.
-        let previous = node
-            .config_before_trial
-            .take()
-            .map_or(current, |(_, previous)| previous);
-        node.config_before_trial = Some((node.trials, previous));
+        // Also if that is the config of another trial (`RollbackToConfigAfter` of Talos).
+        node.config_before_trial = Some((node.trials, current));
         Some(node.trials)
     });
     activate(&call.runtime, &call.id, call.boot, new);
@@ -195,7 +193,7 @@ fn activate(runtime: &Arc<Runtime>, id: &str, boot: u64, config: MachineConfig) 
             tokio::time::sleep(shared.timing.controllers).await;
             shared.state.update(|state| {
                 if let Some(node) = state.in_boot(&node, boot) {
-                    node.static_pod_config = Some(config);
+                    node.put_into_effect(config);
                 }
             });
         });

@@ -5,12 +5,14 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use proto::talos::common::ContainerDriver;
 use rustls::ServerConfig;
 use rustls_pki_types::CertificateDer;
 use tokio::sync::watch;
 
 use super::resources::Resources;
 use super::status::{Health, Service, Stage};
+use super::volumes::{Partitions, VolumeStatuses};
 use crate::image_factory::schematics::Schematics;
 use crate::instance_host::Instance;
 use crate::kube_api::StaticPod;
@@ -24,14 +26,25 @@ pub(crate) struct Disk {
     /// Config for the next boot.
     pub(crate) config: Option<MachineConfig>,
     pub(crate) etcd: Option<EtcdData>,
+    pub(crate) partitions: Partitions,
     /// The CA that has signed the client certificate of the kubelet.
     pub(crate) kubelet_ca: Option<CertificateDer<'static>>,
     /// What the next boot starts.
     pub(crate) system: System,
+    /// The other boot entry, which `talosctl rollback` selects.
+    pub(crate) fallback: Option<System>,
     /// Container images that were pulled.
     pub(crate) images: BTreeSet<String>,
     /// The snapshot that was uploaded for a recovery of etcd (`/var/lib/etcd.snapshot`).
     pub(crate) snapshot: Option<bytes::Bytes>,
+}
+
+impl Disk {
+    /// Adds a boot entry and makes it the default. The previous default replaces the other entry,
+    /// even if that one runs (`Upgrade` in `bootloader/sdboot` and `bootloader/grub` of Talos).
+    pub(crate) fn install(&mut self, system: System) {
+        self.fallback = Some(std::mem::replace(&mut self.system, system));
+    }
 }
 
 /// An installed Talos.
@@ -104,8 +117,10 @@ pub(crate) struct Node {
     pub(crate) system: System,
     /// Whether an installer runs that a client has started through the lifecycle service.
     pub(crate) installing: bool,
-    /// References of the images that were pulled.
-    pub(crate) images: BTreeSet<String>,
+    /// References of the images in the containerd that keeps them in memory.
+    pub(crate) images_in_memory: BTreeSet<String>,
+    /// Whether the reboot that has begun skips the firmware and the boot loader.
+    pub(crate) uses_kexec: bool,
     /// Number of the current boot, from 1. Tasks of earlier boots must not change the node.
     pub(crate) boot: u64,
     /// Boot ID of the kernel.
@@ -120,9 +135,9 @@ pub(crate) struct Node {
     pub(crate) config: Option<MachineConfig>,
     /// Version of the COSI resource.
     pub(crate) config_version: u64,
-    /// The config that describes the static pods. Talos' controllers take a moment to process a new
-    /// one.
-    pub(crate) static_pod_config: Option<MachineConfig>,
+    /// The config that has taken effect. Talos' controllers take a moment to process a new one.
+    pub(crate) effective_config: Option<MachineConfig>,
+    pub(crate) volumes: VolumeStatuses,
     /// The static pods that the kubelet runs, by component.
     pub(crate) static_pods: BTreeMap<&'static str, StaticPod>,
     /// Whether a config was written to the disk since the boot.
@@ -169,7 +184,8 @@ impl Node {
             },
             system,
             installing: false,
-            images: BTreeSet::new(),
+            images_in_memory: BTreeSet::new(),
+            uses_kexec: false,
             boot: 0,
             boot_id: String::new(),
             node_id: node_id(),
@@ -179,7 +195,8 @@ impl Node {
             config: None,
             config_version: 0,
             has_written_config: false,
-            static_pod_config: None,
+            effective_config: None,
+            volumes: VolumeStatuses::new(),
             static_pods: BTreeMap::new(),
             config_before_trial: None,
             trials: 0,
@@ -208,13 +225,15 @@ impl Node {
         self.boot_id = uuid();
         self.system = self.disk.system.clone();
         self.installing = false;
+        self.images_in_memory.clear();
         self.stage = Stage::Booting;
         self.powered_off = false;
         self.rebooting = false;
         self.config = None;
         self.config_version = 0;
         self.has_written_config = false;
-        self.static_pod_config = None;
+        self.effective_config = None;
+        self.volumes.clear();
         self.static_pods.clear();
         self.config_before_trial = None;
         self.services.clear();
@@ -226,6 +245,20 @@ impl Node {
         self.resources = Resources::default();
         self.events.clear();
         self.boot
+    }
+
+    /// Returns the images of one of the two instances of containerd.
+    pub(crate) fn images_mut(&mut self, driver: ContainerDriver) -> &mut BTreeSet<String> {
+        match driver {
+            ContainerDriver::Containerd => &mut self.images_in_memory,
+            ContainerDriver::Cri => &mut self.disk.images,
+        }
+    }
+
+    /// Lets Talos' controllers process a config.
+    pub(crate) fn put_into_effect(&mut self, config: MachineConfig) {
+        self.volumes = self.disk.partitions.open(&config, &self.volumes);
+        self.effective_config = Some(config);
     }
 
     /// Writes the config for the next boot.
