@@ -62,6 +62,8 @@ fn a_drill_never_gets_the_state_of_a_permanent_region() {
         terraform::region_backend(&environment, environment.region("sfo1").unwrap()).unwrap()
     };
     let of_drill = backend();
+    // `drill` cannot change, so the region is removed and then added again.
+    std::fs::remove_dir_all(tree.path().join("flux/clusters/staging-sfo1")).unwrap();
     tree.configure(
         "staging",
         &json!({ "regions.sfo1.drill": null, "regions.sfo1.failover": "SECONDARY" }),

@@ -48,6 +48,10 @@ The record follows from `domain`, `dns_record` and `failover`, and the recovery 
   layers: [environment]
   attributes: [region.dns]
 
+The bucket would also delete the index of a backup that is still needed:
+  layers: [environment]
+  attributes: [backup.retention_days]
+
 Route 53 must reach the ingress, so the gateway admits the clients:
   layers: [environment]
   attributes: [region.ingress_allowed_cidrs]

@@ -212,12 +212,13 @@ async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
     .await;
     second.plan().await.unwrap().is_empty_plan();
     // Removing the patch changes all nodes.
+    let accepted = "accept_config_loss = [\"machine.sysctls.vm.max_map_count\"]";
     second
         .write(
             "main.tf",
             &patched
                 .clone()
-                .with_cluster(|it| it.extra = String::new())
+                .with_cluster(|it| accepted.clone_into(&mut it.extra))
                 .hcl(),
         )
         .unwrap();

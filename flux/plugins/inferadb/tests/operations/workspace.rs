@@ -181,7 +181,10 @@ impl Workspace {
         for (key, value) in settings {
             data[key] = json!(value);
         }
-        let config_map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "cluster-settings" }, "data": data });
+        let annotations = json!({ inferadb_environment::SECRETS_REGION: "us-east-1" });
+        let metadata = json!({ "name": "cluster-settings", "annotations": annotations });
+        let config_map =
+            json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data });
         self.write(
             &format!("flux/clusters/{name}/cluster-settings.yaml"),
             &config_map.to_string(),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
-use inferadb_terminal::error::{Error, ErrorKind, Result};
+use inferadb_terminal::error::{Error, Result};
 
 use super::report::{Format, ObjectChanges};
 use crate::process::{Line, Program};
@@ -35,10 +35,9 @@ pub(super) async fn compare(
     let (json, failure) = read(diff("json")).await?;
     let mut changes: ObjectChanges = serde_json::from_str(&json)
         .map_err(|error| Error::new(format!("`diff` printed an invalid report: {error}")))?;
-    match failure {
-        Some(failure) if failure.kind() == ErrorKind::Exit(1) => changes.fails = true,
-        Some(failure) => step.print(&format!("! {failure}")),
-        None => {}
+    // The report says why a change fails.
+    if let Some(failure) = failure.filter(|_| !changes.fails) {
+        step.print(&format!("! {failure}"));
     }
     if changes.changed || changes.fails {
         changes.rendered = match format {

@@ -65,7 +65,6 @@ pub(crate) struct ObjectChanges {
     pub(crate) changed: bool,
     pub(crate) complete: bool,
     /// Whether `diff` predicts a failure.
-    #[serde(default)]
     pub(crate) fails: bool,
     clusters: Vec<Json>,
     #[serde(flatten)]

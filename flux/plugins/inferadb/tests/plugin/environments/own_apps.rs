@@ -23,7 +23,6 @@ fn follow_guide(user: &User) -> String {
                 .replace('\'', "");
             match command.strip_prefix("init ") {
                 Some(arguments) => output = user.init(arguments),
-                None if command == "validate" => user.validates(),
                 None => output = user.succeeds(&command),
             }
         }
@@ -46,6 +45,8 @@ fn the_guide_adds_an_app_with_a_route_a_secret_and_a_policy() {
     };
     assert!(diff.lines().any(is_connection), "{diff}");
 
+    user.deploy();
+    user.validates();
     let objects = user.objects("qa-fra1");
     let listener = &objects.get("Gateway", "public")["spec"]["listeners"][1];
     let selector = &listener["allowedRoutes"]["namespaces"]["selector"];

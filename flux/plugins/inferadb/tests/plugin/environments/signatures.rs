@@ -25,6 +25,8 @@ fn only_what_a_region_held_as_a_standby_is_exempt() {
 fn a_failover_ignores_pending_tags_and_typos() {
     let user = User::with("production");
     user.init("qa --region eu-west-1 --image-tag v1");
+    user.deploy();
+    user.repo.commit();
     user.product.commit();
     let ran = user.run(&format!(
         "init qa --no-lock --image-tag v2 --set release={}",
