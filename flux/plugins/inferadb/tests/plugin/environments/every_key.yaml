@@ -12,13 +12,14 @@ values:
   regions.*.region:
     - { .: eu-west-2, regions.REGION.zones: [eu-west-2a, eu-west-2b, eu-west-2c] }
     - { .: europe-west4, regions.REGION.zones: [europe-west4-a, europe-west4-b, europe-west4-c] }
+    - { .: europe-west1, regions.REGION.zones: [europe-west1-b, europe-west1-c, europe-west1-d] }
     - { .: tor1, regions.REGION.zones: [tor1] }
   regions.*.zones:
     - .: [eu-central-1a, eu-central-1b, eu-central-1d]
     - .: [europe-west3-a, europe-west3-b, europe-west3-d]
   regions.*.aws_region: [{ .: eu-south-1 }]
   regions.*.backup_region: [{ .: lon1 }]
-  regions.*.backup_replica_region: [{ .: europe-west4 }]
+  regions.*.backup_replica_region: [{ .: europe-west4 }, { .: europe-west1 }]
   regions.*.failover: [{ regions.fra1.failover: SECONDARY, regions.par1.failover: PRIMARY }]
   regions.*.talos_patches: [{ .: until-v1.13, oidc: null }]
   regions.*.ports: [{ .: { "443": 9443 } }]
@@ -26,5 +27,18 @@ values:
 # The keys without another valid value, for all homes and for each.
 exceptions:
   all: []
-  # Its regions have no zones.
-  digitalocean: [regions.*.zones]
+  digitalocean:
+    # These exist only with the home `aws`.
+    - ci.deploy
+    - regions.*.restore_from
+    # DigitalOcean has none of these.
+    - gcp_billing_account
+    - regions.*.zones
+    - regions.*.worker_pools.*.autoscaling
+    - regions.*.worker_pools.*.spot
+    # Another cloud needs other values for most keys of the region.
+    - regions.*.cloud
+  gcp:
+    # These exist only with the home `aws`.
+    - ci.deploy
+    - regions.*.restore_from
