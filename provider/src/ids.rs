@@ -148,10 +148,17 @@ fn region_id(
 
 /// Parses the attribute `cloud_region`, which places a bucket outside of its region.
 pub(crate) fn bucket_location(text: &str) -> Result<CloudRegion, String> {
+    let location = cloud_region(text)?;
+    serving_cloud(location.provider_type.as_str())?;
+    Ok(location)
+}
+
+/// Parses `CLOUD/REGION`.
+pub(crate) fn cloud_region(text: &str) -> Result<CloudRegion, String> {
     let invalid =
         || format!("`{text}` is not a cloud and its region. Use a value such as `aws/us-east-1`.");
     let (cloud, name) = text.split_once('/').ok_or_else(invalid)?;
-    let location = CloudRegion::named(serving_cloud(cloud)?, name)?;
+    let location = CloudRegion::named(cloud.parse()?, name)?;
     if location.provider_region != name {
         return Err(format!("`{name}` is an alias. Use `{location}`."));
     }

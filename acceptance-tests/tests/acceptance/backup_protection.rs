@@ -59,6 +59,31 @@ async fn delete_kept(workspace: &Workspace) -> Result<(), String> {
     ask(workspace, location("aws/us-east-1"), request).await
 }
 
+#[acceptance(digitalocean)]
+async fn a_store_in_another_city_outlives_its_region(kind: Kind) {
+    let world = World::start().await;
+    let settings = "cloud_region = \"digitalocean/sfo3\"\nkeep_backups = true";
+    let configuration = world.backup().with(|it| it.backup = Some(settings.into()));
+    let workspace = world.workspace(kind, &configuration);
+    let spaces = world.digitalocean();
+    for _ in 0..2 {
+        workspace.apply().await.unwrap().succeeds();
+        workspace.plan().await.unwrap().is_empty_plan();
+        let store = workspace.attributes(ADDRESS).await.unwrap();
+        assert!(store["url"].as_str().unwrap().contains("&region=sfo3&"));
+        spaces.put_object(BUCKET, "log", "commits".into()).unwrap();
+        workspace.destroy().await.unwrap().succeeds();
+        assert_eq!(spaces.objects(BUCKET).unwrap()["log"], "commits");
+    }
+    let request = DeleteKeptBackups {
+        bucket: BUCKET.to_owned(),
+    };
+    ask(&workspace, location("digitalocean/sfo3"), request)
+        .await
+        .unwrap();
+    world.assert_empty().await;
+}
+
 #[acceptance(aws)]
 async fn backups_survive_an_attack_and_a_destroy(kind: Kind) {
     let world = World::start().await;

@@ -77,7 +77,7 @@ async fn three_states_share_one_dns_name() {
     let tree = Tree::with_aws(Kind::Terraform, Install::Override).await;
     add_london(&tree);
     tree.adopt("production").await;
-    let network = ["-target=module.stack.module.region"];
+    let network = ["-target=module.region"];
     for root in [NYC1, SFO1, LON1] {
         tree.apply(root, &network).await.succeeds();
     }

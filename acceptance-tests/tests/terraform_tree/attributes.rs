@@ -1,4 +1,4 @@
-//! Every attribute of the provider can be set in each layer of modules, unless `omissions.yaml` says
+//! Every attribute of the provider can be set in its module and in an environment's file, unless `omissions.yaml` says
 //! why not. Terraform silently drops what the type of a variable lacks.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ use crate::tree::read;
 
 const OMISSIONS: &str = "acceptance-tests/tests/terraform_tree/omissions.yaml";
 
-/// Each resource, its module, and the name under which `regional-stack` calls that.
+/// Each resource, its module, and the name under which the generated roots call that.
 const RESOURCES: [(&str, &str, &str); 3] = [
     ("inferadb_cluster", "talos-cluster", "cluster"),
     ("inferadb_fdb_backup", "fdb-backup", "backup"),
@@ -62,7 +62,6 @@ fn arguments(schema: &Json) -> Vec<Path> {
 /// Returns each attribute with the first layers in which it cannot be set.
 fn gaps(schemas: &Json) -> BTreeSet<(String, String)> {
     assert_eq!(schemas.as_object().unwrap().len(), RESOURCES.len());
-    let stack = Layer::read("modules/regional-stack");
     let keys = schema_keys();
     let mut gaps = BTreeSet::new();
     for (resource, module_name, call) in RESOURCES {
@@ -74,11 +73,12 @@ fn gaps(schemas: &Json) -> BTreeSet<(String, String)> {
                 add(module_name);
                 continue;
             };
-            let Some(in_stack) = stack.input_for(call, &in_module) else {
-                add("regional-stack");
-                continue;
+            let key = match (call, in_module[0].as_str()) {
+                (_, "deletion_protection" | "tags") => in_module.join("."),
+                ("backup", _) => format!("backup.{}", in_module.join(".")),
+                ("region", "timeouts") => format!("region_{}", in_module.join(".")),
+                _ => in_module.join("."),
             };
-            let key = in_stack.join(".");
             if !keys.contains(&key) && !keys.contains(&format!("regions.{key}")) {
                 add("environment");
             }

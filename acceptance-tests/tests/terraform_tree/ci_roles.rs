@@ -116,7 +116,7 @@ async fn each_role_can_do_its_job_and_no_more() {
     )
     .await;
     assume(&tree, &account, "plan");
-    tree.apply(DRILL, &[NO_LOCK, "-target=module.stack.module.region"])
+    tree.apply(DRILL, &[NO_LOCK, "-target=module.region"])
         .await
         .fails();
     tree.plan(ACCOUNT, &["-lock=true"]).await.fails();

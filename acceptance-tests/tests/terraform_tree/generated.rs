@@ -76,16 +76,9 @@ fn configuration_uses_the_preferred_versions() {
         assert_eq!(file["talos_version"], talos, "{environment}");
         assert_eq!(file["kubernetes_version"], kubernetes, "{environment}");
     }
-    for module in ["talos-cluster", "regional-stack"] {
-        let variables = read(&format!("terraform/modules/{module}/variables.tf"));
-        assert!(
-            variables.contains(&format!("default     = \"{talos}\"")),
-            "{module}"
-        );
-        assert!(
-            variables.contains(&format!("default     = \"{kubernetes}\"")),
-            "{module}"
-        );
+    let variables = read("terraform/modules/talos-cluster/variables.tf");
+    for version in [&talos, &kubernetes] {
+        assert!(variables.contains(&format!("default     = \"{version}\"")));
     }
     let talconfig = read("terraform/talos/talconfig.yaml");
     assert!(talconfig.contains(&format!("talosVersion: {talos}\n")));

@@ -142,6 +142,7 @@ elsewhere:
   adding_regions.rs: [regions.drill]
   bootstrap: [account, release, regions.release]
   bootstrap/digitalocean.rs: [home, regions.backup_region, secret_recipients]
+  bootstrap/lost_region.rs: [lost_regions]
   bootstrap/google.rs: [gcp_project_number]
   clouds.rs: [regions.cloud, digitalocean_team]
   dev_environment.rs: [regions.load_balancer_image]

@@ -137,7 +137,7 @@ suite!(
     INFERADB_MODULES,
     #[ignore = "needs terraform, machinery, aws"],
     #[ignore = "slow, needs terraform, machinery, aws"],
-    fdb_backup, region, regional_stack, talos_cluster, talos_patches
+    fdb_backup, region, talos_cluster, talos_patches
 );
 
 suite!(

@@ -5,16 +5,16 @@ It is the key in `worker_pools`:
   layers: [talos-cluster]
   attributes: [cluster.worker_pool.name]
 
-The cluster and the backups of a stack serve its region:
-  layers: [regional-stack]
+The cluster and the backups serve their region:
+  layers: [environment]
   attributes: [cluster.ingress, cluster.region_id, backup.region_id]
 
-The workloads of a stack have disruption budgets:
-  layers: [regional-stack]
+The platform's workloads have disruption budgets:
+  layers: [environment]
   attributes: [cluster.health_check]
 
-The region's `aws_region` decides where buckets are:
-  layers: [regional-stack]
+The home decides where buckets are:
+  layers: [environment]
   attributes: [backup.cloud_region, cluster.etcd_snapshots.cloud_region, cluster.restore_from.cloud_region]
 
 The GitOps tree and the plugin depend on the environment's value:
@@ -36,6 +36,7 @@ The plugin issues short-lived credentials instead:
 The plan role reads the state, which therefore has no keys on any cloud:
   layers: [environment]
   attributes: [cluster.secrets_in_state]
+
 The region's `backup_replica_region` sets it:
   layers: [environment]
   attributes: [backup.second_region]
@@ -67,7 +68,6 @@ Another key sets it, as keys.yaml shows:
     - region.name
     - region.provider_region
     - region.provider_type
-    - region.zones
 
 The files in patches/ENVIRONMENT/talos set it:
   layers: [environment]

@@ -172,14 +172,11 @@ pub(crate) fn assert_reads_the_other_replica(resources: &[Json], other: &[Json])
     assert_eq!(grant["Action"], json!(READ_BACKUPS));
     let pattern = grant["Resource"][0].as_str().unwrap();
     assert_eq!(grant["Resource"], json!([pattern, format!("{pattern}/*")]));
-    let (environment, end) = pattern
-        .strip_prefix("arn:aws:s3:::*")
-        .unwrap()
-        .split_once('*')
-        .unwrap();
     let bucket = backup["replica_bucket"].as_str().unwrap();
+    let expression = format!("^{}$", regex::escape(pattern).replace(r"\*", ".*"));
+    let arn = format!("arn:aws:s3:::{bucket}");
     assert!(
-        bucket.contains(environment) && bucket.ends_with(end),
+        regex::Regex::new(&expression).unwrap().is_match(&arn),
         "{pattern} does not match {bucket}"
     );
 }

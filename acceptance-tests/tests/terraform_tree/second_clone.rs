@@ -22,7 +22,7 @@ impl Laptop {
             home: TempDir::with_prefix("a home ").unwrap(),
             tool: program(tool),
         };
-        let script = r#"mkdir clone && cp "$REPOSITORY/terraform/modules/regional-stack/versions.tf" clone
+        let script = r#"mkdir clone && cp "$REPOSITORY/terraform/modules/region/versions.tf" clone
             echo 'provider "inferadb" { environment = "test" }' >clone/main.tf"#;
         laptop.run(script).unwrap();
         laptop

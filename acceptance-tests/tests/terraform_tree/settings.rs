@@ -49,8 +49,8 @@ pub(crate) fn assert_describe(root: &Path, resources: &[Json]) {
         backup["name"].as_str().unwrap_or_default()
     );
     assert_eq!(
-        settings["FDB_BACKUP_REPLICATED"],
-        backup["replica"].is_object().to_string()
+        settings["FDB_BACKUP_REPLICA"],
+        backup["replica"]["name"].as_str().unwrap_or_default()
     );
     // A first plan does not know it.
     if let Some(url) = backup["url"].as_str() {

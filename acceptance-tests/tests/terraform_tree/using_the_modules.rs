@@ -39,8 +39,16 @@ async fn the_guide_creates_a_cluster_with_own_patches() {
             .unwrap()
             .last()
             .unwrap(),
-        patch
+        &format!("{patch}# Source: patches/swap.yaml\n")
     );
     assert_eq!(tree.output("own", "cluster_id").await, cluster["id"]);
     assert_eq!(of_type(&resources, "aws_iam_role").count(), 2);
+
+    tree.write(
+        "terraform/own/patches/typo.yaml",
+        "machine:\n  sysctl: {}\n",
+    );
+    let plan = tree.run("own", &["plan", "-no-color"]).await;
+    let error = "patches/typo.yaml, line 2, `machine.sysctl`";
+    assert!(plan.stderr.contains(error), "{}", plan.stderr);
 }

@@ -8,6 +8,7 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
     inferadb.com/dns-address: "10.210.0.10"
+    inferadb.com/subnet-routers: "true"
     inferadb.com/secrets-region: "us-east-1"
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
@@ -65,7 +66,7 @@ data:
   FDB_VOLUME_SIZE: "64Gi"
   FDB_BACKUP_BUCKET: "inferadb-production-nyc1-fdb-backup"
   FDB_BACKUP_URL: "blobstore://@s3.us-east-1.amazonaws.com/production-nyc1?bucket=inferadb-production-nyc1-fdb-backup&region=us-east-1&secure_connection=1"
-  FDB_BACKUP_REPLICATED: "true"
+  FDB_BACKUP_REPLICA: "inferadb-production-nyc1-fdb-backup-replica-usw2"
   FDB_BACKUP_SNAPSHOT_SECONDS: "86400"
   FDB_BACKUP_RETENTION_DAYS: "30"
   APP_REGISTRIES: "[]"

@@ -8,6 +8,7 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
     inferadb.com/dns-address: "10.240.0.10"
+    inferadb.com/subnet-routers: "true"
     inferadb.com/secrets-region: "us-east-1"
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
@@ -65,7 +66,7 @@ data:
   FDB_VOLUME_SIZE: "64Gi"
   FDB_BACKUP_BUCKET: "inferadb-staging-sfo1-fdb-backup"
   FDB_BACKUP_URL: "blobstore://@s3.us-west-2.amazonaws.com/staging-sfo1?bucket=inferadb-staging-sfo1-fdb-backup&region=us-west-2&secure_connection=1"
-  FDB_BACKUP_REPLICATED: "true"
+  FDB_BACKUP_REPLICA: "inferadb-staging-sfo1-fdb-backup-replica-use1"
   FDB_BACKUP_SNAPSHOT_SECONDS: "86400"
   FDB_BACKUP_RETENTION_DAYS: "30"
   APP_REGISTRIES: "[]"

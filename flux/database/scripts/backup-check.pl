@@ -1,6 +1,6 @@
 #!/usr/bin/env perl
 # Checks the backups in this region's bucket and in its replica, without asking the database. docs/operate/backups.md lists the rules.
-# Usage: backup-check.pl --days=RETENTION --replicated=true|false
+# Usage: backup-check.pl --days=RETENTION [--replica=BUCKET]
 use v5.30;
 use warnings;
 use experimental 'signatures';
@@ -21,8 +21,8 @@ use constant {
     SAMPLE_BYTES => 256 << 20,
 };
 
-GetOptions('days=i' => \my $days, 'replicated=s' => \my $replicated) or exit 1;
-die "Pass --days and --replicated.\n" if !$days || ($replicated // '') !~ /^(true|false)$/;
+GetOptions('days=i' => \my $days, 'replica:s' => \my $replica) or exit 1;
+die "Pass --days.\n" if !$days;
 # The expiry counts versions, which run ahead of the clock at each recovery.
 my $retention = 0.9 * $days * DAY;
 
@@ -62,7 +62,7 @@ sub check_newest_backup ($bucket, $prefix) {
 }
 
 my @urls = ($ENV{FDB_BACKUP_URL});
-push @urls, $urls[0] =~ s/([?&]bucket=[^&]+)/$1-replica/r if $replicated eq 'true';
+push @urls, $urls[0] =~ s/([?&]bucket=)[^&]+/$1$replica/r if $replica;
 my $has_failed = 0;
 for my $url (@urls) {
     my $summary = eval {

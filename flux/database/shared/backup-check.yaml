@@ -38,7 +38,7 @@ spec:
           containers:
             - name: foundationdb
               image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-              command: [tini, -g, --, perl, /scripts/backup-check.pl, "--days=${FDB_BACKUP_RETENTION_DAYS}", "--replicated=${FDB_BACKUP_REPLICATED}"]
+              command: [tini, -g, --, perl, /scripts/backup-check.pl, "--days=${FDB_BACKUP_RETENTION_DAYS}", "--replica=${FDB_BACKUP_REPLICA}"]
               env:
                 - name: FDB_BACKUP_URL
                   value: ${FDB_BACKUP_URL}

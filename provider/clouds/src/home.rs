@@ -14,6 +14,9 @@ use crate::{Result, Scope};
 /// objects, so every call except [`HomeApi::create_bucket_key`] can be repeated.
 #[async_trait]
 pub trait HomeApi: Send + Sync {
+    /// Lists the names of the account's buckets.
+    async fn buckets(&self) -> Result<Vec<String>>;
+
     /// Returns the ways in which a bucket differs, or `None` if the account has no such bucket.
     async fn bucket_drift(&self, spec: &BucketSpec) -> Result<Option<Vec<String>>>;
 

@@ -42,6 +42,10 @@ pub trait SecretApi: Send + Sync {
     ) -> Result<Option<String>>;
 
     /// Makes the cloud keep copies of a secret in these regions, in addition to those that have
-    /// one.
-    async fn replicate_secret(&self, name: &str, regions: &[String]) -> Result<()>;
+    /// one. With `replaces`, a copy takes the place of another secret with its name.
+    async fn replicate_secret(&self, name: &str, regions: &[String], replaces: bool) -> Result<()>;
+
+    /// Makes this region's copy of a secret independent and writable, if its original is in one of
+    /// `lost_regions`. Calls none of them.
+    async fn promote_secret(&self, name: &str, lost_regions: &[String]) -> Result<()>;
 }

@@ -35,10 +35,10 @@ pub(crate) struct BackupModel {
     /// `id` of the `inferadb_region` to create the bucket in.
     #[attr(required, requires_replace, validate = validators::region_id)]
     pub(crate) region_id: Value<String>,
-    /// Cloud and region of the bucket, such as `aws/us-east-1`, to back up a region on another
-    /// cloud to S3. They are then in `id`, and decide which attributes are supported. Defaults to
+    /// Cloud and region of the bucket, such as `aws/us-east-1`, to keep the backups in another
+    /// region of the same cloud, or in S3. They are then in `id`, and decide which attributes are supported. Defaults to
     /// those of `region_id`.
-    #[attr(optional, requires_replace, validate = crate::ids::check_bucket_location)]
+    #[attr(optional, requires_replace, validate = validators::cloud_region)]
     pub(crate) cloud_region: Value<String>,
     /// Second region of a dual-region bucket, such as `us-west1`. The backups then stay available
     /// if either region is lost. Both must be in the same location, such as `US`. Defaults to a

@@ -8,7 +8,7 @@ use tf_provider::{Diagnostic, Value, path};
 use super::model::{BackupModel, Replica};
 use super::validators::{COMPLIANCE, GOVERNANCE};
 use crate::cloud_blocks::{Setting, Settings};
-use crate::ids::{IdError, MemberId, RegionId, bucket_location};
+use crate::ids::{IdError, MemberId, RegionId, bucket_location, cloud_region};
 use crate::ownership::{READY, ReplacementKey};
 use crate::tags;
 use crate::values::{list_value, non_empty, string_map, unknown_at_apply};
@@ -31,7 +31,12 @@ pub(super) fn region_id(model: &BackupModel) -> Result<RegionId, Diagnostic> {
 pub(super) fn member_id(model: &BackupModel) -> Result<MemberId, Diagnostic> {
     let mut region = region_id(model)?;
     if !model.cloud_region.is_null() {
-        region.cloud_region = bucket_location(model.cloud_region.require("cloud_region")?)
+        let text = model.cloud_region.require("cloud_region")?;
+        let own = region.cloud_region.provider_type;
+        region.cloud_region = cloud_region(text)
+            .ok()
+            .filter(|location| location.provider_type == own)
+            .map_or_else(|| bucket_location(text), Ok)
             .map_err(|problem| {
                 Diagnostic::error("Invalid `cloud_region`")
                     .detail(problem)

@@ -16,6 +16,11 @@ pub(super) const COMPLIANCE: &str = "compliance";
 const RESERVED_PREFIXES: &[&str] = &["xn--", "sthree-", "amzn-s3-demo-"];
 const RESERVED_SUFFIXES: &[&str] = &["-s3alias", "--ol-s3", "--x-s3", "--table-s3", "-an"];
 
+/// Whether the cloud can have the bucket depends on the region, so the plan checks that.
+pub(super) fn cloud_region(text: &str) -> Validation {
+    crate::ids::cloud_region(text).map(drop)
+}
+
 /// Checks S3's rules for the names of general purpose buckets. Refuses dots, which do not work with
 /// TLS.
 pub(super) fn bucket(name: &str) -> Validation {

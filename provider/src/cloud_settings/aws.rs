@@ -7,7 +7,7 @@ use std::time::Duration;
 use clouds::aws::{AwsSettings, arn};
 use tf_provider::{Diagnostic, Model, Value, parse_duration, path};
 
-use super::{list, optional, paths};
+use super::{list, optional, paths, strings};
 use crate::values::string_map;
 
 /// Settings for AWS.
@@ -54,6 +54,10 @@ pub(crate) struct Aws {
     /// require. Defaults to `false`.
     #[attr(optional)]
     pub(crate) s3_use_path_style: Value<bool>,
+    /// AWS regions that will not return. A backup store forgets its replicas there without a
+    /// request, so that it can get another one.
+    #[attr(optional)]
+    pub(crate) lost_regions: Value<Vec<Value<String>>>,
 
     #[block]
     pub(crate) assume_role: Value<Vec<AssumeRole>>,
@@ -211,6 +215,7 @@ fn known_settings(block: &Aws) -> Option<Result<AwsSettings, Diagnostic>> {
         skip_credentials_validation: optional(&block.skip_credentials_validation)?
             .unwrap_or_default(),
         skip_global_services: false,
+        lost_regions: strings(&block.lost_regions)?,
         s3_use_path_style: optional(&block.s3_use_path_style)?.unwrap_or_default(),
         use_fips_endpoint: optional(&block.use_fips_endpoint)?,
         use_dualstack_endpoint: optional(&block.use_dualstack_endpoint)?,
@@ -258,6 +263,7 @@ mod tests {
             use_fips_endpoint: Value::Null,
             use_dualstack_endpoint: Value::Null,
             s3_use_path_style: Value::Null,
+            lost_regions: Value::Null,
             assume_role: Value::Known(Vec::new()),
             endpoints: Value::Null,
         }

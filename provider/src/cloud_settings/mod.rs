@@ -149,12 +149,16 @@ fn list<T: Clone>(value: &Value<Vec<T>>) -> Option<Vec<T>> {
     Some(optional(value)?.unwrap_or_default())
 }
 
-fn paths(files: &Value<Vec<Value<String>>>) -> Option<Vec<PathBuf>> {
-    let mut paths = Vec::new();
-    for file in list(files)? {
-        paths.extend(optional(&file)?.map(PathBuf::from));
+fn strings(values: &Value<Vec<Value<String>>>) -> Option<Vec<String>> {
+    let mut strings = Vec::new();
+    for value in list(values)? {
+        strings.extend(optional(&value)?);
     }
-    Some(paths)
+    Some(strings)
+}
+
+fn paths(files: &Value<Vec<Value<String>>>) -> Option<Vec<PathBuf>> {
+    Some(strings(files)?.into_iter().map(PathBuf::from).collect())
 }
 
 #[cfg(test)]

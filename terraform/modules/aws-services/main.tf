@@ -39,7 +39,7 @@ module "workload_roles" {
 
   # A pattern, so that adding a region, as a drill does, changes no role of another. The replicas of a lost account have
   # another prefix.
-  backup_replica_buckets = ["*-${var.environment}-*-fdb-backup-replica"]
+  backup_replica_buckets = ["*-${var.environment}-*-fdb-backup-replica-*"]
   backup_replica_owner   = var.backup_replica_owner
 }
 

@@ -43,7 +43,7 @@ locals {
 
 # New buckets are encrypted, and own the objects that other accounts write.
 resource "aws_s3_bucket" "this" {
-  bucket = "${var.source_bucket}-replica"
+  bucket = var.name
   tags   = var.tags
 }
 

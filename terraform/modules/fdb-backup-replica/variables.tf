@@ -1,5 +1,5 @@
-variable "source_bucket" {
-  description = "Name of the backup bucket: the setting `FDB_BACKUP_BUCKET`. The replica has this name with `-replica` at the end."
+variable "name" {
+  description = "Name of the replica: the setting `FDB_BACKUP_REPLICA`."
   type        = string
 }
 

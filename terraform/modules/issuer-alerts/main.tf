@@ -2,6 +2,8 @@ data "aws_partition" "this" {}
 
 data "aws_caller_identity" "this" {}
 
+data "aws_region" "this" {}
+
 locals {
   account = data.aws_caller_identity.this.account_id
 
@@ -10,7 +12,8 @@ locals {
 }
 
 resource "aws_s3_bucket" "trail" {
-  bucket        = "${local.name}-${local.account}"
+  # With its region, because the bucket in a lost one keeps its name.
+  bucket        = "${local.name}-${local.account}-${substr(sha256(data.aws_region.this.region), 0, 6)}"
   force_destroy = true # CloudTrail's event history has the same events
 }
 

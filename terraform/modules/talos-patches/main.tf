@@ -25,6 +25,11 @@ locals {
   own       = var.directory == null ? [] : sort(fileset(var.directory, "**/*.{yaml,yml}"))
   misplaced = [for name in local.own : name if !contains([".", "control-plane"], dirname(name))]
 
+  # The provider's errors name the source. It is last, so that their lines are those of the file.
+  own_texts = {
+    for name in local.own : name => "${trimsuffix(file("${var.directory}/${name}"), "\n")}\n# Source: ${replace(var.directory, "/^(\\.\\.?/)+/", "")}/${name}\n"
+  }
+
   # The document replaces that of Talos, so it repeats Talos' anonymous health checks.
   oidc = [for oidc in var.oidc[*] : yamlencode({
     apiVersion = "v1alpha1"

@@ -1,8 +1,8 @@
 output "all_nodes" {
-  description = "Patches for all nodes, for `config_patches` of the module `regional-stack`."
+  description = "Patches for all nodes, for `config_patches` of the module `talos-cluster`."
   value = concat(
     [for name in local.all_nodes : file("${local.patches}/${name}")],
-    [for name in local.own : file("${var.directory}/${name}") if dirname(name) == "."],
+    [for name in local.own : local.own_texts[name] if dirname(name) == "."],
   )
 
   precondition {
@@ -12,10 +12,10 @@ output "all_nodes" {
 }
 
 output "control_plane" {
-  description = "Patches for control-plane nodes, for `control_plane_patches` of the module `regional-stack`."
+  description = "Patches for control-plane nodes, for `control_plane.config_patches` of the module `talos-cluster`."
   value = concat(
     [for name in local.control_plane : file("${local.patches}/${name}")],
     local.oidc,
-    [for name in local.own : file("${var.directory}/${name}") if dirname(name) == "control-plane"],
+    [for name in local.own : local.own_texts[name] if dirname(name) == "control-plane"],
   )
 }

@@ -90,7 +90,7 @@ variable "backup_replica_buckets" {
   nullable    = false
 
   validation {
-    condition     = alltrue([for name in var.backup_replica_buckets : can(regex("^[a-z0-9*][a-z0-9.*-]{1,61}[a-z0-9]$", name))])
+    condition     = alltrue([for name in var.backup_replica_buckets : can(regex("^[a-z0-9*][a-z0-9.*-]{1,61}[a-z0-9*]$", name))])
     error_message = "`backup_replica_buckets` must contain names of buckets, not ARNs or URLs."
   }
 }

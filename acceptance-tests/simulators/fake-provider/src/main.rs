@@ -79,6 +79,7 @@ fn answer(message: &Message) -> Result<Reply> {
             }
             it.reply(parse("account")?.ok_or("the test has no account")?)
         }
+        Message::Account(_, AccountRequest::StoreObject(it)) => it.reply(()),
         Message::Cluster(id, request) => cluster(id, request)?,
         Message::Secrets(_, request) => secrets(request)?,
         Message::Home(_, HomeRequest::GetIngress(it)) => {
@@ -135,7 +136,7 @@ fn secrets(request: &SecretsRequest) -> Result<Reply> {
     Ok(match request {
         SecretsRequest::ListSecrets(it) => {
             let mut secrets = Vec::new();
-            for entry in fs::read_dir("store")? {
+            for entry in fs::read_dir("store").into_iter().flatten() {
                 let entry = entry?;
                 secrets.push(StoredSecret {
                     name: format!("{}{}", it.prefix, entry.file_name().display()),
@@ -168,6 +169,7 @@ fn secrets(request: &SecretsRequest) -> Result<Reply> {
             it.reply(version(&file))
         }
         SecretsRequest::ReplicateSecret(it) => it.reply(()),
+        SecretsRequest::PromoteSecret(it) => it.reply(()),
     })
 }
 

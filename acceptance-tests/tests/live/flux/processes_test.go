@@ -60,7 +60,7 @@ func (c *cluster) serve(name string, args ...string) {
 // log returns the path of a program's log, which outlives the test.
 func (c *cluster) log(name string) string {
 	if *deployment != "" { // several tests serve a cluster with the same name at once
-		return filepath.Join(*deployment, "../flux-live", name+".log")
+		return filepath.Join(*deployment, "../flux-live", c.name, name+".log")
 	}
 	return filepath.Join(*build, "flux-live", cmp.Or(*logs, c.name), name+".log")
 }

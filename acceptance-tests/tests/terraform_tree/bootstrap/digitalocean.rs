@@ -20,8 +20,12 @@ use super::live_cluster::LiveCluster;
 use super::running::start_services;
 
 const GUIDE: &str = "deploy/inferadb-on-digitalocean.md";
-const KEY_FILE: &str = "~/.config/sops/age/keys.txt";
+pub(super) const KEY_FILE: &str = "~/.config/sops/age/keys.txt";
 const PREFIX: &str = "idb-5df3e3004a17-staging";
+const SMALL: &str = "--set regions.nyc1.control_plane.count=1 --set database.redundancy=single \
+                     --set regions.nyc1.worker_pools.stateless=null \
+                     --set regions.nyc1.worker_pools.general.count=1 \
+                     --set regions.nyc1.worker_pools.database.count=1";
 
 impl Laptop {
     async fn on_digitalocean(kind: Kind) -> Self {
@@ -43,7 +47,7 @@ impl Laptop {
     }
 
     /// Returns the public key.
-    async fn new_age_key(&self, file: &str) -> String {
+    pub(super) async fn new_age_key(&self, file: &str) -> String {
         let script = format!(
             "mkdir -p $(dirname {file}) && age-keygen -o {file} 2>/dev/null && age-keygen -y {file}"
         );
@@ -68,7 +72,7 @@ impl Laptop {
     }
 
     /// Returns the team's objects of a kind.
-    fn names_of(&self, kind: &str) -> BTreeSet<String> {
+    pub(super) fn names_of(&self, kind: &str) -> BTreeSet<String> {
         let objects = self.sandbox.digitalocean().inventory().into_iter();
         objects
             .filter(|it| it.kind == kind)
@@ -76,7 +80,7 @@ impl Laptop {
             .collect()
     }
 
-    fn documents_of(&self, kind: &str) -> Vec<Json> {
+    pub(super) fn documents_of(&self, kind: &str) -> Vec<Json> {
         let documents = self.sandbox.digitalocean().documents().into_iter();
         documents
             .filter(|(key, _)| key.starts_with(&format!("{kind}/")))
@@ -188,6 +192,11 @@ async fn the_trial_of_the_guide_needs_no_aws() {
     let output = laptop.run(plan).await.succeeds();
     assert!(output.ends_with("## main...origin/main\n"), "{output}");
 
+    let copies = "ls -d terraform/environments/trial/nyc1/.terraform/modules/region/{.git,*/}";
+    let output = laptop.run(copies).await.output;
+    assert!(output.contains("No such") && output.ends_with("region/terraform/\n"));
+    assert!(!output.contains("flux/"), "{output}");
+
     rotate_the_engine_key(&laptop, &cluster, &smoke).await;
     let master_key = laptop.decrypted("trial/control", "master_key").await;
     laptop.assert_needs_only_digitalocean(&[&master_key]).await;
@@ -205,7 +214,7 @@ async fn the_trial_of_the_guide_needs_no_aws() {
 }
 
 /// Returns a laptop whose staging is in New York, and the command that stores its secrets.
-async fn staging(kind: Kind, options: &str) -> (Laptop, Resolver, String) {
+pub(super) async fn staging(kind: Kind, options: &str) -> (Laptop, Resolver, String) {
     let laptop = Laptop::on_digitalocean(kind).await;
     let people = [
         laptop.new_age_key(KEY_FILE).await,
@@ -228,7 +237,7 @@ async fn staging(kind: Kind, options: &str) -> (Laptop, Resolver, String) {
     (laptop, resolver, bootstrap)
 }
 
-async fn assert_fails(laptop: &Laptop, script: &str, message: &str) {
+pub(super) async fn assert_fails(laptop: &Laptop, script: &str, message: &str) {
     let ended = laptop.run(script).await;
     let is_expected = ended.code == Some(2) && ended.output.contains(message);
     assert!(is_expected, "{message}: {}", ended.output);
@@ -256,6 +265,14 @@ async fn bootstrap_needs_an_age_key_and_conditional_writes() {
     let (laptop, _resolver, bootstrap) = staging(Kind::Terraform, "").await;
     let bootstrap = format!("{bootstrap} --until secrets");
     let cloud = laptop.sandbox.digitalocean();
+    let unset = "unset DIGITALOCEAN_TOKEN SPACES_ACCESS_KEY_ID INFERADB_ENCRYPTION_KEY";
+    for (command, code) in [("doctor", 1), ("bootstrap staging", 2)] {
+        let ended = laptop
+            .run(&format!("{unset}; flux inferadb {command}"))
+            .await;
+        let names_all = unset.split(' ').skip(1).all(|it| ended.output.contains(it));
+        assert!(ended.code == Some(code) && names_all, "{}", ended.output);
+    }
     laptop.new_age_key("~/stranger.txt").await;
     let as_stranger =
         format!("XDG_CONFIG_HOME=~/none SOPS_AGE_KEY_FILE=~/stranger.txt {bootstrap}");
@@ -266,10 +283,10 @@ async fn bootstrap_needs_an_age_key_and_conditional_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow, needs terraform, aws, kustomize, schemas, helm, gpg, unzip, age, sops"]
+#[ignore = "slow, needs terraform, aws, kustomize, schemas, helm, machinery, gpg, unzip, age, sops"]
 async fn the_home_of_staging_is_repaired_and_deleted() {
-    let (laptop, _resolver, bootstrap) = staging(Kind::Terraform, "").await;
-    let bootstrap = format!("{bootstrap} --until secrets");
+    let (laptop, _resolver, bootstrap) = staging(Kind::Terraform, SMALL).await;
+    let bootstrap = format!("{bootstrap} --until infrastructure");
     let cloud = laptop.sandbox.digitalocean();
     let contract = cloud.check_against(Contract::read(&test_support::schemas()).unwrap());
 
@@ -299,12 +316,13 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
         laptop.network("sfo1", 1)
     );
     laptop
-        .run(&format!("{add} && {bootstrap}"))
+        .run(&format!("{add} && {bootstrap} sfo1"))
         .await
         .succeeds();
     assert_ne!(laptop.run(cluster_key).await.succeeds(), earlier);
     // The pods of nyc1 may still have their first key.
-    laptop.run(&bootstrap).await.succeeds();
+    let until_secrets = bootstrap.replace("infrastructure", "secrets");
+    laptop.run(&until_secrets).await.succeeds();
     assert_eq!(laptop.documents_of("key").len(), 9);
     for (person, code) in [("second", 128), ("stranger", 0)] {
         let read = format!(
@@ -319,6 +337,7 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
     );
     for (region, method, path, status) in [
         ("nyc1", "PUT", &own, "200"),
+        ("sfo1", "PUT", &other, "200"),
         ("sfo1", "GET", &own, "200"),
         ("sfo1", "DELETE", &own, "403"),
         ("nyc1", "PUT", &other, "403"),
@@ -332,9 +351,16 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
         .assert_needs_only_digitalocean(&[&master_key, &loki, "planted-dns"])
         .await;
 
+    // The file then no longer says that sfo1 had backups, or where.
     let destroy = "flux inferadb destroy staging --confirm staging";
+    let forget = "git rm -rq environments/staging.applied/sfo1.yaml && \
+                  flux inferadb init staging --yes --set regions.sfo1=null";
+    let script = format!("{destroy} sfo1 && {forget}");
+    laptop.run(&script).await.succeeds();
+    laptop.push().await;
     let output = laptop.run(destroy).await.succeeds();
-    let remaining = laptop.names_of("bucket");
+    let mut remaining = laptop.names_of("bucket");
+    remaining.retain(|name| !name.starts_with("inferadb-backup-store-"));
     assert!(remaining.iter().all(|it| output.contains(it)), "{output}");
     assert_eq!((remaining.len(), laptop.documents_of("key").len()), (4, 0));
     // The kept backups need the master key.
@@ -355,9 +381,7 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow, needs tofu, aws, kustomize, helm, machinery, gpg, unzip, age, sops"]
 async fn the_record_of_staging_follows_its_region() {
-    let small = "--set regions.nyc1.control_plane.count=1 --set regions.nyc1.worker_pools.stateless=null \
-                 --set regions.nyc1.worker_pools.general.count=1";
-    let (laptop, _resolver, bootstrap) = staging(Kind::OpenTofu, small).await;
+    let (laptop, _resolver, bootstrap) = staging(Kind::OpenTofu, SMALL).await;
     let bootstrap = format!("{bootstrap} --until infrastructure");
     let output = laptop.run(&bootstrap).await.succeeds();
     let records = || laptop.documents_of("domain_record");

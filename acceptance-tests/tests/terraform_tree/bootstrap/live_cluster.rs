@@ -33,26 +33,30 @@ spec:
           resources: {{ toJson .Values.resources }}
 ";
 
-/// Makes the plugin get this file whenever the real provider issues it a kubeconfig.
-fn replace_kubeconfigs(laptop: &Laptop, kubeconfig: &str) {
+/// Makes the plugin get this file whenever the real provider issues it a cluster's kubeconfig.
+fn replace_kubeconfigs(laptop: &Laptop, cluster: &str, kubeconfig: &str) {
     let request = IssueKubeconfig {
         ttl: Duration::ZERO,
     };
     let reply = request.reply(fs::read_to_string(kubeconfig).unwrap().into());
-    let file = laptop.home().join("kubeconfig-reply");
-    fs::write(&file, reply.into_output().unwrap()).unwrap();
+    let folder = laptop.home().join("kubeconfig-replies");
+    fs::create_dir_all(&folder).unwrap();
+    fs::write(folder.join(cluster), reply.into_output().unwrap()).unwrap();
     laptop.install_provider(&format!(
         r#"if [ "$1" = {COMMAND} ]; then
              request=$(cat)
              reply=$(printf %s "$request" | {} "$@") || exit
              case $reply$request in
-               '{{"Ok"'*'"IssueKubeconfig"'*) cat {} ;;
+               '{{"Ok"'*'"IssueKubeconfig"'*)
+                 for file in {}/*; do
+                   case $request in *"/${{file##*/}}\""*) cat "$file" ;; esac
+                 done ;;
                *) printf %s "$reply" ;;
              esac
              exit
            fi"#,
         test_support::built("terraform-provider-inferadb").display(),
-        file.display()
+        folder.display()
     ));
 }
 
@@ -110,7 +114,7 @@ impl LiveCluster {
             }
         });
 
-        replace_kubeconfigs(laptop, &kubeconfig);
+        replace_kubeconfigs(laptop, cluster, &kubeconfig);
         let chart = laptop.home().join("chart");
         fs::create_dir_all(chart.join("templates")).unwrap();
         fs::write(

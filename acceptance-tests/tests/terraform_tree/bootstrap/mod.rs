@@ -2,7 +2,7 @@
 //! `destroy`, with the commands of the guides and runbooks.
 //!
 //! A `laptop` has a sandbox as its AWS account, and `hosting` as its Git server and registry, from
-//! which it installs the `product`. In `live`, `change` and `upgrade`, the Kubernetes API is that of
+//! which it installs the `product`. In `live`, `change`, `ordered_changes` and `upgrade`, the Kubernetes API is that of
 //! `live_cluster`. No test depends on another. With `KEEP=1`, one that fails keeps everything
 //! running, and prints how to enter its laptop.
 
@@ -18,6 +18,8 @@ mod init;
 mod laptop;
 mod live;
 mod live_cluster;
+mod lost_region;
+mod ordered_changes;
 mod outage;
 mod product;
 mod runbooks;

@@ -10,9 +10,9 @@ use super::laptop::Laptop;
 
 const RUNBOOK: &str = "runbooks/node-replacement.md";
 /// Those of every zone in the sandbox.
-const NAME_SERVERS: [&str; 2] = ["ns-2048.awsdns-64.com", "ns-2049.awsdns-65.net"];
+pub(super) const NAME_SERVERS: [&str; 2] = ["ns-2048.awsdns-64.com", "ns-2049.awsdns-65.net"];
 
-async fn add_region(laptop: &Laptop, index: usize, name: &str, options: &str) {
+pub(super) async fn add_region(laptop: &Laptop, index: usize, name: &str, options: &str) {
     let pools = "{general: {count: 1, machine_type: t3.xlarge}, database: {count: 1, \
                  machine_type: t3.xlarge, taints: [dedicated=database:NoSchedule]}}";
     let options = format!(
@@ -49,7 +49,7 @@ async fn a_third_region_and_a_repair_without_us_east_1() {
     let resolver = Resolver::start();
     resolver.delegate(&NAME_SERVERS);
     let bootstrap = format!(
-        "flux inferadb bootstrap production --yes --until infrastructure --resolver {}",
+        "flux inferadb bootstrap production --push --yes --until infrastructure --resolver {}",
         resolver.address
     );
     let first = "--region us-east-1 --domain example.org --require-signatures=false --no-tailscale \

@@ -9,7 +9,7 @@ use super::running::Running;
 
 /// The second release has one more resource, and one more object.
 const CHANGE: &str = r#"
-echo 'resource "terraform_data" "second" {}' >terraform/modules/regional-stack/second.tf
+echo 'resource "terraform_data" "second" {}' >terraform/modules/region/second.tf
 echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: second, namespace: inferadb}}' >flux/apps/trial/second.yaml
 sed -i 's/^resources:$/&\n  - second.yaml/' flux/apps/trial/kustomization.yaml"#;
 const OBJECT: &str = "get configmap second -n inferadb --ignore-not-found -o name";
@@ -44,7 +44,7 @@ async fn one_environment_moves_to_a_second_release_and_back() {
             .variables
             .insert("RELEASE".to_owned(), release.to_owned());
         let shown = laptop.follow(merge, "").await;
-        let resource = format!("{action} module.stack.terraform_data.second");
+        let resource = format!("{action} module.region.terraform_data.second");
         assert!(
             shown.contains(&resource) && shown.contains("ConfigMap inferadb/second"),
             "{shown}"

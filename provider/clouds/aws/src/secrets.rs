@@ -169,7 +169,7 @@ impl SecretApi for Aws {
         }
     }
 
-    async fn replicate_secret(&self, name: &str, regions: &[String]) -> Result<()> {
+    async fn replicate_secret(&self, name: &str, regions: &[String], replaces: bool) -> Result<()> {
         let client = &self.clients().secrets_manager;
         let secret = self
             .call(
@@ -203,9 +203,31 @@ impl SecretApi for Aws {
                     .replicate_secret_to_regions()
                     .secret_id(name)
                     .set_add_replica_regions(Some(missing.clone()))
+                    .force_overwrite_replica_secret(replaces)
                     .send()
             })
             .await?;
+        }
+        Ok(())
+    }
+
+    async fn promote_secret(&self, name: &str, lost_regions: &[String]) -> Result<()> {
+        let client = &self.clients().secrets_manager;
+        let call = |action| self.call(Api::SecretsManager, action, describe(name));
+        let described = call("secretsmanager:DescribeSecret")
+            .send(|| client.describe_secret().secret_id(name).send())
+            .await;
+        let secret = match described {
+            Err(failure) if failure.is(&["ResourceNotFoundException"]) => return Ok(()),
+            described => described?,
+        };
+        let is_lost = |region: &String| lost_regions.contains(region);
+        if secret.primary_region.as_ref().is_some_and(is_lost) {
+            // It needs no answer of the primary region (user guide, "Promote a replica secret").
+            call("secretsmanager:StopReplicationToReplica")
+                .not_idempotent()
+                .send(|| client.stop_replication_to_replica().secret_id(name).send())
+                .await?;
         }
         Ok(())
     }

@@ -1,5 +1,5 @@
 //! Anchor resources: the VPC of a region, whose description has its owner, and the record of a
-//! cluster or backup store.
+//! cluster. Those of backup stores are in `backup_anchors`.
 
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use serde_json::json;
 
 use crate::api::types::Vpc;
 use crate::api::{CACHED, FRESH};
+use crate::backup_anchors::BackupAnchor;
 use crate::client::DigitalOcean;
 use crate::naming;
 use crate::records::Record;
@@ -51,6 +52,7 @@ impl Anchor {
             tags: Tags::new(),
             notes: fields,
             integration: None,
+            place: None,
         };
         Some(Self {
             kind: ResourceKind::Region,
@@ -61,30 +63,10 @@ impl Anchor {
     }
 
     pub(crate) fn resource(&self) -> AnchorResource {
-        let Record {
-            id,
-            name,
-            ownership_id,
-            completion,
-            protected,
-            mut tags,
-            notes,
-            ..
-        } = self.record.clone();
-        tags.extend(notes);
-        let finished = completion == tags::FINISHED;
-        tags.insert(tags::COMPLETION.to_owned(), completion);
-        tags.extend(protected.then(|| (tags::PROTECTED.to_owned(), true.to_string())));
         AnchorResource {
-            kind: self.kind,
-            id,
-            scope: self.scope.clone(),
-            name,
-            ownership_id: ownership_id.map(OwnershipId),
-            finished,
-            network_id: (self.kind != ResourceKind::Backup).then(|| self.vpc.id.clone()),
+            network_id: Some(self.vpc.id.clone()),
             cidr: (self.kind == ResourceKind::Region).then_some(self.vpc.ip_range),
-            tags,
+            ..self.record.resource(self.kind, &self.scope)
         }
     }
 
@@ -111,7 +93,7 @@ pub(crate) async fn list(
     kind: ResourceKind,
     max_age: Duration,
 ) -> Result<Vec<Anchor>> {
-    // Clusters and backup stores need only the ID of their VPC. That never changes, so a cached
+    // Clusters need only the ID of their VPC. That never changes, so a cached
     // list is enough.
     let age = if kind == ResourceKind::Region {
         max_age
@@ -134,11 +116,6 @@ pub(crate) async fn list(
             record: record.clone(),
             ..region.clone()
         }));
-    }
-    // The record of a backup store is written before its bucket exists, and deleted after it.
-    if kind == ResourceKind::Backup && !anchors.is_empty() {
-        let buckets = cloud.spaces.own_buckets().await?;
-        anchors.retain(|anchor| buckets.contains(&anchor.record.id));
     }
     Ok(anchors)
 }
@@ -257,6 +234,10 @@ pub(crate) async fn update(
 #[async_trait]
 impl AnchorApi for DigitalOcean {
     async fn anchors(&self, kind: ResourceKind) -> Result<Vec<AnchorResource>> {
+        if kind == ResourceKind::Backup {
+            let anchors = BackupAnchor::list(self, CACHED).await?;
+            return Ok(anchors.iter().map(BackupAnchor::resource).collect());
+        }
         Ok(list(self, kind, CACHED)
             .await?
             .iter()
@@ -265,21 +246,16 @@ impl AnchorApi for DigitalOcean {
     }
 
     async fn tag_anchor(&self, anchor: &AnchorResource, tag: &AnchorTag) -> Result<()> {
+        let is_gone = || deleted(tags::kind_name(anchor.kind), &anchor.id);
+        let change = |record: &mut Record| record.set(tag);
+        if anchor.kind == ResourceKind::Backup {
+            let current = BackupAnchor::find(self, &anchor.id, FRESH).await?;
+            let current = current.ok_or_else(is_gone)?;
+            return current.update(self, change).await.map(drop);
+        }
         let current = find(self, anchor.kind, &anchor.id, FRESH).await?;
-        let current = current.ok_or_else(|| deleted(tags::kind_name(anchor.kind), &anchor.id))?;
-        let change = |record: &mut Record| match tag {
-            AnchorTag::Owner(owner) => record.ownership_id = Some(owner.0.clone()),
-            AnchorTag::Protected(protected) => record.protected = *protected,
-            AnchorTag::Note {
-                key,
-                value: Some(value),
-            } => drop(record.notes.insert((*key).to_owned(), value.clone())),
-            AnchorTag::Note { key, value: None } => drop(record.notes.remove(*key)),
-            AnchorTag::Finished => tags::FINISHED.clone_into(&mut record.completion),
-            AnchorTag::Restoring(_) if record.completion == tags::FINISHED => {}
-            AnchorTag::Restoring(true) => tags::RESTORING.clone_into(&mut record.completion),
-            AnchorTag::Restoring(false) => tags::UNFINISHED.clone_into(&mut record.completion),
-        };
-        update(self, current, change).await.map(drop)
+        update(self, current.ok_or_else(is_gone)?, change)
+            .await
+            .map(drop)
     }
 }

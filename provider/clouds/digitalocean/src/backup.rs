@@ -1,16 +1,14 @@
-//! Backup stores: a private bucket with versioning and lifecycle rules. A record in the bucket of
-//! the region is the anchor.
+//! Backup stores: a private bucket with versioning and lifecycle rules.
 
-use clouds::ResourceKind::{Backup, Region};
 use clouds::{
     ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Error, ObjectApi, OwnershipId, Result,
 };
 use clouds_macros::async_trait;
 
-use crate::anchors::{self, Anchor};
+use crate::anchors::deleted;
 use crate::api::{CACHED, FRESH};
+use crate::backup_anchors::BackupAnchor;
 use crate::client::DigitalOcean;
-use crate::records::Record;
 use crate::spaces::{Retention, Space};
 
 #[async_trait]
@@ -21,16 +19,14 @@ impl BackupApi for DigitalOcean {
         cx: &ApplyContext<'_, BackupState>,
     ) -> Result<BackupState> {
         let bucket = self.spaces.bucket(&spec.name);
-        if cx.anchor.is_none()
-            && anchors::find(self, Backup, &spec.name, FRESH)
-                .await?
-                .is_none()
-        {
+        if cx.anchor.is_none() && BackupAnchor::find(self, &spec.name, FRESH).await?.is_none() {
             create(self, &bucket, spec, cx.ownership_id).await?;
         }
-        let anchor = anchors::require(self, Backup, &spec.name, cx.ownership_id).await?;
-        let anchor =
-            anchors::update(self, anchor, |record| record.tags.clone_from(&spec.tags)).await?;
+        let anchor = BackupAnchor::owned(self, &spec.name, cx.ownership_id)
+            .await?
+            .ok_or_else(|| deleted("backup store", &spec.name))?
+            .update(self, |record| record.tags.clone_from(&spec.tags))
+            .await?;
         let current = describe(self, &anchor).await?;
         cx.observer.observe(&current);
         bucket.make_private().await?;
@@ -61,7 +57,7 @@ impl BackupApi for DigitalOcean {
     }
 
     async fn read_backup(&self, anchor_id: &str) -> Result<Option<BackupState>> {
-        let Some(anchor) = anchors::find(self, Backup, anchor_id, CACHED).await? else {
+        let Some(anchor) = BackupAnchor::find(self, anchor_id, CACHED).await? else {
             return Ok(None);
         };
         describe(self, &anchor).await.map(Some)
@@ -73,7 +69,7 @@ impl BackupApi for DigitalOcean {
         ownership_id: &OwnershipId,
         force: bool,
     ) -> Result<()> {
-        let Some(anchor) = anchors::owned(self, Backup, anchor_id, ownership_id).await? else {
+        let Some(anchor) = BackupAnchor::owned(self, anchor_id, ownership_id).await? else {
             return Ok(());
         };
         let bucket = self.spaces.bucket(anchor_id);
@@ -84,9 +80,7 @@ impl BackupApi for DigitalOcean {
         }
         bucket.abort_uploads("").await?;
         bucket.delete_bucket().await?;
-        self.records
-            .delete(&anchor.vpc.id, Backup, &anchor.record)
-            .await
+        BackupAnchor::delete(self, &anchor.scope, anchor_id).await
     }
 }
 
@@ -133,21 +127,15 @@ async fn create(
             message: "choose another `name`".to_owned(),
         });
     }
-    let region = anchors::named(cloud, Region, &spec.scope, &spec.scope.region).await?;
-    let vpc = region
-        .ok_or_else(|| anchors::deleted("region", &spec.scope.region))?
-        .vpc
-        .id;
-    let record = Record::new(&spec.name, &spec.name, owner, &spec.tags);
-    cloud.records.write(&vpc, Backup, &record).await?;
+    BackupAnchor::create(cloud, spec, owner).await?;
     let created = bucket.ensure().await;
     if matches!(created, Err(Error::NotOwned { .. })) {
-        cloud.records.delete(&vpc, Backup, &record).await?;
+        BackupAnchor::delete(cloud, &spec.scope, &spec.name).await?;
     }
     created
 }
 
-async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<BackupState> {
+async fn describe(cloud: &DigitalOcean, anchor: &BackupAnchor) -> Result<BackupState> {
     let bucket = cloud.spaces.bucket(&anchor.record.id);
     let versioning = bucket.is_versioned().await?;
     let (retention, has_foreign_rule) = bucket.retention().await?;

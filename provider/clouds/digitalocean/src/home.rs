@@ -59,6 +59,10 @@ fn retention(spec: &BucketSpec) -> Retention {
 
 #[async_trait]
 impl HomeApi for DigitalOcean {
+    async fn buckets(&self) -> Result<Vec<String>> {
+        self.spaces.own_buckets().await
+    }
+
     async fn bucket_drift(&self, spec: &BucketSpec) -> Result<Option<Vec<String>>> {
         let bucket = self.spaces.bucket(&spec.name);
         if !bucket.is_own().await? {

@@ -10,6 +10,7 @@
 mod anchors;
 mod api;
 mod backup;
+mod backup_anchors;
 mod client;
 mod cluster;
 mod home;

@@ -3,17 +3,22 @@
 //! | key | content |
 //! | --- | --- |
 //! | `region.json` | [`RegionRecord`] |
-//! | `cluster/NAME.json`, `backup/NAME.json` | [`Record`], the anchor of a cluster or backup store |
+//! | `cluster/NAME.json` | [`Record`], the anchor of a cluster |
 //! | `secrets/CLUSTER_ID.yaml` | the encrypted secrets of a cluster whose state does not have them |
 //! | `user-data/CLUSTER_ID/NODE/DROPLET` | the user data of a Droplet, encrypted if the user has a key |
 //! | `user-data/CLUSTER_ID/NODE/DROPLET.ID` | nothing: the key has the ID of that Droplet |
+//!
+//! A backup store has such a bucket too, with only its own record.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use clouds::shared_read::{SharedRead, SharedReads};
 use clouds::tags::{self, Tags};
-use clouds::{Bucket, Error, OwnershipId, ResourceKind, Result, StoredObject};
+use clouds::{
+    AnchorResource, AnchorTag, Bucket, Error, OwnershipId, ResourceKind, Result, Scope,
+    StoredObject,
+};
 use futures_util::future::try_join_all;
 use http::Method;
 use serde::de::DeserializeOwned;
@@ -40,6 +45,17 @@ pub(crate) struct Record {
     /// See [`clouds::AnchorTag::Note`].
     pub(crate) notes: Tags,
     pub(crate) integration: Option<Integration>,
+    /// Only a backup store has it. A cluster belongs to the region of the bucket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) place: Option<Place>,
+}
+
+/// Where a backup store is, and which region it serves.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Place {
+    pub(crate) environment: String,
+    pub(crate) region: String,
+    pub(crate) provider_region: String,
 }
 
 /// What a cluster with `cloud_integration` records.
@@ -60,6 +76,43 @@ impl Record {
             tags: tags.clone(),
             notes: Tags::new(),
             integration: None,
+            place: None,
+        }
+    }
+
+    pub(crate) fn resource(&self, kind: ResourceKind, scope: &Scope) -> AnchorResource {
+        let mut tags = self.tags.clone();
+        tags.extend(self.notes.clone());
+        tags.insert(tags::COMPLETION.to_owned(), self.completion.clone());
+        if self.protected {
+            tags.insert(tags::PROTECTED.to_owned(), true.to_string());
+        }
+        AnchorResource {
+            kind,
+            id: self.id.clone(),
+            scope: scope.clone(),
+            name: self.name.clone(),
+            ownership_id: self.ownership_id.clone().map(OwnershipId),
+            finished: self.completion == tags::FINISHED,
+            network_id: None,
+            cidr: None,
+            tags,
+        }
+    }
+
+    pub(crate) fn set(&mut self, tag: &AnchorTag) {
+        match tag {
+            AnchorTag::Owner(owner) => self.ownership_id = Some(owner.0.clone()),
+            AnchorTag::Protected(protected) => self.protected = *protected,
+            AnchorTag::Note {
+                key,
+                value: Some(value),
+            } => drop(self.notes.insert((*key).to_owned(), value.clone())),
+            AnchorTag::Note { key, value: None } => drop(self.notes.remove(*key)),
+            AnchorTag::Finished => tags::FINISHED.clone_into(&mut self.completion),
+            AnchorTag::Restoring(_) if self.completion == tags::FINISHED => {}
+            AnchorTag::Restoring(true) => tags::RESTORING.clone_into(&mut self.completion),
+            AnchorTag::Restoring(false) => tags::UNFINISHED.clone_into(&mut self.completion),
         }
     }
 }
@@ -199,6 +252,17 @@ impl Records {
         let deleted = self.bucket(vpc).delete(&[key(kind, record)]).await;
         self.cache(vpc, kind).invalidate();
         deleted
+    }
+
+    /// Deletes a bucket whose records have one kind, if the team has it.
+    pub(crate) async fn delete_bucket(&self, id: &str, kind: ResourceKind) -> Result<()> {
+        let bucket = self.bucket(id);
+        if bucket.is_own().await? {
+            bucket.empty().await?;
+            bucket.delete_bucket().await?;
+        }
+        self.cache(id, kind).invalidate();
+        Ok(())
     }
 
     /// Returns `None` if the bucket is missing.

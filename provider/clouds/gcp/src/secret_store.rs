@@ -228,7 +228,12 @@ impl SecretApi for Gcp {
     }
 
     /// Every region can already read every secret.
-    async fn replicate_secret(&self, _: &str, _: &[String]) -> Result<()> {
+    async fn replicate_secret(&self, _: &str, _: &[String], _: bool) -> Result<()> {
+        Ok(())
+    }
+
+    /// With automatic replication, no region has the original.
+    async fn promote_secret(&self, _: &str, _: &[String]) -> Result<()> {
         Ok(())
     }
 }

@@ -36,6 +36,8 @@ pub struct AwsSettings {
     /// Whether to read and update existing clusters without IAM and Route 53, whose APIs are in
     /// us-east-1. Regions then appear to have no DNS record.
     pub skip_global_services: bool,
+    /// Regions that will not return. Replicas of backup stores there count as deleted.
+    pub lost_regions: Vec<String>,
     /// Whether to use `https://host/bucket/key` instead of `https://bucket.host/key`.
     pub s3_use_path_style: bool,
     /// Whether to use FIPS endpoints. Defaults to `AWS_USE_FIPS_ENDPOINT`, then to the profile's

@@ -54,9 +54,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         compliance_locks: Support::Unsupported(
             "Spaces has no Object Lock. To use S3, set `cloud_region`.",
         ),
-        kept_backups: Support::Unsupported(
-            "A backup store cannot outlive its region. To use S3, set `cloud_region`.",
-        ),
+        kept_backups: Support::Supported,
         backup_archive: Support::Unsupported(
             "Spaces cannot move objects to another storage class.",
         ),

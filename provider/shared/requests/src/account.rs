@@ -25,6 +25,8 @@ requests! {
     } -> Account;
     /// Deletes a backup store that a destroy has kept, with its replicas in the same account.
     DeleteKeptBackups { bucket: String } -> ();
+    /// Gives a bucket in this region a text object that has no secret, unless it has that already.
+    StoreObject { bucket: String, key: String, text: String } -> ();
 }
 
 /// What a region and its cluster consume.

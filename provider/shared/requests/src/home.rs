@@ -16,8 +16,8 @@ requests! {
     ApplyBucket { spec: BucketSpec } -> ();
     /// Deletes a bucket with all its objects.
     DeleteBucket { name: String } -> ();
-    /// Returns whether a bucket has a backup of FoundationDB.
-    HasBackups { bucket: String } -> bool;
+    /// Lists the names of the account's buckets in this region of its object storage.
+    ListBuckets {} -> Vec<String>;
     /// Writes one object twice, and returns whether Terraform can lock a state in the bucket.
     ProbeLocks { bucket: String } -> bool;
     /// Lists the keys for buckets.

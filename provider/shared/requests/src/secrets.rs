@@ -20,5 +20,8 @@ requests! {
     /// if that version is no longer the current one.
     PutSecret { name: String, replaces: String; secret value } -> Option<String>;
     /// Keeps copies of a secret in other regions of the cloud.
-    ReplicateSecret { name: String, regions: Vec<String> } -> ();
+    /// With `replaces`, they take the place of secrets with its name.
+    ReplicateSecret { name: String, regions: Vec<String>, replaces: bool } -> ();
+    /// Makes this region's copy of a secret writable, if its original is in one of these regions.
+    PromoteSecret { name: String, lost_regions: Vec<String> } -> ();
 }

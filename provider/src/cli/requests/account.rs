@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use clouds::{Cloud, Demand, Descriptor, Error, MachineDemand, Pricing, ResourceKind};
-use provider_requests::account::{Account, DescribeAccount, Footprint, Resource, Zone};
+use provider_requests::account::{
+    Account, DescribeAccount, Footprint, Resource, StoreObject, Zone,
+};
 
 pub(super) async fn describe(
     cloud: &dyn Cloud,
@@ -76,6 +78,26 @@ pub(super) async fn describe(
         viewers,
         resources,
     })
+}
+
+pub(super) async fn store_object(cloud: &dyn Cloud, request: &StoreObject) -> clouds::Result<()> {
+    let bucket = cloud.bucket(&request.bucket, None).await?;
+    let content = request.text.as_bytes();
+    // Whoever may only read the object can still confirm it.
+    if let Some(mut download) = if_exists(bucket.download(&request.key).await)? {
+        let mut stored = Vec::new();
+        while stored.len() <= content.len()
+            && let Some(part) = download.next().await?
+        {
+            stored.extend(part);
+        }
+        if stored == content {
+            return Ok(());
+        }
+    }
+    bucket
+        .put(&request.key, content, bucket.encryption_key())
+        .await
 }
 
 fn if_exists<T>(result: clouds::Result<T>) -> clouds::Result<Option<T>> {

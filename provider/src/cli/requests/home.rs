@@ -15,11 +15,7 @@ pub(super) async fn answer(cloud: &dyn Cloud, request: &HomeRequest) -> clouds::
         HomeRequest::CompareBucket(it) => it.reply(home.bucket_drift(&it.spec).await?),
         HomeRequest::ApplyBucket(it) => it.reply(home.apply_bucket(&it.spec).await?),
         HomeRequest::DeleteBucket(it) => it.reply(home.delete_bucket(&it.name).await?),
-        HomeRequest::HasBackups(it) => {
-            let bucket = cloud.bucket(&it.bucket, None).await?;
-            // FoundationDB writes one object for each backup into this folder.
-            it.reply(!bucket.list("backups/").await?.is_empty())
-        }
+        HomeRequest::ListBuckets(it) => it.reply(home.buckets().await?),
         HomeRequest::ProbeLocks(it) => it.reply(home.has_conditional_writes(&it.bucket).await?),
         HomeRequest::ListKeys(it) => it.reply(home.bucket_keys().await?),
         HomeRequest::CreateKey(it) => {

@@ -64,6 +64,11 @@ async fn answer(connectors: Connectors, message: &Message) -> Result<Reply, Diag
             let cloud = connect(provider, location).await?;
             it.reply(kept_backups::delete(&*cloud, location, &it.bucket).await?)
         }
+        Message::Account(location, AccountRequest::StoreObject(it)) => {
+            let cloud = connect(provider, location).await?;
+            let stored = account::store_object(&*cloud, it).await;
+            it.reply(stored.map_err(|error| read_error("Cannot store the object", &error))?)
+        }
         Message::Home(location, request) => {
             let cloud = connect(provider, location).await?;
             let reply = home::answer(&*cloud, request).await;

@@ -22,8 +22,13 @@ pub(super) async fn answer(cloud: &dyn Cloud, request: &SecretsRequest) -> cloud
             let update = store.update_secret(&it.name, it.value.expose(), &it.replaces);
             it.reply(update.await?)
         }
-        SecretsRequest::ReplicateSecret(it) => {
-            it.reply(store.replicate_secret(&it.name, &it.regions).await?)
+        SecretsRequest::ReplicateSecret(it) => it.reply(
+            store
+                .replicate_secret(&it.name, &it.regions, it.replaces)
+                .await?,
+        ),
+        SecretsRequest::PromoteSecret(it) => {
+            it.reply(store.promote_secret(&it.name, &it.lost_regions).await?)
         }
     })
 }

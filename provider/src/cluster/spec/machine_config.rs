@@ -22,7 +22,7 @@ use super::cloud_controller::Controller;
 use super::endpoints::{endpoint, host};
 use super::join_token;
 use super::nodes::{DesiredNode, is_reserved};
-use super::patches::NodePatch;
+use super::patches::{NodePatch, with_source};
 use crate::cluster::model::ClusterModel;
 use crate::values::strings;
 
@@ -419,7 +419,7 @@ fn patch_error(node: &DesiredNode, patch: &NodePatch, problem: &str) -> Diagnost
     .detail(format!(
         "`{}`: {}.\n\nCorrect this patch. No node was changed.",
         patch.path,
-        problem.trim_end_matches('.')
+        with_source(&patch.text, &problem.trim_end_matches('.'))
     ))
     .at(patch.path.clone())
     .into()

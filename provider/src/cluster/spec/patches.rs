@@ -31,6 +31,15 @@ pub(crate) struct NodePatch {
     pub(crate) annotation: Option<&'static str>,
 }
 
+/// Adds the file that a patch names in a comment `# Source: FILE`, as Helm's output does.
+pub(crate) fn with_source(patch: &str, problem: &dyn fmt::Display) -> String {
+    let last = patch.lines().last();
+    match last.and_then(|line| line.strip_prefix("# Source: ")) {
+        Some(file) => format!("{file}, {problem}"),
+        None => problem.to_string(),
+    }
+}
+
 impl fmt::Debug for NodePatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.path)

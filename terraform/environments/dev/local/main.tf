@@ -35,45 +35,50 @@ module "patches" {
   directory = "../../../../patches/dev/talos"
 }
 
-module "stack" {
-  source = "../../../modules/regional-stack"
+module "region" {
+  source = "../../../modules/region"
 
-  environment  = "dev"
-  cluster_name = "dev-local"
-  cidr_block   = "10.5.0.0/16"
+  name            = "local"
+  provider_type   = "docker"
+  provider_region = "local"
+  zones           = ["local"]
+  cidr_block      = "10.5.0.0/16"
+}
+
+module "cluster" {
+  source = "../../../modules/talos-cluster"
+
+  name      = "dev-local"
+  region_id = module.region.id
+
   pod_cidr     = "10.105.0.0/16"
   service_cidr = "10.205.0.0/16"
-  region = {
-    name            = "local"
-    provider_type   = "docker"
-    provider_region = "local"
-    zones           = ["local"]
+  ingress      = true
+
+  talos_version      = "v1.14.1"
+  kubernetes_version = "1.36.8"
+  config_patches     = module.patches.all_nodes
+  control_plane = {
+    count          = 1
+    machine_type   = "medium"
+    config_patches = module.patches.control_plane
   }
-
-  talos_version       = "v1.14.1"
-  kubernetes_version  = "1.36.8"
-  fdb_redundancy_mode = "single"
-  control_plane       = { count = 1, machine_type = "medium" }
-  worker_pools        = { general = { count = 1, machine_type = "medium" } }
-
-  config_patches        = module.patches.all_nodes
-  control_plane_patches = module.patches.control_plane
+  worker_pools = { general = { count = 1, machine_type = "medium" } }
 
   deletion_protection = false
-  backup              = null
 }
 
 output "region" {
   description = "IDs, addresses and nodes."
   value = {
-    region_id       = module.stack.region_id
-    cluster_id      = module.stack.cluster_id
-    endpoint        = module.stack.endpoint
-    talos_endpoint  = module.stack.talos_endpoint
-    ingress_address = module.stack.ingress_address
-    nat_addresses   = module.stack.nat_addresses
-    fqdn            = module.stack.fqdn
-    backup_url      = module.stack.backup_url
-    nodes           = { for name, node in module.stack.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
+    region_id       = module.region.id
+    cluster_id      = module.cluster.id
+    endpoint        = module.cluster.endpoint
+    talos_endpoint  = module.cluster.talos_endpoint
+    ingress_address = module.region.ingress_address
+    nat_addresses   = module.region.nat_addresses
+    fqdn            = module.region.fqdn
+    backup_url      = null
+    nodes           = { for name, node in module.cluster.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
   }
 }

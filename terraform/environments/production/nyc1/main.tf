@@ -43,6 +43,28 @@ module "patches" {
   directory = "../../../../patches/production/talos"
 }
 
+module "region" {
+  source = "../../../modules/region"
+
+  name            = "nyc1"
+  provider_type   = "aws"
+  provider_region = "us-east-1"
+  zones           = ["us-east-1a", "us-east-1b", "us-east-1c"]
+  cidr_block      = "10.10.0.0/16"
+
+  topology               = "private"
+  single_nat_gateway     = false
+  public_ingress         = true
+  ingress_proxy_protocol = true
+  dns = {
+    provider_type = "aws"
+    zone          = "inferadb.com"
+    record        = "api"
+    failover      = "PRIMARY"
+    health_check  = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
+  }
+}
+
 module "routers" {
   source = "../../../modules/tailscale-subnet-router"
 
@@ -52,48 +74,34 @@ module "routers" {
   advertised_tags      = ["tag:subnet-router-production"]
   auth_key_secret      = "inferadb/production/tailscale-router"
   permissions_boundary = "arn:aws:iam::210987654321:policy/inferadb-production-boundary"
-  network_id           = module.stack.network_id
+  network_id           = module.region.network_id
   subnet_ids = {
-    us-east-1a = module.stack.public_subnet_ids["us-east-1a"]
-    us-east-1b = module.stack.public_subnet_ids["us-east-1b"]
+    us-east-1a = module.region.public_subnet_ids["us-east-1a"]
+    us-east-1b = module.region.public_subnet_ids["us-east-1b"]
   }
 }
 
-module "stack" {
-  source = "../../../modules/regional-stack"
+module "cluster" {
+  source = "../../../modules/talos-cluster"
 
-  environment  = "production"
-  cluster_name = "prod-nyc1"
-  cidr_block   = "10.10.0.0/16"
-  pod_cidr     = "10.110.0.0/16"
-  service_cidr = "10.210.0.0/16"
-  region = {
-    name                  = "nyc1"
-    provider_type         = "aws"
-    provider_region       = "us-east-1"
-    zones                 = ["us-east-1a", "us-east-1b", "us-east-1c"]
-    backup_replica_region = "us-west-2"
-  }
+  name      = "prod-nyc1"
+  region_id = [module.region.id, module.routers.instance_ids][0] # waits for the routers
 
-  topology                     = "private"
-  single_nat_gateway           = false
-  public_ingress               = true
+  pod_cidr                     = "10.110.0.0/16"
+  service_cidr                 = "10.210.0.0/16"
+  ingress                      = true
   public_endpoint              = false
-  ingress_proxy_protocol       = true
   kubernetes_api_allowed_cidrs = ["10.10.0.0/16"]
   talos_api_allowed_cidrs      = ["10.10.0.0/16"]
-  dns = {
-    provider_type = "aws"
-    zone          = "inferadb.com"
-    record        = "api"
-    failover      = "PRIMARY"
-    health_check  = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
-  }
 
-  talos_version       = "v1.14.1"
-  kubernetes_version  = "1.36.8"
-  fdb_redundancy_mode = "three_data_hall"
-  control_plane       = { count = 3, machine_type = "t4g.large" }
+  talos_version      = "v1.14.1"
+  kubernetes_version = "1.36.8"
+  config_patches     = module.patches.all_nodes
+  control_plane = {
+    count          = 3
+    machine_type   = "t4g.large"
+    config_patches = module.patches.control_plane
+  }
   worker_pools = {
     database = {
       count        = 9
@@ -110,9 +118,6 @@ module "stack" {
     }
   }
 
-  config_patches        = module.patches.all_nodes
-  control_plane_patches = module.patches.control_plane
-
   secrets_in_state  = false
   cloud_integration = true
   oidc_issuer_url   = module.services.oidc_issuer_url
@@ -122,16 +127,23 @@ module "stack" {
   }
 
   deletion_protection = true
-  backup = {
-    noncurrent_days      = 30
-    replicate            = true
-    bucket_prefix        = "inferadb"
+}
+
+module "backup" {
+  source = "../../../modules/fdb-backup"
+
+  name      = "inferadb-production-nyc1-fdb-backup"
+  region_id = module.region.id
+  replica = {
+    provider_region      = "us-west-2"
+    name                 = "inferadb-production-nyc1-fdb-backup-replica-usw2"
     permissions_boundary = "arn:aws:iam::210987654321:policy/inferadb-production-boundary"
-    force_destroy        = var.force_destroy
-    keep_backups         = var.keep_backups
   }
 
-  wait_for = module.routers.instance_ids
+  noncurrent_days     = 30
+  deletion_protection = true
+  force_destroy       = var.force_destroy
+  keep_backups        = var.keep_backups
 }
 
 module "services" {
@@ -149,24 +161,24 @@ module "services" {
   bucket_prefix                = "inferadb"
   observability_retention_days = { logs = 30, traces = 7, metrics = 365 }
 
-  oidc_provider_id = module.stack.oidc_provider_id
-  oidc_documents   = module.stack.oidc_documents
-  backup_bucket    = module.stack.backup_bucket
+  oidc_provider_id = module.cluster.oidc_provider_id
+  oidc_documents   = module.cluster.oidc_documents
+  backup_bucket    = module.backup.bucket
   force_destroy    = var.force_destroy
 }
 
 output "region" {
   description = "IDs, addresses and nodes."
   value = {
-    region_id       = module.stack.region_id
-    cluster_id      = module.stack.cluster_id
-    endpoint        = module.stack.endpoint
-    talos_endpoint  = module.stack.talos_endpoint
-    ingress_address = module.stack.ingress_address
-    nat_addresses   = module.stack.nat_addresses
-    fqdn            = module.stack.fqdn
-    backup_url      = module.stack.backup_url
-    nodes           = { for name, node in module.stack.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
+    region_id       = module.region.id
+    cluster_id      = module.cluster.id
+    endpoint        = module.cluster.endpoint
+    talos_endpoint  = module.cluster.talos_endpoint
+    ingress_address = module.region.ingress_address
+    nat_addresses   = module.region.nat_addresses
+    fqdn            = module.region.fqdn
+    backup_url      = module.backup.url
+    nodes           = { for name, node in module.cluster.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
   }
 }
 
@@ -182,7 +194,7 @@ output "oidc_provider_arn" {
 
 output "oidc_issuer_url" {
   description = "URL of the issuer of service-account tokens."
-  value       = module.stack.oidc_issuer_url
+  value       = module.cluster.oidc_issuer_url
 }
 
 output "observability_buckets" {

@@ -43,6 +43,28 @@ module "patches" {
   directory = "../../../../patches/staging/talos"
 }
 
+module "region" {
+  source = "../../../modules/region"
+
+  name            = "sfo1"
+  provider_type   = "aws"
+  provider_region = "us-west-2"
+  zones           = ["us-west-2a", "us-west-2b", "us-west-2c"]
+  cidr_block      = "10.40.0.0/16"
+
+  topology               = "private"
+  single_nat_gateway     = true
+  public_ingress         = true
+  ingress_proxy_protocol = true
+  dns = {
+    provider_type = "aws"
+    zone          = "staging.inferadb.com"
+    record        = "api"
+    failover      = "SECONDARY"
+    health_check  = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
+  }
+}
+
 module "routers" {
   source = "../../../modules/tailscale-subnet-router"
 
@@ -52,48 +74,34 @@ module "routers" {
   advertised_tags      = ["tag:subnet-router-staging"]
   auth_key_secret      = "inferadb/staging/tailscale-router"
   permissions_boundary = "arn:aws:iam::123456789012:policy/inferadb-staging-boundary"
-  network_id           = module.stack.network_id
+  network_id           = module.region.network_id
   subnet_ids = {
-    us-west-2a = module.stack.public_subnet_ids["us-west-2a"]
-    us-west-2b = module.stack.public_subnet_ids["us-west-2b"]
+    us-west-2a = module.region.public_subnet_ids["us-west-2a"]
+    us-west-2b = module.region.public_subnet_ids["us-west-2b"]
   }
 }
 
-module "stack" {
-  source = "../../../modules/regional-stack"
+module "cluster" {
+  source = "../../../modules/talos-cluster"
 
-  environment  = "staging"
-  cluster_name = "staging-sfo1"
-  cidr_block   = "10.40.0.0/16"
-  pod_cidr     = "10.140.0.0/16"
-  service_cidr = "10.240.0.0/16"
-  region = {
-    name                  = "sfo1"
-    provider_type         = "aws"
-    provider_region       = "us-west-2"
-    zones                 = ["us-west-2a", "us-west-2b", "us-west-2c"]
-    backup_replica_region = "us-east-1"
-  }
+  name      = "staging-sfo1"
+  region_id = [module.region.id, module.routers.instance_ids][0] # waits for the routers
 
-  topology                     = "private"
-  single_nat_gateway           = true
-  public_ingress               = true
+  pod_cidr                     = "10.140.0.0/16"
+  service_cidr                 = "10.240.0.0/16"
+  ingress                      = true
   public_endpoint              = false
-  ingress_proxy_protocol       = true
   kubernetes_api_allowed_cidrs = ["10.40.0.0/16"]
   talos_api_allowed_cidrs      = ["10.40.0.0/16"]
-  dns = {
-    provider_type = "aws"
-    zone          = "staging.inferadb.com"
-    record        = "api"
-    failover      = "SECONDARY"
-    health_check  = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
-  }
 
-  talos_version       = "v1.14.1"
-  kubernetes_version  = "1.36.8"
-  fdb_redundancy_mode = "double"
-  control_plane       = { count = 3, machine_type = "t4g.medium" }
+  talos_version      = "v1.14.1"
+  kubernetes_version = "1.36.8"
+  config_patches     = module.patches.all_nodes
+  control_plane = {
+    count          = 3
+    machine_type   = "t4g.medium"
+    config_patches = module.patches.control_plane
+  }
   worker_pools = {
     database = {
       count        = 3
@@ -110,9 +118,6 @@ module "stack" {
     }
   }
 
-  config_patches        = module.patches.all_nodes
-  control_plane_patches = module.patches.control_plane
-
   secrets_in_state  = false
   cloud_integration = true
   oidc_issuer_url   = module.services.oidc_issuer_url
@@ -122,16 +127,23 @@ module "stack" {
   }
 
   deletion_protection = false
-  backup = {
-    noncurrent_days      = 30
-    replicate            = true
-    bucket_prefix        = "inferadb"
+}
+
+module "backup" {
+  source = "../../../modules/fdb-backup"
+
+  name      = "inferadb-staging-sfo1-fdb-backup"
+  region_id = module.region.id
+  replica = {
+    provider_region      = "us-east-1"
+    name                 = "inferadb-staging-sfo1-fdb-backup-replica-use1"
     permissions_boundary = "arn:aws:iam::123456789012:policy/inferadb-staging-boundary"
-    force_destroy        = var.force_destroy
-    keep_backups         = var.keep_backups
   }
 
-  wait_for = module.routers.instance_ids
+  noncurrent_days     = 30
+  deletion_protection = false
+  force_destroy       = var.force_destroy
+  keep_backups        = var.keep_backups
 }
 
 module "services" {
@@ -149,24 +161,24 @@ module "services" {
   bucket_prefix                = "inferadb"
   observability_retention_days = { logs = 30, traces = 7, metrics = 90 }
 
-  oidc_provider_id = module.stack.oidc_provider_id
-  oidc_documents   = module.stack.oidc_documents
-  backup_bucket    = module.stack.backup_bucket
+  oidc_provider_id = module.cluster.oidc_provider_id
+  oidc_documents   = module.cluster.oidc_documents
+  backup_bucket    = module.backup.bucket
   force_destroy    = var.force_destroy
 }
 
 output "region" {
   description = "IDs, addresses and nodes."
   value = {
-    region_id       = module.stack.region_id
-    cluster_id      = module.stack.cluster_id
-    endpoint        = module.stack.endpoint
-    talos_endpoint  = module.stack.talos_endpoint
-    ingress_address = module.stack.ingress_address
-    nat_addresses   = module.stack.nat_addresses
-    fqdn            = module.stack.fqdn
-    backup_url      = module.stack.backup_url
-    nodes           = { for name, node in module.stack.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
+    region_id       = module.region.id
+    cluster_id      = module.cluster.id
+    endpoint        = module.cluster.endpoint
+    talos_endpoint  = module.cluster.talos_endpoint
+    ingress_address = module.region.ingress_address
+    nat_addresses   = module.region.nat_addresses
+    fqdn            = module.region.fqdn
+    backup_url      = module.backup.url
+    nodes           = { for name, node in module.cluster.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
   }
 }
 
@@ -182,7 +194,7 @@ output "oidc_provider_arn" {
 
 output "oidc_issuer_url" {
   description = "URL of the issuer of service-account tokens."
-  value       = module.stack.oidc_issuer_url
+  value       = module.cluster.oidc_issuer_url
 }
 
 output "observability_buckets" {

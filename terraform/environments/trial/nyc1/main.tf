@@ -44,35 +44,41 @@ module "patches" {
   directory = "../../../../patches/trial/talos"
 }
 
-module "stack" {
-  source = "../../../modules/regional-stack"
+module "region" {
+  source = "../../../modules/region"
 
-  environment  = "trial"
-  cluster_name = "trial-nyc1"
-  cidr_block   = "10.6.0.0/16"
-  pod_cidr     = "10.106.0.0/16"
-  service_cidr = "10.206.0.0/16"
-  region = {
-    name            = "nyc1"
-    provider_type   = "aws"
-    provider_region = "us-east-1"
-    zones           = ["us-east-1a"]
-  }
+  name            = "nyc1"
+  provider_type   = "aws"
+  provider_region = "us-east-1"
+  zones           = ["us-east-1a"]
+  cidr_block      = "10.6.0.0/16"
 
-  topology                     = "public"
-  ingress_proxy_protocol       = true
-  ingress_allowed_cidrs        = ["192.0.2.0/24"]
+  topology               = "public"
+  ingress_proxy_protocol = true
+  ingress_allowed_cidrs  = ["192.0.2.0/24"]
+}
+
+module "cluster" {
+  source = "../../../modules/talos-cluster"
+
+  name      = "trial-nyc1"
+  region_id = module.region.id
+
+  pod_cidr                     = "10.106.0.0/16"
+  service_cidr                 = "10.206.0.0/16"
+  ingress                      = true
   kubernetes_api_allowed_cidrs = ["192.0.2.0/24"]
   talos_api_allowed_cidrs      = ["192.0.2.0/24"]
 
-  talos_version       = "v1.14.1"
-  kubernetes_version  = "1.36.8"
-  fdb_redundancy_mode = "single"
-  control_plane       = { count = 1, machine_type = "t3.medium" }
-  worker_pools        = { general = { count = 1, machine_type = "t3.xlarge" } }
-
-  config_patches        = module.patches.all_nodes
-  control_plane_patches = module.patches.control_plane
+  talos_version      = "v1.14.1"
+  kubernetes_version = "1.36.8"
+  config_patches     = module.patches.all_nodes
+  control_plane = {
+    count          = 1
+    machine_type   = "t3.medium"
+    config_patches = module.patches.control_plane
+  }
+  worker_pools = { general = { count = 1, machine_type = "t3.xlarge" } }
 
   secrets_in_state  = false
   cloud_integration = true
@@ -83,7 +89,6 @@ module "stack" {
   }
 
   deletion_protection = false
-  backup              = null
 }
 
 module "services" {
@@ -99,25 +104,29 @@ module "services" {
   autoscaling          = false
   bucket_prefix        = "idb-123456789012"
 
-  oidc_provider_id = module.stack.oidc_provider_id
-  oidc_documents   = module.stack.oidc_documents
-  backup_bucket    = module.stack.backup_bucket
+  oidc_provider_id = module.cluster.oidc_provider_id
+  oidc_documents   = module.cluster.oidc_documents
   force_destroy    = var.force_destroy
 }
 
 output "region" {
   description = "IDs, addresses and nodes."
   value = {
-    region_id       = module.stack.region_id
-    cluster_id      = module.stack.cluster_id
-    endpoint        = module.stack.endpoint
-    talos_endpoint  = module.stack.talos_endpoint
-    ingress_address = module.stack.ingress_address
-    nat_addresses   = module.stack.nat_addresses
-    fqdn            = module.stack.fqdn
-    backup_url      = module.stack.backup_url
-    nodes           = { for name, node in module.stack.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
+    region_id       = module.region.id
+    cluster_id      = module.cluster.id
+    endpoint        = module.cluster.endpoint
+    talos_endpoint  = module.cluster.talos_endpoint
+    ingress_address = module.region.ingress_address
+    nat_addresses   = module.region.nat_addresses
+    fqdn            = module.region.fqdn
+    backup_url      = null
+    nodes           = { for name, node in module.cluster.nodes : name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }
   }
+}
+
+output "cluster_address" {
+  description = "Data of the ConfigMap `cluster-address`: the name of the ingress load balancer."
+  value       = regex("^(?P<DNS_RECORD>[^.]+)\\.(?P<DNS_ZONE>.+)$", lower(module.region.ingress_address))
 }
 
 output "roles" {
@@ -132,10 +141,5 @@ output "oidc_provider_arn" {
 
 output "oidc_issuer_url" {
   description = "URL of the issuer of service-account tokens."
-  value       = module.stack.oidc_issuer_url
-}
-
-output "cluster_address" {
-  description = "Data of the ConfigMap `cluster-address`: the name of the ingress load balancer."
-  value       = regex("^(?P<DNS_RECORD>[^.]+)\\.(?P<DNS_ZONE>.+)$", lower(module.stack.ingress_address))
+  value       = module.cluster.oidc_issuer_url
 }

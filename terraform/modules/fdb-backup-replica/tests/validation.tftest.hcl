@@ -3,7 +3,7 @@
 mock_provider "aws" {}
 
 variables {
-  source_bucket     = "inferadb-test-nyc1-fdb-backup"
+  name              = "inferadb-test-nyc1-fdb-backup-replica-usw2"
   source_account_id = "210987654321"
 }
 

@@ -4,8 +4,10 @@ Prints its port on loopback. Each connection gets a server, which sends its own 
 when its standard input closes, so nothing survives the sandbox, even if that is killed.
 """
 
+import copy
 import functools
 import gc
+import json
 import logging
 import os
 import select
@@ -27,7 +29,9 @@ from moto.moto_api._internal import mock_random
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, MotoRequestHandler, create_backend_app
 from moto.s3.exceptions import InvalidBucketState
 from moto.s3.models import S3Backend
-from moto.secretsmanager.models import SecretsManagerBackend
+from moto.secretsmanager.exceptions import InvalidRequestException
+from moto.secretsmanager.models import ReplicaSecret, SecretsManagerBackend
+from moto.secretsmanager.responses import SecretsManagerResponse
 from werkzeug.serving import make_server
 from werkzeug.test import Client
 
@@ -69,8 +73,24 @@ def get_secret_value(backend, secret_id, version_id, version_stage, original=Sec
     return original(backend, secret_id, version_id, version_stage or (None if version_id else "AWSCURRENT"))
 
 
+def stop_replication_to_replica(response):
+    """moto lacks it (Secrets Manager API reference, `StopReplicationToReplica`)."""
+    backend = response.backend
+    replica = backend.describe_secret(response._get_param("SecretId"))
+    if not isinstance(replica, ReplicaSecret):
+        raise InvalidRequestException("Operation not permitted on a primary secret. Call must be made in the replica's region.")
+    secret = copy.copy(replica.source)
+    secret.arn, secret.region, secret.replicas = replica.arn, replica.region, []
+    secret.versions = copy.deepcopy(replica.versions)
+    replica.source.replicas.remove(replica)
+    dict.pop(backend.secrets, replica.arn)
+    backend.secrets[secret.name] = secret
+    return json.dumps({"ARN": secret.arn})
+
+
 S3Backend.put_object_lock_configuration = put_object_lock_configuration
 SecretsManagerBackend.get_secret_value = get_secret_value
+SecretsManagerResponse.stop_replication_to_replica = stop_replication_to_replica
 
 #: A call to each service that the sandbox uses.
 CALLS = {

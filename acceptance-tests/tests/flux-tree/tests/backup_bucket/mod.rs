@@ -151,9 +151,9 @@ fn reads_every_page_and_says_how_much_it_has_decoded() {
 #[ignore = "needs versitygw"]
 fn the_daily_check_reads_the_bucket_and_its_replica() {
     let server = Server::start();
-    server.fails("check false", "main: FAILED. It has no backup");
+    server.fails("check ''", "main: FAILED. It has no backup");
     server.store("main", NAME, &backup());
-    server.run("check false").unwrap();
+    server.run("check ''").unwrap();
     server.fails("check", "main-replica: FAILED. It has no backup");
     server.store("main-replica", NAME, &backup()[1..]);
     server.fails("check", "no complete snapshot");
@@ -183,7 +183,7 @@ fn the_daily_check_reads_the_bucket_and_its_replica() {
     );
     server.store("main", "older", &backup());
     server.fails(
-        &format!("backup=older overwrite {RANGE}; check false"),
+        &format!("backup=older overwrite {RANGE}; check ''"),
         "main: FAILED. 1 files were hidden or overwritten",
     );
 }

@@ -39,7 +39,7 @@ upload() { perl -MBucket -e '(Bucket->from_url(shift))[0]->upload(@ARGV)' "$(url
 overwrite() { upload "data/$backup/$1" credentials; }
 hide() { s3 DELETE "$bucket/data/$backup/$1"; }
 files() { perl "$scripts/backup-files.pl" "$1" "$(url "$backup")" "${@:2}"; }
-check() { perl -MClock "$scripts/backup-check.pl" --days=30 --replicated="${1:-true}"; }
+check() { perl -MClock "$scripts/backup-check.pl" --days=30 --replica="${1-main-replica}"; }
 "#;
 
 pub(super) struct Server {

@@ -2,7 +2,7 @@
 //! the plugin know them before they exist.
 
 use crate::environment::Environment;
-use crate::settings::{Home, Region};
+use crate::settings::Region;
 
 /// The programs that have a bucket for their telemetry, which ends with their name.
 pub const TELEMETRY: [&str; 3] = ["loki", "tempo", "thanos"];
@@ -24,15 +24,23 @@ impl Environment {
         self.settings().home_region(region)
     }
 
+    /// Returns the start of the names of the buckets for states. The home's region follows.
+    pub fn state_bucket_prefix(&self) -> Option<String> {
+        let label = self.home()?.api().account_label(self.settings())?;
+        Some(format!("inferadb-states-{}-{label}-", self.name()))
+    }
+
     /// Returns the bucket for a region's backups. The names of the others are derived from its
     /// name, so an environment without InferaDB has one too, which is never created.
     pub fn backup_bucket(&self, region: &Region) -> Option<Bucket> {
-        let own = self.home_region(region)?;
-        let place = match self.home()? {
-            Home::Aws | Home::Gcp => own,
-            Home::DigitalOcean => region.backup_region.as_deref().unwrap_or(own),
-        };
+        let place = self.home()?.api().backup_region(region)?;
         self.bucket(region, "fdb-backup", place)
+    }
+
+    /// Returns the name of the second bucket with a region's backups, if there is one.
+    pub fn backup_replica(&self, region: &Region) -> Option<String> {
+        let home = self.home()?.api();
+        home.backup_replica(self.name(), self.settings(), region)
     }
 
     /// Returns the bucket for one of [`TELEMETRY`] in a region.
@@ -41,10 +49,11 @@ impl Environment {
     }
 
     fn bucket(&self, region: &Region, suffix: &str, place: &str) -> Option<Bucket> {
-        let prefix = self.settings().bucket_prefix()?;
-        let host = self.home()?.bucket_host(place);
+        let home = self.home()?.api();
+        let name = home.bucket_name(self.name(), self.settings(), region, suffix)?;
+        let host = home.bucket_host(place);
         self.profile().is_full().then(|| Bucket {
-            name: format!("{prefix}-{}-{}-{suffix}", self.name(), region.name),
+            name,
             region: place.to_owned(),
             host,
         })

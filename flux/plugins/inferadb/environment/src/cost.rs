@@ -1,16 +1,15 @@
 //! What an environment costs, from its sizes, the volumes in `flux/` and the list prices in
 //! `terraform/prices.yaml`.
 
-use std::collections::BTreeSet;
-
 use clouds::ProviderType;
 use inferadb_fleet::error::Result;
 use serde_json::{Value as Json, json};
 
 use crate::environment::Environment;
 use crate::error::EnvironmentError;
+use crate::homes::{CostRow, HomeUsage};
 use crate::prices::Prices;
-use crate::settings::{Home, Region};
+use crate::settings::{Home, Nat, Region};
 use crate::yaml_edit;
 
 const HOURS_PER_MONTH: f64 = 730.0;
@@ -61,6 +60,25 @@ impl Estimate {
                 quantity: quantity.abs(),
             }),
         }
+    }
+
+    /// The items of AWS, whose prices are at the top of the file, do not name their cloud.
+    fn add_rows(
+        &mut self,
+        prices: &Prices,
+        cloud: ProviderType,
+        rows: Vec<CostRow>,
+    ) -> Result<(), EnvironmentError> {
+        let prices = prices.of(cloud);
+        for (name, unit, price, quantity) in rows {
+            let name = if cloud == ProviderType::Aws {
+                name.to_owned()
+            } else {
+                format!("{name}, `{cloud}`")
+            };
+            self.add(name, prices.get(unit, price)?, unit == "hour", quantity);
+        }
+        Ok(())
     }
 
     fn add_pools(&mut self, prices: &Prices, pools: &[Pool]) {
@@ -166,9 +184,6 @@ impl Pool {
     }
 }
 
-/// The name of an item, the unit and the name of its price, and its quantity.
-type Row = (&'static str, &'static str, &'static str, f64);
-
 /// Values that are not set count as 0.
 fn number(value: &Json) -> f64 {
     value
@@ -180,14 +195,10 @@ fn number(value: &Json) -> f64 {
 impl Environment {
     /// Returns the nodes and subnet routers of a region.
     pub fn pools(&self, region: &Region) -> Vec<Pool> {
-        let router_type = match region.cloud {
-            ProviderType::Aws => Some("t4g.micro"),
-            ProviderType::Gcp => Some("e2-micro"),
-            ProviderType::DigitalOcean | ProviderType::Docker => None,
-        };
-        let routers = router_type
-            .filter(|_| self.settings().has_tailscale())
-            .map(|name| json!({ "machine_type": name, "count": ROUTERS, "disk_size": 10 }));
+        let routers = self.settings().routed_network(region).map(|network| {
+            let machine_type = network.router_machine_type;
+            json!({ "machine_type": machine_type, "count": ROUTERS, "disk_size": 10 })
+        });
         std::iter::once(json!(region.control_plane))
             .chain(region.worker_pools.values().map(|pool| json!(pool)))
             .chain(routers)
@@ -266,143 +277,40 @@ impl Environment {
         };
         let usage = |name: &str| number(&prices.0["usage"][self.profile().as_str()][name]);
         for region in self.permanent_regions() {
-            let cloud = region.cloud;
-            let prices = prices.of(cloud);
-            estimate.add_pools(&prices, &self.pools(region));
-            for (name, unit, price, quantity) in self.rows_of_region(region, &usage)? {
-                let name = if cloud == ProviderType::Aws {
-                    name.to_owned()
-                } else {
-                    format!("{name}, `{cloud}`")
-                };
-                estimate.add(name, prices.get(unit, price)?, unit == "hour", quantity);
-            }
+            estimate.add_pools(&prices.of(region.cloud), &self.pools(region));
+            estimate.add_rows(&prices, region.cloud, self.rows_of_region(region, &usage)?)?;
         }
-        match home {
-            Home::Aws => self.add_aws_home(&mut estimate, &prices, &usage)?,
-            Home::DigitalOcean => self.add_spaces(&mut estimate, &prices, &usage)?,
-            Home::Gcp => self.add_gcp_home(&mut estimate, &prices, &usage)?,
-        }
+        let rows = home.api().costs(&self.home_usage(home, &prices, &usage));
+        estimate.add_rows(&prices, home.cloud(), rows)?;
         Ok(estimate)
     }
 
-    /// DNS is free, and the subscription to Spaces includes some storage.
-    fn add_spaces(
-        &self,
-        estimate: &mut Estimate,
-        prices: &Prices,
-        usage: &dyn Fn(&str) -> f64,
-    ) -> Result<(), EnvironmentError> {
+    fn home_usage(&self, home: Home, prices: &Prices, usage: &dyn Fn(&str) -> f64) -> HomeUsage {
         let regions: f64 = self.permanent_regions().map(|_| 1.0).sum();
-        let stored = self.backups(prices, usage("data")).stored + usage("observability") * regions;
-        let prices = prices.of(ProviderType::DigitalOcean);
-        estimate.add(
-            "further GB in Spaces, `digitalocean`".to_owned(),
-            prices.get("month", "bucket_gb")?,
-            false,
-            (stored - prices.get("included", "bucket_gb")?).max(0.0),
-        );
-        Ok(())
-    }
-
-    /// A dual-region bucket costs about as much as two in one region.
-    fn add_gcp_home(
-        &self,
-        estimate: &mut Estimate,
-        prices: &Prices,
-        usage: &dyn Fn(&str) -> f64,
-    ) -> Result<(), EnvironmentError> {
-        let regions: f64 = self.permanent_regions().map(|_| 1.0).sum();
-        let backups = self.backups(prices, usage("data"));
-        let stored = backups.stored + usage("observability") * regions;
-        let zones = f64::from(u8::from(self.profile().is_full()));
-        let prices = prices.of(ProviderType::Gcp);
-        for (name, unit, price, quantity) in [
-            ("GB in Cloud Storage", "month", "bucket_gb", stored),
-            (
-                "GB between regions",
-                "gb",
-                "between_regions",
-                backups.transferred,
-            ),
-            ("health check", "month", "health_check", zones * regions),
-            ("DNS zone", "month", "hosted_zone", zones),
-            ("secret", "month", "secret", usage("secrets")),
-        ] {
-            let name = format!("{name}, `gcp`");
-            estimate.add(name, prices.get(unit, price)?, false, quantity);
-        }
-        Ok(())
-    }
-
-    fn add_aws_home(
-        &self,
-        estimate: &mut Estimate,
-        prices: &Prices,
-        usage: &dyn Fn(&str) -> f64,
-    ) -> Result<(), EnvironmentError> {
-        let regions: f64 = self.permanent_regions().map(|_| 1.0).sum();
-        // Each state bucket has its own key.
-        let mut state_regions: BTreeSet<&str> = self
-            .regions()
-            .iter()
-            .filter_map(Region::aws_region)
-            .collect();
-        state_regions.extend(self.settings().state_regions.iter().map(String::as_str));
-        let backups = self.backups(prices, usage("data"));
-        let zones = f64::from(u8::from(self.profile().is_full()));
-        for (name, unit, price, quantity) in [
-            (
-                "GB of backups, all copies",
-                "month",
-                "bucket_gb",
-                backups.stored,
-            ),
-            (
-                "GB of logs, traces and metrics",
-                "month",
-                "bucket_gb",
-                usage("observability") * regions,
-            ),
-            (
-                "GB between regions",
-                "gb",
-                "between_regions",
-                backups.transferred,
-            ),
-            ("health check", "month", "health_check", zones * regions),
-            ("hosted zone", "month", "hosted_zone", zones),
-            (
-                "KMS key",
-                "month",
-                "kms_key",
-                state_regions.iter().map(|_| 1.0).sum(),
-            ),
-            ("secret", "month", "secret", usage("secrets") * regions),
-        ] {
-            estimate.add(name.to_owned(), prices.get(unit, price)?, false, quantity);
-        }
-        for _ in self
+        let away = self
             .permanent_regions()
-            .filter(|region| region.cloud != ProviderType::Aws)
-        {
-            estimate.add(
-                "GB from S3 to other clouds".to_owned(),
-                prices.get("gb", "internet")?,
-                false,
-                usage("from_s3"),
-            );
+            .filter(|it| it.cloud != home.cloud());
+        let state_regions = self.settings().regions_with_states();
+        let backups = self.backups(prices, usage("data"));
+        HomeUsage {
+            regions,
+            state_buckets: state_regions.iter().map(|_| 1.0).sum(),
+            zones: f64::from(u8::from(self.profile().is_full())),
+            secrets: usage("secrets"),
+            backups: backups.stored,
+            telemetry: usage("observability") * regions,
+            included_storage: number(&prices.of(home.cloud()).0["included"]["bucket_gb"]),
+            to_replicas: backups.transferred,
+            to_other_clouds: away.map(|_| usage("from_s3")).reduce(|sum, it| sum + it),
         }
-        Ok(())
     }
 
-    /// Returns the number of AWS NAT gateways in a region.
+    /// Returns the number of NAT gateways in a region.
     pub fn nat_gateways(&self, region: &Region) -> f64 {
-        let is_private = region.cloud == ProviderType::Aws && self.profile().is_full();
-        match (is_private, region.single_nat_gateway) {
-            (false, _) => 0.0,
-            (true, true) => 1.0,
-            (true, false) => 3.0,
+        match self.settings().private_network(region).map(|it| it.nat) {
+            None => 0.0,
+            Some(Nat::Zonal) if !region.single_nat_gateway => 3.0,
+            Some(Nat::Zonal | Nat::Regional) => 1.0,
         }
     }
 
@@ -411,7 +319,7 @@ impl Environment {
         &self,
         region: &Region,
         usage: &dyn Fn(&str) -> f64,
-    ) -> Result<Vec<Row>, EnvironmentError> {
+    ) -> Result<Vec<CostRow>, EnvironmentError> {
         let pools = self.pools(region);
         let volumes = self.volumes(region)?.gib;
         let gateways = self.nat_gateways(region);
@@ -424,7 +332,8 @@ impl Environment {
         } else {
             0.0
         };
-        let with_aws = |name| f64::from(u8::from(self.home() == Some(Home::Aws))) * usage(name);
+        let is_away = self.home().is_some_and(|it| it.cloud() != region.cloud);
+        let with_aws = |name| f64::from(u8::from(is_away)) * usage(name);
         Ok(match region.cloud {
             // The nodes of a trial have public addresses.
             ProviderType::Gcp if !self.profile().is_full() => vec![

@@ -10,7 +10,8 @@ use serde_json::Value as Json;
 
 use crate::error::{EnvironmentError, Result};
 use crate::records::Records;
-use crate::settings::{self, Home, Profile, Redundancy, Region, Release, Settings};
+use crate::settings::{Home, Profile, Redundancy, Region, Release, Settings};
+use crate::validation;
 use crate::yaml_edit;
 
 /// An environment whose file is complete and valid.
@@ -52,8 +53,8 @@ impl Environment {
 
     /// Reads an environment as if its file had this text.
     pub fn from_text(tree: &Tree, name: &str, text: &str) -> Result<Self> {
-        settings::check_name(name).map_err(EnvironmentError::Usage)?;
-        let settings = settings::parse(name, &file_of(name), text)?;
+        validation::check_name(name).map_err(EnvironmentError::Usage)?;
+        let settings = validation::parse(name, &file_of(name), text)?;
         let values = yaml_edit::parse(&file_of(name), text)?.to_json();
         let records = Records::read(tree, name, &settings, &values)?;
         let leaving = records.applied.iter().filter_map(|(region, record)| {
@@ -78,7 +79,7 @@ impl Environment {
     /// Returns the same environment with other values, or their problem.
     pub(crate) fn with_values(&self, values: &Json) -> Result<Self, String> {
         Ok(Self {
-            settings: settings::parse_values(&self.name, values)?,
+            settings: validation::parse_values(&self.name, values)?,
             values: values.clone(),
             ..self.clone()
         })
@@ -133,20 +134,13 @@ impl Environment {
 
     /// Returns the regions that also exist outside of a drill.
     pub fn permanent_regions(&self) -> impl Iterator<Item = &Region> {
-        self.regions().iter().filter(|region| !region.drill)
+        self.settings.permanent_regions()
     }
 
     /// Returns the names of their clusters, sorted, so that the order of the file changes nothing.
     pub(crate) fn permanent_clusters(&self) -> BTreeSet<String> {
         let regions = self.permanent_regions();
         regions.map(|region| self.cluster_name(region)).collect()
-    }
-
-    /// Returns the part of the monthly budget for this number of regions, in US dollars.
-    pub(crate) fn monthly_budget(&self, regions: usize) -> Option<usize> {
-        let total = usize::try_from(self.settings().costs.as_ref()?.monthly_limit).ok()?;
-        let all = self.permanent_regions().count();
-        Some((total * regions).div_ceil(all.max(1)))
     }
 
     /// Returns a region by its name. It can have left the file since the last `apply`.
@@ -176,7 +170,8 @@ impl Environment {
     /// DigitalOcean the plugin creates them (ADR 0020).
     pub fn account_folder(&self) -> Option<String> {
         self.home()?
-            .has_account_root()
+            .facts()
+            .has_account_root
             .then(|| format!("terraform/accounts/{}", self.name))
     }
 

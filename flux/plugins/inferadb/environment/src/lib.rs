@@ -1,7 +1,8 @@
 //! The environments of a repository. The user describes each in `environments/NAME.yaml`, and all
 //! its other files are generated from that.
 //!
-//! `settings` is the file, and `draft` writes its first version. `generate` collects the output of
+//! `settings` is the file, `validation` reads it, and `draft` writes its first version. `homes` has
+//! what differs between the clouds with an environment's states, secrets and buckets. `generate` collects the output of
 //! `terraform`, `flux` and `ci`. `records` has what `failover` and `apply` decide, and `changes`
 //! leads from there to the file. `cost` estimates the monthly bill, and `rules` extends `validate`.
 
@@ -15,7 +16,10 @@ mod error;
 mod flux;
 mod generate;
 mod generated_file;
+mod hcl;
+mod homes;
 mod images;
+mod locations;
 mod pending;
 mod prices;
 mod records;
@@ -25,6 +29,7 @@ mod rules;
 pub mod settings;
 mod starter_files;
 pub mod terraform;
+mod validation;
 mod yaml_edit;
 
 pub use buckets::{Bucket, TELEMETRY};
@@ -33,8 +38,9 @@ pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewRegion, Size};
 pub use environment::Environment;
 pub use error::EnvironmentError;
-pub use flux::{DNS_ADDRESS, GCP_PROJECT, SECRETS_REGION};
+pub use flux::{DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, SECRETS_REGION};
 pub use generated_file::GeneratedFile;
+pub use homes::{Backend, Dns, HomeFacts, SecretCopies};
 pub use images::{Image, SERVICES};
 pub use pending::merged_changes;
 pub use prices::Prices;

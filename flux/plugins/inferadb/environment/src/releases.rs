@@ -11,7 +11,8 @@ use serde_json::Map;
 
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::settings::{Release, check_value};
+use crate::settings::Release;
+use crate::validation::check_value;
 use crate::yaml_edit;
 
 impl Release {

@@ -27,4 +27,4 @@ mod schemas;
 pub mod secrets;
 
 pub use cli::{Command, RepositoryArgs};
-pub use commands::{Comment, ExtraChecks, GuardedSetting, find_repository, run};
+pub use commands::{Comment, ExtraCheck, ExtraChecks, GuardedSetting, find_repository, run};

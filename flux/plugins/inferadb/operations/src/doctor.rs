@@ -3,30 +3,45 @@
 use std::path::Path;
 
 use inferadb_environment::Environment;
+use inferadb_fleet::ExtraCheck;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::provider::Provider;
-use crate::releases;
 use crate::terraform::Tool;
+use crate::{releases, variables};
 
-/// Describes Terraform and the provider, or says why they or a pinned release cannot be used.
-pub fn check_programs(repository: &Path) -> Vec<Result<String>> {
+/// Describes Terraform and the provider, and says what keeps an environment from being deployed.
+pub fn check_programs(repository: &Path) -> Vec<ExtraCheck> {
     let names = Environment::names(repository);
     if names.as_ref().is_ok_and(Vec::is_empty) {
         return Vec::new();
     }
-    let mut results = match tokio::runtime::Builder::new_current_thread()
+    let programs = match tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
     {
         Ok(runtime) => vec![runtime.block_on(terraform()), runtime.block_on(provider())],
         Err(error) => vec![Err(Error::new(format!("cannot check Terraform: {error}")))],
     };
+    // Only warnings: the offline commands work without these programs.
+    let warning = |error: Error| ExtraCheck::Warning(error.to_string());
+    let mut checks: Vec<ExtraCheck> = programs
+        .into_iter()
+        .map(|result| result.map_or_else(warning, ExtraCheck::Found))
+        .collect();
     for name in names.unwrap_or_default() {
-        let missing = releases::check_installed(repository, &name).err();
-        results.extend(missing.map(|error| Err(error.context(&name))));
+        // `validate` reports a file that cannot be read.
+        let environment = Environment::open(repository, &name).ok();
+        let regions = environment.iter().flat_map(Environment::regions);
+        let clouds: Vec<_> = regions.map(|region| region.cloud).collect();
+        let results = [
+            releases::check_installed(repository, &name),
+            variables::check(&clouds),
+        ];
+        let errors = results.into_iter().filter_map(Result::err);
+        checks.extend(errors.map(|error| ExtraCheck::Problem(error.context(&name).to_string())));
     }
-    results
+    checks
 }
 
 async fn terraform() -> Result<String> {

@@ -39,6 +39,7 @@ pub mod smoke;
 pub mod standby;
 mod status;
 mod terraform;
+mod variables;
 
 pub use cli::{Command, run};
 pub use doctor::check_programs;

@@ -3,7 +3,7 @@
 pub(crate) mod dns;
 mod vpc;
 
-use clouds::ResourceKind::{Backup, Cluster, Region};
+use clouds::ResourceKind::{Cluster, Region};
 use clouds::{
     ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
     Result, Subnet, check_no_members, existing_network_unsupported,
@@ -14,6 +14,7 @@ use ipnet::Ipv4Net;
 use crate::anchors::{self, Anchor};
 use crate::api::types::{AccessLists, Vpc};
 use crate::api::{CACHED, FRESH};
+use crate::backup_anchors::BackupAnchor;
 use crate::client::DigitalOcean;
 use crate::load_balancer::Balancer;
 use crate::tags;
@@ -106,12 +107,13 @@ impl RegionApi for DigitalOcean {
         else {
             return Ok(());
         };
-        let mut members = anchors::list(self, Cluster, FRESH).await?;
-        members.extend(anchors::list(self, Backup, FRESH).await?);
-        let members: Vec<_> = members
+        let clusters = anchors::list(self, Cluster, FRESH).await?;
+        let stores = BackupAnchor::list(self, FRESH).await?;
+        let members: Vec<_> = clusters
             .iter()
-            .filter(|member| member.vpc.id == vpc.id)
             .map(Anchor::resource)
+            .chain(stores.iter().map(BackupAnchor::resource))
+            .filter(|member| member.scope == scope && !member.is_kept())
             .collect();
         check_no_members(&scope.region, &members)?;
         vpc::check_no_droplets(&self.api, &vpc).await?;
@@ -122,6 +124,7 @@ impl RegionApi for DigitalOcean {
             bucket.empty().await?;
             bucket.delete_bucket().await?;
         }
+        BackupAnchor::delete_orphans(self, &scope).await?;
         Balancer::ingress(&vpc).delete(&self.api).await?;
         tags::delete_all(&self.api, anchor_id).await?;
         vpc::delete(&self.api, &vpc).await

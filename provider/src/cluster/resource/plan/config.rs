@@ -10,6 +10,7 @@ use super::public_endpoint::check_public_endpoint;
 use super::talos_upgrade::{check_talos_upgrade, incompatible};
 use crate::cloud_blocks::Setting;
 use crate::cluster::model::{ClusterModel, WorkerPool};
+use crate::cluster::spec::patches::with_source;
 use crate::firewall::is_restricted;
 use crate::ids::RegionId;
 use crate::{capabilities, cidr};
@@ -279,7 +280,7 @@ fn check_patches(config: &ClusterModel, talos: &TalosVersion, diagnostics: &mut 
             if let Err(error) = Patch::parse(text, talos) {
                 diagnostics.push(
                     Diagnostic::error("Invalid machine config patch")
-                        .detail(error.to_string())
+                        .detail(with_source(text, &error))
                         .at(path.clone().element(index)),
                 );
             }

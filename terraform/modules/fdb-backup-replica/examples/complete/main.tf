@@ -6,6 +6,6 @@ provider "aws" {
 module "replica" {
   source = "../.."
 
-  source_bucket     = "inferadb-production-nyc1-fdb-backup"
+  name              = "inferadb-production-nyc1-fdb-backup-replica-usw2"
   source_account_id = "210987654321"
 }

@@ -5,6 +5,6 @@ module "talos_patches" {
 }
 
 output "all_nodes" {
-  description = "Patches for all nodes, for `config_patches` of the module `regional-stack`."
+  description = "Patches for all nodes, for `config_patches` of the module `talos-cluster`."
   value       = module.talos_patches.all_nodes
 }

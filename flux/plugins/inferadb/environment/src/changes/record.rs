@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 
 use super::keys::{KeyChange, compare};
-use crate::settings::{Order, Release, check_value, schema_at};
+use crate::settings::{Order, Release, schema_at};
+use crate::validation::check_value;
 use crate::yaml_edit;
 
 const HEADER: &str = "\

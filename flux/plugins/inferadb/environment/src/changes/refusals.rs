@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::keys::{KeyChange, differences};
 use super::record::Record;
-use crate::settings::{Change, Home, Settings, Way, schema};
+use crate::settings::{Change, Home, PrivateNetwork, Settings, Way, schema};
 
 /// The keys that a region can set for itself.
 const OVERRIDES: [&str; 3] = ["release", "talos_version", "kubernetes_version"];
@@ -67,8 +67,8 @@ fn effective(values: &Json, region: &str, name: &str, settings: &Settings) -> Js
     for pool in pools.into_iter().flat_map(|pools| pools.values_mut()) {
         set_default(pool, "talos_version", view["talos_version"].clone());
     }
-    let is_private =
-        settings.profile.is_full() && ["aws", "gcp"].iter().any(|it| entry["cloud"] == *it);
+    let cloud = entry["cloud"].as_str().and_then(|it| it.parse().ok());
+    let is_private = settings.profile.is_full() && cloud.and_then(PrivateNetwork::on).is_some();
     let has_public_apis = values["public_endpoint"] != false && !values["admin_cidrs"].is_null();
     view["public_endpoint"] = json!(has_public_apis || !is_private);
     view["regions"] = json!({ region: entry });

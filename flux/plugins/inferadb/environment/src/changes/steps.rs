@@ -39,17 +39,18 @@ pub(crate) fn plan(
     let (mut regions, removed): (Vec<_>, Vec<_>) = records
         .iter()
         .partition(|(name, _)| desired["regions"][name].is_object());
-    // Clients use the old name as long as any region does.
-    let keeps_name = regions.iter().any(|(name, record)| {
-        let mut changes = record.changes(desired, name).into_iter();
-        !is_selected(name) && changes.any(|change| change.has_order(Order::PublicName))
-    });
-    regions.retain(|(name, _)| is_selected(name));
     regions.sort_by_key(|(name, _)| *name == active);
-    let changes: Vec<KeyChange> = regions
+    let (regions, others): (Vec<_>, Vec<_>) =
+        regions.into_iter().partition(|(name, _)| is_selected(name));
+    let changes_of = |regions: &[(&String, &Record)]| -> Vec<KeyChange> {
+        let changes = |(name, record): &(&String, &Record)| record.changes(desired, name);
+        regions.iter().flat_map(changes).collect()
+    };
+    let changes = changes_of(&regions);
+    // Clients use the old name as long as any region does.
+    let keeps_name = changes_of(&others)
         .iter()
-        .flat_map(|(name, record)| record.changes(desired, name))
-        .collect();
+        .any(|change| change.has_order(Order::PublicName));
     let has = |order| changes.iter().any(|change| change.has_order(order));
     // The active region changes last, so it learns of a new region when that is complete.
     let is_known = |name: &str| {
@@ -63,22 +64,26 @@ pub(crate) fn plan(
     // The account's step can write secrets, which no removed person may read.
     steps.extend(has(Order::Recipients).then_some(Step::ChangeRecipients));
     steps.extend(only.is_none().then_some(Step::ApplyAccount));
-    steps.extend((has(Order::Secrets) || !added.is_empty()).then_some(Step::StoreSecrets));
+    // The region in which secrets are written can be among the lost ones.
+    let loses_region = changes.iter().any(|it| it.key() == "lost_regions");
+    let stores = has(Order::Secrets) || loses_region || !added.is_empty();
+    steps.extend(stores.then_some(Step::StoreSecrets));
+    let clean_up = |name, before: &Record| {
+        let has_overlap = !before.applied(desired, name).overlap.is_empty();
+        (has_overlap && !keeps_name).then_some(Stage::CleanUp)
+    };
     let mut stages = Vec::new();
     for (name, record) in added {
         steps.push(Step::Create(name.clone()));
-        let applied = record.applied(desired, name);
-        stages.extend((!applied.overlap.is_empty()).then_some((name, Stage::CleanUp)));
+        stages.extend(clean_up(name, record).map(|stage| (name, stage)));
     }
     for (name, record) in running {
         let prepared = record.prepared(desired, name);
-        let applied = prepared.applied(desired, name);
         stages.extend((prepared != *record).then_some((name, Stage::Prepare)));
         // Terraform also finds what no key shows, such as drift and Talos' patches.
         stages.push((name, Stage::Apply));
-        stages.extend((!applied.overlap.is_empty()).then_some((name, Stage::CleanUp)));
+        stages.extend(clean_up(name, &prepared).map(|stage| (name, stage)));
     }
-    stages.retain(|(_, stage)| !(keeps_name && *stage == Stage::CleanUp));
     // A name leads to all regions, so all serve it before any record has it. Otherwise, each
     // standby has the whole change before the next region starts.
     let prepares_all = has(Order::PublicName);
@@ -210,6 +215,11 @@ mod tests {
                 "ApplyAccount StoreSecrets Create(c) Apply(b) Apply(a)",
             ),
             ("regions.b", Json::Null, "ApplyAccount Apply(a) Forget(b)"),
+            (
+                "lost_regions",
+                json!(["us-east-1"]),
+                "ApplyAccount StoreSecrets Apply(b) Apply(a)",
+            ),
         ] {
             assert_eq!(order(key, value), expected, "{key}");
         }

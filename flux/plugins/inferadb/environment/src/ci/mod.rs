@@ -30,11 +30,7 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
         .with("ENVIRONMENT", name)
         .with("TOOL", ci.tool.as_str());
     // Only the jobs that deploy use these placeholders, and those jobs need the home AWS.
-    if let Some((account, region)) = settings
-        .account
-        .as_ref()
-        .zip(settings.state_regions.first())
-    {
+    if let Some((account, region)) = settings.account.as_ref().zip(settings.first_state_region()) {
         let prefix = format!("arn:aws:iam::{account}:role/inferadb-{name}-ci");
         placeholders = placeholders
             .with("AWS_REGION", region)

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 use super::file::Draft;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::settings::overlap;
+use crate::validation::overlap;
 use crate::yaml_edit;
 
 pub(super) const KEYS: [&str; 3] = ["cidr_block", "pod_cidr", "service_cidr"];

@@ -12,7 +12,8 @@ use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
 use crate::records::applied_folder;
-use crate::settings::{self, Profile, Release, schema};
+use crate::settings::{Profile, Release, schema};
+use crate::validation;
 use crate::yaml_edit;
 
 /// Changes to an environment's file. Nothing is written before [`Draft::save`].
@@ -30,7 +31,7 @@ pub struct Draft {
 impl Draft {
     /// Starts a new environment with the values of a profile. It has no region yet.
     pub fn new(root: &Path, name: &str, profile: Profile, release: &Release) -> Result<Self> {
-        settings::check_name(name).map_err(EnvironmentError::Usage)?;
+        validation::check_name(name).map_err(EnvironmentError::Usage)?;
         let mut values = profiles::read(profile)?["settings"].take();
         values["profile"] = json!(profile);
         values["release"] = json!(release);
@@ -49,7 +50,7 @@ impl Draft {
 
     /// Reads the file of an environment, if it exists.
     pub fn open(root: &Path, name: &str) -> Result<Option<Self>> {
-        settings::check_name(name).map_err(EnvironmentError::Usage)?;
+        validation::check_name(name).map_err(EnvironmentError::Usage)?;
         let tree = Tree::from_folder(root)?;
         let file = file_of(name);
         if !tree.has_file(&file) {
@@ -94,7 +95,7 @@ impl Draft {
         let path: Vec<&str> = path.split('.').collect();
         let value = value.into();
         if !value.is_null() {
-            settings::check_value(&path, &value).map_err(EnvironmentError::Usage)?;
+            validation::check_value(&path, &value).map_err(EnvironmentError::Usage)?;
         }
         if let Some(text) = &mut self.text {
             *text = yaml_edit::set(&file_of(&self.name), text, &path, &value)?;
@@ -146,7 +147,7 @@ impl Draft {
 
     /// Returns the required keys that have no value. An answer can make another key required.
     pub fn missing_keys(&self) -> Vec<&'static str> {
-        settings::missing_keys(&self.values)
+        validation::missing_keys(&self.values)
     }
 
     /// Checks all values, and returns the environment that they describe.

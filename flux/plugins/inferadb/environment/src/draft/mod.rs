@@ -5,7 +5,6 @@
 
 mod cidr_blocks;
 mod file;
-mod locations;
 mod new_region;
 mod profiles;
 

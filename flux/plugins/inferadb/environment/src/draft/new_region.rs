@@ -7,9 +7,12 @@ use ipnet::Ipv4Net;
 use serde_json::{Value as Json, json};
 
 use super::file::Draft;
-use super::{cidr_blocks, locations, profiles};
+use super::{cidr_blocks, profiles};
 use crate::error::{EnvironmentError, Result};
-use crate::settings::{Home, Profile, check_region_name, check_value};
+use crate::homes::{NewPlace, Places};
+use crate::locations;
+use crate::settings::{Home, Nat, PrivateNetwork, Profile, check_region_name};
+use crate::validation::check_value;
 use crate::yaml_edit::set_in;
 
 /// What the user chooses about a new region.
@@ -150,7 +153,7 @@ impl Draft {
         check_value(&["regions"], &json!({&name: values})).map_err(usage)?;
 
         // `state_regions` keeps the state bucket when the region is removed later.
-        if profile.is_on_cloud() && self.home().has_account_root() {
+        if profile.is_on_cloud() && self.home().facts().has_account_root {
             let place = values.get("aws_region").unwrap_or(&values["region"]);
             let mut regions = self
                 .get("state_regions")
@@ -207,45 +210,30 @@ impl Draft {
                 )));
             }
         }
-        // An unknown region gets no default, because the law can limit where data is stored.
-        let location = |region: &str, option: &str| {
-            locations::find(region).ok_or_else(|| {
-                EnvironmentError::Usage(format!(
-                    "`{option}` has no default for `{region}`. Pass an AWS region in which you may \
-                     store data."
-                ))
-            })
-        };
-        let is_home = |home| profile.is_on_cloud() && self.home() == home;
         let has_backups = self.get("backup").is_object();
-        let mut backup_region = new.backup_region.as_deref();
-        if backup_region.is_none() && is_home(Home::DigitalOcean) && has_backups {
-            backup_region = Some(locations::backup_region_of(region).ok_or_else(|| {
-                EnvironmentError::Usage(format!(
-                    "`--backup-region` has no default for `{region}`. Pass another region of \
-                     DigitalOcean in which you may store data."
-                ))
-            })?);
-        }
-        let mut aws_region = new.aws_region.as_deref();
-        if aws_region.is_none() && is_home(Home::Aws) && cloud != ProviderType::Aws {
-            aws_region = Some(location(region, "--aws-region")?.aws_region);
-        }
-        let mut replica = new.backup_replica_region.as_deref();
-        if replica.is_none() && has_backups && self.get("backup.replicate") != false {
-            if is_home(Home::Aws) {
-                let location = location(aws_region.unwrap_or(region), "--backup-replica-region")?;
-                replica = Some(location.replica_region);
-            } else if is_home(Home::Gcp) {
-                // If there is no default, checking the file fails with an error that lists the
-                // choices.
-                replica = locations::second_region_of(region);
-            }
+        let mut places = Places {
+            aws_region: new.aws_region.as_deref(),
+            backup_replica_region: new.backup_replica_region.as_deref(),
+            backup_region: new.backup_region.as_deref(),
+        };
+        if profile.is_on_cloud() {
+            let completed = self.home().api().complete_places(&NewPlace {
+                cloud,
+                region,
+                has_backups,
+                asks_for_replicas: has_backups && self.get("backup.replicate") != false,
+                given: places,
+            });
+            places = completed.map_err(EnvironmentError::Usage)?;
         }
         let mut values = json!({"cloud": cloud.as_str(), "region": region, "zones": zones});
-        set_in(&mut values, &["aws_region"], &json!(aws_region));
-        set_in(&mut values, &["backup_replica_region"], &json!(replica));
-        set_in(&mut values, &["backup_region"], &json!(backup_region));
+        for (key, place) in [
+            ("aws_region", places.aws_region),
+            ("backup_replica_region", places.backup_replica_region),
+            ("backup_region", places.backup_region),
+        ] {
+            set_in(&mut values, &[key], &json!(place));
+        }
         Ok(values)
     }
 
@@ -262,7 +250,7 @@ impl Draft {
         }
         let shares_gateway = profile["region"]
             .get("single_nat_gateway")
-            .filter(|_| cloud == ProviderType::Aws);
+            .filter(|_| PrivateNetwork::on(cloud).is_some_and(|it| it.nat == Nat::Zonal));
         set_in(&mut region, &["single_nat_gateway"], &json!(shares_gateway));
         let types = &profile["machine_types"][cloud.as_str()];
         if let Some(nodes) = region.get_mut("control_plane") {

@@ -12,7 +12,7 @@ use crate::changes::Overlap;
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::with_header;
-use crate::settings::{Home, Profile, Region, Settings};
+use crate::settings::{Profile, Region, Settings};
 use crate::yaml_edit;
 
 pub(super) const FILE: &str = "cluster-settings.yaml";
@@ -22,6 +22,8 @@ pub(super) const FILE: &str = "cluster-settings.yaml";
 pub const DNS_ADDRESS: &str = "inferadb.com/dns-address";
 /// The annotation with the project on Google Cloud, if the environment has one.
 pub const GCP_PROJECT: &str = "inferadb.com/gcp-project";
+/// The annotation of a cluster whose region has Tailscale's subnet routers.
+pub const HAS_ROUTERS: &str = "inferadb.com/subnet-routers";
 /// The annotation with the home's region in which secrets are written, if it has a secret store.
 pub const SECRETS_REGION: &str = "inferadb.com/secrets-region";
 
@@ -38,7 +40,6 @@ const AFTER_ANNOTATIONS: &str = "  labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
 ";
-const UPSTREAM: &str = "https://github.com/inferadb/deploy";
 const GITHUB_ISSUER: &str = "https://token.actions.githubusercontent.com";
 /// Matches no certificate, because it is neither a URL nor an email address. An empty subject could
 /// match all.
@@ -65,7 +66,11 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
     let annotations = [
         (DNS_ADDRESS, json!(region.dns_address())),
         (GCP_PROJECT, json!(settings.gcp_project)),
-        (SECRETS_REGION, json!(settings.state_regions.first())),
+        (
+            HAS_ROUTERS,
+            json!(settings.routed_network(region).map(|_| "true")),
+        ),
+        (SECRETS_REGION, json!(settings.first_state_region())),
     ];
     let annotations = annotations.iter().filter(|(_, value)| !value.is_null());
     let mut text = START.to_owned();
@@ -149,13 +154,6 @@ fn platform(environment: &Environment, region: &Region) -> Values {
     };
     let clusters = environment.permanent_clusters();
     let clusters = clusters.iter().map(|name| json!({"cluster": name}));
-    let (repository, revision) = match environment.release(region).pinned() {
-        Some(release) => (
-            release.git.trim_end_matches(".git"),
-            release.commit.as_str(),
-        ),
-        None => (UPSTREAM, "main"),
-    };
     vec![
         ("ENVIRONMENT", json!(environment.name())),
         ("PROFILE", json!(settings.profile)),
@@ -179,10 +177,10 @@ fn platform(environment: &Environment, region: &Region) -> Values {
         ("ALLOWED_CLIENT_CIDRS", clients),
         ("TLS_ISSUER", json!(issuer)),
         ("SECRET_STORE", json!(store)),
-        ("MONTHLY_BUDGET", json!(environment.monthly_budget(1))),
+        ("MONTHLY_BUDGET", json!(settings.monthly_budget(1))),
         (
             "RUNBOOKS_URL",
-            json!(format!("{repository}/blob/{revision}/docs/runbooks")),
+            json!(environment.release(region).page("docs/runbooks")),
         ),
     ]
 }
@@ -195,7 +193,10 @@ fn home(environment: &Environment, region: &Region) -> Values {
         ("HOME_CLOUD", json!(home)),
         ("BUCKET_REGION", json!(place)),
         ("BUCKET_HOST", json!(host)),
-        ("BUCKET_DOMAIN", json!(home.map(Home::bucket_domain))),
+        (
+            "BUCKET_DOMAIN",
+            json!(home.map(|it| it.facts().bucket_domain)),
+        ),
         (
             "GCP_IDENTITY_PROVIDER",
             json!(identity_provider(environment, region)),
@@ -344,8 +345,8 @@ fn database(environment: &Environment, region: &Region) -> Values {
         ("FDB_BACKUP_BUCKET", json!(bucket.map(|bucket| bucket.name))),
         ("FDB_BACKUP_URL", json!(url)),
         (
-            "FDB_BACKUP_REPLICATED",
-            json!(settings.replicates_backups() && settings.home().is_some_and(Home::has_replicas)),
+            "FDB_BACKUP_REPLICA",
+            json!(environment.backup_replica(region)),
         ),
         (
             "FDB_BACKUP_SNAPSHOT_SECONDS",

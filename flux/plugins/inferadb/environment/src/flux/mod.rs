@@ -16,7 +16,7 @@ use crate::error::{EnvironmentError, Result};
 use crate::settings::Region;
 
 use cluster_settings::settings_text;
-pub use cluster_settings::{DNS_ADDRESS, GCP_PROJECT, SECRETS_REGION};
+pub use cluster_settings::{DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, SECRETS_REGION};
 pub(crate) use cluster_settings::{existing_settings, replace_settings};
 pub(crate) use secrets::secrets_placeholder;
 

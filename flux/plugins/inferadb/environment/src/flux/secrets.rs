@@ -4,13 +4,13 @@ use inferadb_go_compat::yaml;
 use serde_json::json;
 
 use crate::environment::Environment;
-use crate::settings::Home;
+use crate::homes::SecretCopies;
 
 impl Environment {
     /// Returns the folder with a SOPS file for each secret, if the home needs one.
     pub fn secrets_folder(&self) -> Option<String> {
         self.home()
-            .is_some_and(Home::has_secrets_in_git)
+            .is_some_and(|home| home.facts().secret_copies == SecretCopies::Git)
             .then(|| format!("secrets/{}", self.name()))
     }
 }

@@ -93,7 +93,7 @@ pub struct Costs {
     pub urgent_emails: Vec<String>,
 }
 
-/// The backups of the database. It serializes as the variable `backup` of `regional-stack`.
+/// The backups of the database. It serializes as arguments of the module `fdb-backup`.
 #[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
@@ -125,17 +125,18 @@ pub struct Backup {
     #[change(Free)]
     pub abort_incomplete_days: Option<u32>,
     /// Whether backups are copied to each region's `backup_replica_region`. Defaults to `true`.
-    #[serde(default = "enabled")]
+    #[serde(default = "enabled", skip_serializing)]
+    #[schemars(extend("default" = true))]
     #[schemars(extend("x-scope" = [Scope::HomeAwsOrGcp]))]
     #[change(NeverIn(Scope::HomeGcp, Way::NewEnvironment))]
     pub replicate: bool,
     /// Second AWS account, for the copies.
+    #[serde(skip_serializing)]
     #[schemars(pattern(formats::ACCOUNT), example = &"345678901234")]
     #[schemars(extend("x-scope" = [Scope::HomeAws]))]
     #[change(Free)]
     pub replica_account_id: Option<String>,
     /// Timeouts of the operations on a backup store.
-    #[schemars(extend("x-scope" = [Scope::HomeAwsOrGcp]))]
     #[change(Free)]
     pub timeouts: Option<Timeouts>,
 }

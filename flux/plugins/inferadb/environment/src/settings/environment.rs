@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use clouds::ProviderType;
 use inferadb_environment_macros::keys;
 use ipnet::Ipv4Net;
 use schemars::JsonSchema;
@@ -11,6 +12,7 @@ use super::change::{Change, Order, Way};
 use super::cloud::{Backup, Ci, Costs, EtcdSnapshots, RetentionDays, enabled};
 use super::formats;
 use super::home::Home;
+use super::network::PrivateNetwork;
 use super::oidc::Oidc;
 use super::options::SharedOptions;
 use super::profile::Profile;
@@ -21,7 +23,7 @@ use super::workload::{Apps, Database, ImageTags, Redundancy, Replicas};
 
 /// An environment of InferaDB.
 #[keys]
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Settings {
     /// What the environment is for. Choose it before `bootstrap`.
@@ -62,12 +64,19 @@ pub struct Settings {
     #[change(Free)]
     pub ci: Option<Ci>,
     /// The home's regions with a bucket for Terraform states, besides those of `regions`. The
-    /// first has the account's state, and the secrets that the other regions copy.
+    /// first has the account's state and the secrets, which the others copy.
     #[serde(default)]
     #[schemars(length(min = 1), example = ["eu-west-1"])]
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAwsOrGcp]))]
     #[change(Upwards(Way::Keep))]
     pub state_regions: Vec<String>,
+    /// The home's regions that will not return. Nothing calls them any more, and the next of
+    /// `state_regions` takes over. See the runbook for a lost region.
+    #[serde(default)]
+    #[schemars(length(min = 1), example = ["eu-south-2"])]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::HomeAwsOrGcp]))]
+    #[change(Upwards(Way::Keep))]
+    pub lost_regions: Vec<String>,
     /// Whether OpenTofu encrypts states and plans. Terraform cannot read them then. Defaults to
     /// `false`.
     #[serde(default)]
@@ -252,7 +261,7 @@ pub struct Settings {
     #[schemars(pattern(formats::VERSION), example = &"1.36.0")]
     #[change(Upwards(Way::NewRegion))]
     pub kubernetes_version: String,
-    /// The keys that go to the module `regional-stack` of each region unchanged.
+    /// The keys that go to the modules of each region unchanged.
     #[serde(flatten)]
     pub options: SharedOptions,
     /// Regions by name. In a new environment, the first is the active one.
@@ -299,50 +308,55 @@ impl Settings {
             .then(|| self.home.unwrap_or_else(default))
     }
 
-    /// Returns the ID of the home's account.
-    pub fn home_account(&self) -> Option<&str> {
-        match self.home()? {
-            Home::Aws => self.account.as_deref(),
-            Home::DigitalOcean => self.digitalocean_team.as_deref(),
-            Home::Gcp => self.gcp_project.as_deref(),
-        }
+    /// Returns whether one of the home's regions will not return.
+    pub fn is_lost(&self, region: &str) -> bool {
+        self.lost_regions.iter().any(|lost| lost == region)
     }
 
-    /// Returns the part of that ID which makes the names of buckets unique.
-    pub(crate) fn account_label(&self) -> Option<String> {
-        let id = self.home_account()?;
-        Some(match self.home()? {
-            Home::Aws => id.to_owned(),
-            Home::DigitalOcean => format!("{:.12}", id.replace('-', "")),
-            // The project's number, because its ID can have 30 characters, too many for a bucket
-            // name.
-            Home::Gcp => self.gcp_project_number.clone()?,
-        })
+    /// Returns the region with the account's state, in which secrets are written.
+    pub fn first_state_region(&self) -> Option<&str> {
+        let mut regions = self.state_regions.iter().map(String::as_str);
+        regions.find(|region| !self.is_lost(region))
     }
 
-    pub(crate) fn home_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
-        match self.home()? {
-            Home::Aws => region.aws_region(),
-            Home::DigitalOcean => Some((region.cloud.descriptor().bucket_region)(&region.region)),
-            Home::Gcp => Some(&region.region),
-        }
+    /// Returns whether the file asks for a second copy of the backups. Not every home has one.
+    pub(crate) fn asks_for_replicas(&self) -> bool {
+        self.backup.as_ref().is_some_and(|backup| backup.replicate)
     }
 
-    /// Returns whether backups are copied to a second region.
-    pub fn replicates_backups(&self) -> bool {
-        self.home().is_some_and(Home::has_account_root)
-            && self.backup.as_ref().is_some_and(|backup| backup.replicate)
+    /// Returns the regions that also exist outside of a drill.
+    pub(crate) fn permanent_regions(&self) -> impl Iterator<Item = &Region> {
+        self.regions.iter().filter(|region| !region.drill)
     }
 
-    /// Returns the prefix of bucket names.
-    pub fn bucket_prefix(&self) -> Option<String> {
-        let own = self.bucket_prefix.clone();
-        own.or_else(|| self.default_bucket_prefix())
+    /// Returns the part of the monthly budget for this number of regions, in US dollars.
+    pub(crate) fn monthly_budget(&self, regions: usize) -> Option<usize> {
+        let total = usize::try_from(self.costs.as_ref()?.monthly_limit).ok()?;
+        Some((total * regions).div_ceil(self.permanent_regions().count().max(1)))
     }
 
-    /// Names of buckets are global, so the default contains the account.
-    pub(crate) fn default_bucket_prefix(&self) -> Option<String> {
-        Some(format!("idb-{}", self.account_label()?))
+    /// Returns the part of the monthly budget for a cloud's regions, and at least that of one
+    /// region.
+    pub(crate) fn budget_on(&self, cloud: ProviderType) -> Option<usize> {
+        let on_cloud = self.permanent_regions().filter(|it| it.cloud == cloud);
+        self.monthly_budget(on_cloud.count().max(1))
+    }
+
+    /// Returns the ARN of the policy that limits the environment's roles on AWS.
+    pub(crate) fn permissions_boundary(&self, environment: &str) -> Option<String> {
+        let account = self.account.as_ref()?;
+        let own = format!("arn:aws:iam::{account}:policy/inferadb-{environment}-boundary");
+        Some(self.permissions_boundary.clone().unwrap_or(own))
+    }
+
+    /// Returns a region's network, if its nodes have no public addresses.
+    pub fn private_network(&self, region: &Region) -> Option<PrivateNetwork> {
+        PrivateNetwork::on(region.cloud).filter(|_| self.profile.is_full())
+    }
+
+    /// Returns the same, if it also has Tailscale's subnet routers.
+    pub fn routed_network(&self, region: &Region) -> Option<PrivateNetwork> {
+        self.private_network(region).filter(|_| self.tailscale)
     }
 
     /// Returns whether the clusters refuse images without a signature of `image_signer`.

@@ -7,10 +7,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+// It has no `PartialEq`, so that a new home cannot silently take the other branch of a comparison.
 /// The cloud with the states, secrets, DNS zone and buckets.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema, clap::ValueEnum,
-)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 #[value(rename_all = "lower")]
 pub enum Home {
@@ -57,86 +56,6 @@ impl Home {
             Self::DigitalOcean => ProviderType::DigitalOcean,
             Self::Gcp => ProviderType::Gcp,
         }
-    }
-
-    /// Returns what the cloud calls an account.
-    pub const fn account_noun(self) -> &'static str {
-        match self {
-            Self::Aws => "AWS account",
-            Self::DigitalOcean => "DigitalOcean team",
-            Self::Gcp => "Google Cloud project",
-        }
-    }
-
-    /// Returns whether its DNS has no health checks, so that `failover` rewrites the record.
-    pub const fn rewrites_dns(self) -> bool {
-        match self {
-            Self::Aws | Self::Gcp => false,
-            Self::DigitalOcean => true,
-        }
-    }
-
-    /// Returns whether it has no secret store, so that the secrets are SOPS files.
-    pub const fn has_secrets_in_git(self) -> bool {
-        match self {
-            Self::Aws | Self::Gcp => false,
-            Self::DigitalOcean => true,
-        }
-    }
-
-    /// Returns whether Terraform manages its buckets and its zone.
-    pub(crate) const fn has_account_root(self) -> bool {
-        match self {
-            Self::Aws | Self::Gcp => true,
-            Self::DigitalOcean => false,
-        }
-    }
-
-    /// Returns whether it can copy backups to a second bucket.
-    pub const fn has_replicas(self) -> bool {
-        match self {
-            Self::Aws => true,
-            Self::DigitalOcean | Self::Gcp => false,
-        }
-    }
-
-    /// Returns the prefix of the names in the cloud's secret store. Google Cloud has none, because
-    /// external-secrets cannot add a prefix there.
-    pub fn secret_prefix(self, environment: &str) -> String {
-        match self {
-            Self::Aws => format!("inferadb/{environment}/"),
-            Self::DigitalOcean | Self::Gcp => String::new(),
-        }
-    }
-
-    /// Returns the domain of the certificates of its object storage.
-    pub(crate) const fn bucket_domain(self) -> &'static str {
-        match self {
-            Self::Aws => "amazonaws.com",
-            Self::DigitalOcean => "digitaloceanspaces.com",
-            Self::Gcp => "googleapis.com",
-        }
-    }
-
-    /// Returns the host that serves the S3 API in one of its regions.
-    pub fn bucket_host(self, region: &str) -> String {
-        let domain = self.bucket_domain();
-        match self {
-            Self::Aws => format!("s3.{region}.{domain}"),
-            Self::DigitalOcean => format!("{region}.{domain}"),
-            Self::Gcp => format!("storage.{domain}"),
-        }
-    }
-
-    /// Checks that a region can be on a cloud.
-    pub(crate) fn check_cloud(self, cloud: ProviderType) -> Result<(), String> {
-        if self == Self::Aws || self.cloud() == cloud {
-            return Ok(());
-        }
-        Err(format!(
-            "with the home `{self}`, no region can be on `{cloud}`. To span clouds, create an \
-             environment with `--home aws`."
-        ))
     }
 }
 

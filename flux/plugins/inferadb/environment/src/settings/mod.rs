@@ -1,20 +1,17 @@
 //! The file `environments/NAME.yaml`.
 //!
 //! Start with [`Settings`] and [`Region`]. The comments and attributes of their fields are the JSON
-//! Schema. `parse` checks a file against that schema, and then against the rules in `checks`.
-//! Each key also declares how it may [`Change`].
+//! Schema. Each key also declares how it may [`Change`].
 
 mod change;
-mod checks;
 mod cloud;
 mod environment;
-mod formats;
+pub(crate) mod formats;
 mod home;
-mod home_checks;
+mod network;
 mod nodes;
 mod oidc;
 mod options;
-mod parse;
 mod problem;
 mod profile;
 mod region;
@@ -27,6 +24,7 @@ pub use change::{Change, Order, Way};
 pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
 pub use environment::Settings;
 pub use home::Home;
+pub use network::{Nat, PrivateNetwork};
 pub use nodes::{Autoscaling, ControlPlane, Spot, WorkerPool};
 pub use oidc::{Oidc, OidcRoles};
 pub use options::{
@@ -39,7 +37,8 @@ pub use schema::schema;
 pub use scope::Scope;
 pub use workload::{Apps, Database, ImageTags, Redundancy, ReplicaRange, Replicas};
 
-pub(crate) use checks::{check_name, missing_keys, overlap};
-pub(crate) use parse::{check_value, parse, parse_values};
+pub(crate) use problem::{Checked, Problem, require};
 pub(crate) use region::check_region_name;
 pub(crate) use schema::schema_at;
+pub(crate) use scope::unmet_scope;
+pub(crate) use workload::PLATFORM_NAMESPACES;

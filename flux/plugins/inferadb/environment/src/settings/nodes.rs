@@ -1,4 +1,4 @@
-//! The nodes of a region. The keys are those of the module `regional-stack`.
+//! The nodes of a region. The keys are those of the module `talos-cluster`.
 
 use std::collections::BTreeMap;
 

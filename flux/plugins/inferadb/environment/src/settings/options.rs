@@ -1,4 +1,4 @@
-//! Keys that are variables of the module `regional-stack`. The provider checks their values.
+//! Keys that are variables of the modules `region` and `talos-cluster`. The provider checks their values.
 
 use std::collections::BTreeMap;
 

@@ -1,13 +1,13 @@
 //! The result of a check of the file.
 
 /// What is wrong with a key, and the next step.
-pub(super) struct Problem {
-    pub(super) path: Vec<String>,
-    pub(super) message: String,
+pub(crate) struct Problem {
+    pub(crate) path: Vec<String>,
+    pub(crate) message: String,
 }
 
 impl Problem {
-    pub(super) fn new(path: &[&str], message: impl Into<String>) -> Self {
+    pub(crate) fn new(path: &[&str], message: impl Into<String>) -> Self {
         Self {
             path: path.iter().map(|key| (*key).to_owned()).collect(),
             message: message.into(),
@@ -15,9 +15,9 @@ impl Problem {
     }
 }
 
-pub(super) type Checked = Result<(), Problem>;
+pub(crate) type Checked = Result<(), Problem>;
 
-pub(super) fn require(condition: bool, path: &[&str], message: impl Into<String>) -> Checked {
+pub(crate) fn require(condition: bool, path: &[&str], message: impl Into<String>) -> Checked {
     if condition {
         Ok(())
     } else {

@@ -121,7 +121,7 @@ pub struct Region {
     #[schemars(extend("propertyNames" = {"pattern": formats::NAME}))]
     #[change(Free)]
     pub worker_pools: BTreeMap<String, WorkerPool>,
-    /// The keys that go to the module `regional-stack` unchanged.
+    /// The keys that go to the modules unchanged.
     #[serde(flatten)]
     pub options: RegionOptions,
 }

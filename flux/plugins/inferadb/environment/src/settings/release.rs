@@ -69,6 +69,16 @@ impl Release {
         }
     }
 
+    /// Returns the URL of one of its pages, such as `docs/runbooks`. The user's repository does not
+    /// have them.
+    pub fn page(&self, path: &str) -> String {
+        let (repository, revision) = match self {
+            Self::Local => ("https://github.com/inferadb/deploy", "main"),
+            Self::Pinned(pin) => (pin.git.trim_end_matches(".git"), pin.commit.as_str()),
+        };
+        format!("{repository}/blob/{revision}/{path}")
+    }
+
     /// Returns the pin, unless the release is `local`.
     pub fn pinned(&self) -> Option<&PinnedRelease> {
         match self {

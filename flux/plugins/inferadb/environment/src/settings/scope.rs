@@ -40,14 +40,21 @@ pub enum Scope {
 }
 
 impl Scope {
+    const fn of_home(home: Home) -> &'static [Self] {
+        match home {
+            Home::Aws => &[Self::HomeAws, Self::HomeAwsOrGcp],
+            Home::DigitalOcean => &[Self::HomeDigitalOcean],
+            Home::Gcp => &[Self::HomeGcp, Self::HomeAwsOrGcp],
+        }
+    }
+
     pub(crate) fn includes(self, file: &Json, region: &Json) -> bool {
         match self {
             Self::Cloud => file["profile"] != "dev",
             Self::Full => file["profile"] == "staging" || file["profile"] == "production",
-            Self::HomeAws => Home::of_file(file) == Home::Aws,
-            Self::HomeDigitalOcean => Home::of_file(file) == Home::DigitalOcean,
-            Self::HomeGcp => Home::of_file(file) == Home::Gcp,
-            Self::HomeAwsOrGcp => Home::of_file(file).has_account_root(),
+            Self::HomeAws | Self::HomeDigitalOcean | Self::HomeGcp | Self::HomeAwsOrGcp => {
+                Self::of_home(Home::of_file(file)).contains(&self)
+            }
             Self::InferaDb => file["inferadb"] != false,
             Self::Permanent => region["drill"] != true,
             Self::Aws => region["cloud"] == "aws",
@@ -66,7 +73,7 @@ impl fmt::Display for Scope {
 }
 
 /// Returns the first condition in a key's schema that the file or the key's region does not meet.
-pub(super) fn unmet_scope<'s>(schema: &'s Json, file: &Json, region: &Json) -> Option<&'s str> {
+pub(crate) fn unmet_scope<'s>(schema: &'s Json, file: &Json, region: &Json) -> Option<&'s str> {
     let is_met = |scope: &Json| Scope::deserialize(scope).is_ok_and(|it| it.includes(file, region));
     schema["x-scope"]
         .as_array()?

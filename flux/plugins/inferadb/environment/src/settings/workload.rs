@@ -8,7 +8,7 @@ use super::change::{Change, Way};
 use super::formats;
 
 /// The namespaces of the GitOps tree, besides those that start with `kube-`.
-pub(super) const PLATFORM_NAMESPACES: &[&str] = &[
+pub(crate) const PLATFORM_NAMESPACES: &[&str] = &[
     "alloy",
     "cert-manager",
     "cilium-secrets",

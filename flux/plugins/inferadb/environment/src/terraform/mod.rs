@@ -5,35 +5,31 @@
 
 mod account;
 mod backend;
-mod hcl;
 mod providers;
 mod region;
-mod stack;
+mod resources;
 
 use std::collections::BTreeMap;
 
-pub use self::backend::{Backend, account_backend, region_backend};
+pub use self::backend::{account_backend, account_state_copies, region_backend};
 use crate::environment::Environment;
+use crate::hcl::Body;
 
 /// The address of the cluster in the root of every region.
-pub const CLUSTER_ADDRESS: &str = "module.stack.module.cluster.inferadb_cluster.this";
+pub const CLUSTER_ADDRESS: &str = "module.cluster.inferadb_cluster.this";
 
 /// The name and content of the override file for a repair. Without it, a plan of only the cluster
 /// would also refresh the subnet routers, and so call IAM.
 pub const REPAIR_OVERRIDE: (&str, &str) = (
     "repair_override.tf",
-    "module \"stack\" {\n  wait_for = null\n}\n",
+    "module \"cluster\" {\n  region_id = module.region.id\n}\n",
 );
 
 /// Returns the files of all roots by path.
 pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     let mut roots = Vec::new();
-    if let Some(folder) = environment.account_folder() {
-        roots.push((
-            folder,
-            account::root(environment),
-            account_backend(environment),
-        ));
+    if let Some((folder, main)) = environment.account_folder().zip(account::root(environment)) {
+        roots.push((folder, main, account_backend(environment)));
     }
     for region in environment.regions() {
         roots.push((
@@ -47,7 +43,8 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
         files.insert(format!("{folder}/main.tf"), main.into_text());
         // In its own file, because the first plan runs before the bucket exists.
         if let Some(backend) = backend {
-            files.insert(format!("{folder}/backend.tf"), backend.to_hcl().into_text());
+            let terraform = Body::new().block("terraform", backend.home.api().backend(&backend));
+            files.insert(format!("{folder}/backend.tf"), terraform.into_text());
         }
     }
     files

@@ -3,8 +3,8 @@
 use clouds::ProviderType;
 use serde_json::{Value as Json, json};
 
-use super::hcl::Body;
 use crate::environment::Environment;
+use crate::hcl::Body;
 use crate::settings::{Region, Release};
 
 const ADDRESS: &str = include_str!("../../../../../../provider/package/address").trim_ascii();
@@ -58,7 +58,7 @@ pub(super) fn inferadb(environment: &Environment, region: &Region) -> Provider {
         let accounts: Vec<&String> = settings.account.iter().chain(second).collect();
         json!({ "allowed_account_ids": accounts, "default_tags": { "project": "inferadb" } })
     };
-    let configuration = match region.cloud {
+    let mut configuration = match region.cloud {
         ProviderType::Aws => base.values(&in_accounts(None)),
         ProviderType::DigitalOcean => {
             base.values(&in_accounts(settings.digitalocean_team.as_ref()))
@@ -71,6 +71,10 @@ pub(super) fn inferadb(environment: &Environment, region: &Region) -> Provider {
             base.block("docker", Body::of(&docker))
         }
     };
+    if settings.account.is_some() && !settings.lost_regions.is_empty() {
+        let aws = json!({ "lost_regions": settings.lost_regions });
+        configuration = configuration.block("aws", Body::of(&aws));
+    }
     Provider {
         name: "inferadb",
         requirement: json!({ "source": ADDRESS, "version": version }),

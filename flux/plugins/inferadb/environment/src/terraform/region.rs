@@ -3,13 +3,13 @@
 use clouds::ProviderType;
 use serde_json::{Value as Json, json};
 
-use super::hcl::Body;
-use super::providers;
-use super::stack::{self, is_private, permissions_boundary};
+use super::{providers, resources};
 use crate::environment::Environment;
-use crate::settings::{Home, Profile, Region};
+use crate::hcl::Body;
+use crate::settings::{PrivateNetwork, Profile, Region};
 
 pub(super) fn root(environment: &Environment, region: &Region) -> Body {
+    let settings = environment.settings();
     let mut providers = vec![providers::inferadb(environment, region)];
     providers.extend(
         region
@@ -19,30 +19,32 @@ pub(super) fn root(environment: &Environment, region: &Region) -> Body {
     if region.cloud == ProviderType::Gcp {
         providers.push(providers::google(environment));
     }
+    let call = |name, arguments| module(environment, region, name).append(arguments);
+    let network = call("region", resources::region(environment, region));
     let mut root = with_variables(providers::root(providers), environment, region)
-        .block(r#"module "patches""#, patches(environment, region));
-
-    let call = module(environment, region, "regional-stack");
-    let mut stack = stack::arguments(call, environment, region);
-    if environment.settings().has_tailscale() && is_private(environment, region) {
-        root = root.block(r#"module "routers""#, routers(environment, region));
+        .block(r#"module "patches""#, patches(environment, region))
+        .block(r#"module "region""#, network);
+    if let Some(network) = settings.routed_network(region) {
+        root = root.block(r#"module "routers""#, routers(environment, region, network));
         if has_key_on_aws(region) {
             root = root.block(r#"module "router_role""#, router_role(environment, region));
         }
-        stack = stack
-            .gap()
-            .expression("wait_for", "module.routers.instance_ids");
     }
-    root = root.block(r#"module "stack""#, stack);
-    let services = match environment.home() {
-        Some(Home::Aws) => Some(aws_services(environment, region)),
-        Some(Home::Gcp) => Some(gcp_services(environment, region)),
-        None | Some(Home::DigitalOcean) => None,
-    };
-    if let Some(services) = services {
-        root = root.block(r#"module "services""#, services);
+    let cluster = call("talos-cluster", resources::cluster(environment, region));
+    root = root.block(r#"module "cluster""#, cluster);
+    if let Some(backup) = resources::backup(environment, region) {
+        root = root.block(r#"module "backup""#, call("fdb-backup", backup));
     }
-    with_outputs(root, environment, region)
+    let home = environment.home();
+    let mut outputs = outputs(environment, region);
+    if let Some(services) =
+        home.and_then(|home| home.api().services(environment.name(), settings, region))
+    {
+        let arguments = call(services.module, services.arguments);
+        root = root.block(r#"module "services""#, arguments);
+        outputs = outputs.gap().append(services.outputs);
+    }
+    root.gap().append(outputs)
 }
 
 fn module(environment: &Environment, region: &Region, name: &str) -> Body {
@@ -74,11 +76,7 @@ fn with_variables(mut root: Body, environment: &Environment, region: &Region) ->
             force_destroy,
             environment.profile().is_on_cloud(),
         ),
-        (
-            "keep_backups",
-            keep_backups,
-            stack::has_backup_store(environment),
-        ),
+        ("keep_backups", keep_backups, environment.has_backups()),
     ] {
         let waiver = if is_used {
             ""
@@ -116,28 +114,27 @@ fn patches(environment: &Environment, region: &Region) -> Body {
 
 /// Two routers in different zones. They also relay the replication, for which they need public
 /// addresses (ADR 0034).
-fn routers(environment: &Environment, region: &Region) -> Body {
-    let is_on_aws = region.cloud == ProviderType::Aws;
-    let (name, subnets) = if is_on_aws {
-        ("tailscale-subnet-router", "public_subnet_ids")
-    } else {
-        ("gcp-subnet-router", "subnet_ids")
-    };
+fn routers(environment: &Environment, region: &Region, network: PrivateNetwork) -> Body {
+    let subnets = network.router_subnets;
     let mut subnet_ids = Body::new();
     for zone in region.zones.iter().take(2) {
-        subnet_ids = subnet_ids.expression(zone, &format!("module.stack.{subnets}[\"{zone}\"]"));
+        subnet_ids = subnet_ids.expression(zone, &format!("module.region.{subnets}[\"{zone}\"]"));
     }
+    let is_on_aws = region.cloud == ProviderType::Aws;
+    let boundary = environment
+        .settings()
+        .permissions_boundary(environment.name());
     let values = json!({
         "name": format!("{}-{}", environment.name(), region.name),
         "provider_region": region.aws_region().filter(|_| is_on_aws),
         "routes": [region.cidr_block],
         "advertised_tags": [format!("tag:subnet-router-{}", environment.name())],
         "auth_key_secret": auth_key_secret(environment),
-        "permissions_boundary": permissions_boundary(environment).filter(|_| is_on_aws),
+        "permissions_boundary": boundary.filter(|_| is_on_aws),
     });
-    let call = module(environment, region, name)
+    let call = module(environment, region, network.router_module)
         .values(&values)
-        .expression("network_id", "module.stack.network_id")
+        .expression("network_id", "module.region.network_id")
         .expression("subnet_ids", &subnet_ids.into_object());
     if !has_key_on_aws(region) {
         return call;
@@ -162,135 +159,50 @@ fn router_role(environment: &Environment, region: &Region) -> Body {
         "name": format!("{}-{}", environment.name(), region.name),
         "aws_region": region.aws_region(),
         "auth_key_secret": auth_key_secret(environment),
-        "permissions_boundary": permissions_boundary(environment),
+        "permissions_boundary": environment.settings().permissions_boundary(environment.name()),
     });
     module(environment, region, "gcp-subnet-router-role")
         .values(&values)
         .expression("service_account_id", "module.routers.service_account_id")
 }
 
-fn gcp_services(environment: &Environment, region: &Region) -> Body {
-    let settings = environment.settings();
-    let values = json!({
-        "project": settings.gcp_project,
-        "environment": environment.name(),
-        "region": region.name,
-        "provider_region": region.region,
-        "dns_challenges": settings.domain.is_some(),
-        "app_namespaces": settings.apps.as_ref().map(|apps| &apps.namespaces),
-        "bucket_prefix": settings.bucket_prefix(),
-        "observability_retention_days": settings.observability_retention_days,
-    });
-    let call = module(environment, region, "gcp-services")
-        .values(&values)
-        .gap();
-    from_stack(call, &["oidc_provider_id", "backup_bucket"])
-        .expression("force_destroy", "var.force_destroy")
-}
-
-fn aws_services(environment: &Environment, region: &Region) -> Body {
-    let settings = environment.settings();
-    let backup = settings.backup.as_ref();
-    let snapshots = settings.etcd_snapshots.as_ref();
-    let values = json!({
-        "environment": environment.name(),
-        "region": region.name,
-        "cluster_name": environment.cluster_name(region),
-        "provider_type": region.cloud.as_str(),
-        "account_id": settings.account,
-        "aws_region": region.aws_region(),
-        "permissions_boundary": permissions_boundary(environment),
-        "oidc_issuer_url": region.options.oidc_issuer_url,
-        "autoscaling": environment.profile().is_full(),
-        "dns_zone": settings.domain,
-        "bucket_prefix": settings.bucket_prefix(),
-        "backup_replica_owner": backup.map(|it| &it.replica_account_id),
-        "etcd_snapshot_bucket": snapshots.map(|it| &it.bucket),
-        "etcd_snapshot_bucket_owner": snapshots.map(|it| &it.expected_bucket_owner),
-        "observability_retention_days": settings.observability_retention_days,
-    });
-    let call = module(environment, region, "aws-services")
-        .values(&values)
-        .gap();
-    from_stack(
-        call,
-        &["oidc_provider_id", "oidc_documents", "backup_bucket"],
-    )
-    .expression("force_destroy", "var.force_destroy")
-}
-
-/// Adds outputs of `module.stack` under their own names.
-fn from_stack(body: Body, names: &[&str]) -> Body {
-    names.iter().fold(body, |body, name| {
-        body.expression(name, &format!("module.stack.{name}"))
-    })
-}
-
-fn with_outputs(mut root: Body, environment: &Environment, region: &Region) -> Body {
-    let names = [
-        "region_id",
-        "cluster_id",
-        "endpoint",
-        "talos_endpoint",
-        "ingress_address",
-        "nat_addresses",
-        "fqdn",
-        "backup_url",
-    ];
-    let nodes = "{ for name, node in module.stack.nodes : \
+fn outputs(environment: &Environment, region: &Region) -> Body {
+    let nodes = "{ for name, node in module.cluster.nodes : \
                  name => { pool = node.pool, zone = node.zone, instance_id = node.instance_id } }";
-    let summary = from_stack(Body::new(), &names).expression("nodes", nodes);
-    root = root.output(
+    let backup_url = if environment.has_backups() {
+        "module.backup.url"
+    } else {
+        "null"
+    };
+    let summary = Body::new()
+        .expression("region_id", "module.region.id")
+        .expression("cluster_id", "module.cluster.id")
+        .expression("endpoint", "module.cluster.endpoint")
+        .expression("talos_endpoint", "module.cluster.talos_endpoint")
+        .expression("ingress_address", "module.region.ingress_address")
+        .expression("nat_addresses", "module.region.nat_addresses")
+        .expression("fqdn", "module.region.fqdn")
+        .expression("backup_url", backup_url)
+        .expression("nodes", nodes);
+    let mut outputs = Body::new().output(
         "region",
         "IDs, addresses and nodes.",
         &summary.into_object(),
     );
-    let is_home_aws = environment.home() == Some(Home::Aws);
-    if is_home_aws {
-        root = root
-            .output(
-                "roles",
-                "ARNs of the IAM roles for pods.",
-                "module.services.roles",
-            )
-            .output(
-                "oidc_provider_arn",
-                "ARN of the cluster's OIDC provider, for the module `pod-role`.",
-                "module.services.oidc_provider_arn",
-            )
-            .output(
-                "oidc_issuer_url",
-                "URL of the issuer of service-account tokens.",
-                "module.stack.oidc_issuer_url",
-            );
-    }
-    if environment.home() == Some(Home::Gcp) {
-        root = root.output(
-            "pod_principal_prefix",
-            "Start of the IAM principals of pods. Append `:NAMESPACE:SERVICE_ACCOUNT`.",
-            "module.services.pod_principal_prefix",
-        );
-    }
     if region.options.oidc_issuer_url.is_some() {
-        root = root.output(
+        outputs = outputs.output(
             "oidc_documents",
             "Documents that you must publish at `oidc_issuer_url`, by path.",
-            "module.stack.oidc_documents",
+            "module.cluster.oidc_documents",
         );
     }
     match environment.profile() {
-        Profile::Trial => root.output(
+        Profile::Trial => outputs.output(
             "cluster_address",
             "Data of the ConfigMap `cluster-address`: the name of the ingress load balancer.",
             cluster_address(region),
         ),
-        Profile::Staging | Profile::Production if environment.account_folder().is_some() => root
-            .output(
-                "observability_buckets",
-                "Names of the buckets for Loki, Tempo and Thanos.",
-                "module.services.observability_buckets",
-            ),
-        Profile::Dev | Profile::Staging | Profile::Production => root,
+        Profile::Dev | Profile::Staging | Profile::Production => outputs,
     }
 }
 
@@ -298,9 +210,12 @@ fn with_outputs(mut root: Body, environment: &Environment, region: &Region) -> B
 /// certificates need a name, but only AWS gives a load balancer one. Elsewhere, sslip.io resolves a
 /// name to the IP address in it.
 fn cluster_address(region: &Region) -> &'static str {
-    if region.cloud == ProviderType::Aws {
-        r#"regex("^(?P<DNS_RECORD>[^.]+)\\.(?P<DNS_ZONE>.+)$", lower(module.stack.ingress_address))"#
-    } else {
-        r#"{ DNS_RECORD = replace(module.stack.ingress_address, ".", "-"), DNS_ZONE = "sslip.io" }"#
+    match region.cloud {
+        ProviderType::Aws => {
+            r#"regex("^(?P<DNS_RECORD>[^.]+)\\.(?P<DNS_ZONE>.+)$", lower(module.region.ingress_address))"#
+        }
+        ProviderType::DigitalOcean | ProviderType::Docker | ProviderType::Gcp => {
+            r#"{ DNS_RECORD = replace(module.region.ingress_address, ".", "-"), DNS_ZONE = "sslip.io" }"#
+        }
     }
 }

@@ -22,8 +22,19 @@ use crate::runtime::cache::Cache;
 use crate::runtime::tool::Tool;
 use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
 
-/// Describes each further program that a repository needs, or says why it cannot be used.
-pub type ExtraChecks = fn(&Path) -> Vec<inferadb_terminal::error::Result<String>>;
+/// Checks what else a repository needs.
+pub type ExtraChecks = fn(&Path) -> Vec<ExtraCheck>;
+
+/// The result of one such check, as a text that includes the next step.
+#[derive(Debug)]
+pub enum ExtraCheck {
+    /// It can be used.
+    Found(String),
+    /// Some commands work without it.
+    Warning(String),
+    /// It makes `doctor` fail.
+    Problem(String),
+}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -74,10 +85,11 @@ pub(super) fn run(args: &DoctorArgs, extra_checks: ExtraChecks) -> Result<Status
         check_flux(),
         check_plugin(),
     ];
-    // Only warnings: the offline commands work without these programs.
-    for result in extra_checks(&repository) {
-        checks.push(result.map_or_else(|error| warn(error.to_string(), ""), ok));
-    }
+    checks.extend(extra_checks(&repository).into_iter().map(|it| match it {
+        ExtraCheck::Found(text) => ok(text),
+        ExtraCheck::Warning(text) => warn(text, ""),
+        ExtraCheck::Problem(text) => missing(text, ""),
+    }));
     checks.extend(check_clusters(args, &repository));
     let fleet = build(args, &repository);
     if let Ok((tree, clusters)) = &fleet {

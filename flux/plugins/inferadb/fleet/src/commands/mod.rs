@@ -18,7 +18,7 @@ use inferadb_terminal::{Status, output, process};
 use crate::checks::Rule;
 use crate::cli::Command;
 pub use diff::{Comment, GuardedSetting};
-pub use doctor::ExtraChecks;
+pub use doctor::{ExtraCheck, ExtraChecks};
 pub use fleet_builder::find_repository;
 
 /// Runs a command, and prints its error if it fails. `validate` and `diff` also check `extra_rules`,

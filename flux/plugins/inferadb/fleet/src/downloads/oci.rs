@@ -197,7 +197,10 @@ impl Downloads {
             tags.extend(names.filter_map(Value::as_str).map(str::to_owned));
             // The header is `<PATH?QUERY>; rel="next"`. Only the query is used, because a mirror
             // may not have rewritten the path.
-            let next = response.link.split(',').find(|link| link.contains("next"));
+            let next = response
+                .header("link")
+                .split(',')
+                .find(|link| link.contains("next"));
             match next.and_then(|link| link.split_once('?')?.1.split_once('>')) {
                 Some((query, _)) => url = format!("{list}?{query}"),
                 None => return Ok(Arc::new(tags)),

@@ -124,7 +124,7 @@ impl Client {
         }
         let is_challenger =
             |url: &str| Url::parse(url).is_ok_and(|url| url.origin() == response.url.origin());
-        let Some(realm) = token_url(&response.challenge) else {
+        let Some(realm) = token_url(response.header("www-authenticate")) else {
             return match authorization {
                 Some(_) if is_challenger(url) => self.send(url, accept, authorization),
                 _ => Ok(response),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::blocking::{Client, ClientBuilder};
-use reqwest::header::{AUTHORIZATION, HeaderMap, LINK, LOCATION, WWW_AUTHENTICATE};
+use reqwest::header::{AUTHORIZATION, HeaderMap, LOCATION};
 use reqwest::redirect::Policy;
 use reqwest::{Method, Url};
 
@@ -30,12 +30,17 @@ pub struct Response {
     pub(crate) url: Url,
     /// The HTTP status.
     pub status: u16,
-    /// The header `WWW-Authenticate`.
-    pub(super) challenge: String,
-    /// The header `Link`.
-    pub(crate) link: String,
+    headers: HeaderMap,
     /// The whole content.
     pub body: Vec<u8>,
+}
+
+impl Response {
+    /// Returns the value of a header. It is empty if the header is missing, or is not text.
+    pub fn header(&self, name: &str) -> &str {
+        let value = self.headers.get(name).and_then(|it| it.to_str().ok());
+        value.unwrap_or_default()
+    }
 }
 
 /// What to send.
@@ -157,11 +162,7 @@ pub fn tls_config(roots: rustls::RootCertStore) -> Result<rustls::ClientConfig, 
 
 fn read(url: Url, response: reqwest::blocking::Response) -> Result<Response, Cause> {
     let status = response.status().as_u16();
-    let [challenge, link] = [WWW_AUTHENTICATE, LINK].map(|name| {
-        let value = response.headers().get(name);
-        let text = value.and_then(|value| value.to_str().ok());
-        text.unwrap_or_default().to_owned()
-    });
+    let headers = response.headers().clone();
     let mut body = Vec::new();
     response.take(MAX_BYTES + 1).read_to_end(&mut body)?;
     if body.len() as u64 > MAX_BYTES {
@@ -170,8 +171,7 @@ fn read(url: Url, response: reqwest::blocking::Response) -> Result<Response, Cau
     Ok(Response {
         url,
         status,
-        challenge,
-        link,
+        headers,
         body,
     })
 }

@@ -15,7 +15,7 @@ use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;
 use crate::provider::Provider;
-use crate::status::{FleetStatus, Monitor, State, compare_copies};
+use crate::status::{FleetStatus, Monitor, State, compare_copies, diagnose_router_keys};
 
 const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
@@ -71,7 +71,7 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
         .map(|cluster| Monitor::new(&fleet.root, &provider, cluster))
         .collect();
     let step = Step::start(format!("Checking {}", count(clusters.len(), "cluster")));
-    let mut status = check(&mut monitors, args.timeout).await;
+    let mut status = check(&fleet, &provider, &mut monitors, args.timeout).await;
     drop(step);
     if !args.watch {
         args.output.print(&status)?;
@@ -87,13 +87,20 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
     }
     while show(&status, args.output).is_ok() {
         tokio::time::sleep(args.interval).await;
-        status = check(&mut monitors, args.timeout).await;
+        status = check(&fleet, &provider, &mut monitors, args.timeout).await;
     }
     Ok(Status::Success)
 }
 
-async fn check(monitors: &mut [Monitor<'_>], timeout: Duration) -> FleetStatus {
+async fn check(
+    fleet: &Fleet,
+    provider: &Provider,
+    monitors: &mut [Monitor<'_>],
+    timeout: Duration,
+) -> FleetStatus {
+    let deadline = tokio::time::Instant::now() + timeout;
     let mut clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
+    diagnose_router_keys(provider, fleet, deadline, &mut clusters).await;
     compare_copies(&mut clusters);
     FleetStatus {
         time: format_time(OffsetDateTime::now_utc()),

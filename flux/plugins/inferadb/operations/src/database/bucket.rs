@@ -1,6 +1,5 @@
 //! Which bucket has the backups of a region.
 
-use inferadb_environment::Home;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::inventory::{Cluster, Fleet};
@@ -32,7 +31,7 @@ impl Bucket {
         let owner = fleet
             .environment(&reader.environment)?
             .into_iter()
-            .filter(|cluster| cluster.home.is_some_and(|home| !home.has_replicas()))
+            .filter(|cluster| cluster.home.is_some_and(|home| !home.facts().has_replicas))
             .find(|cluster| cluster.setting("FDB_BACKUP_BUCKET") == Some(name));
         Self::named(name, owner.unwrap_or(reader), reader)
     }
@@ -43,8 +42,12 @@ impl Bucket {
         let name = origin
             .setting("FDB_BACKUP_BUCKET")
             .ok_or_else(|| no_backups(origin))?;
-        if origin.name != reader.name && origin.home.is_some_and(Home::has_replicas) {
-            Self::named(&format!("{name}-replica"), reader, reader)
+        if origin.name != reader.name && origin.home.is_some_and(|it| it.facts().has_replicas) {
+            let replica = origin.setting("FDB_BACKUP_REPLICA").ok_or_else(|| {
+                Error::new(format!("the backups of {} have no replica", origin.name))
+                    .next("Other regions can only read a replica. Set `backup.replicate`.")
+            })?;
+            Self::named(replica, reader, reader)
         } else {
             Self::named(name, origin, reader)
         }

@@ -1,8 +1,8 @@
 //! What the cloud account of an environment contains, as the provider reports it.
 
 use clouds::{CloudRegion, ProviderType};
-use inferadb_environment::Home;
-use inferadb_environment::terraform::{Backend, account_backend, region_backend};
+use inferadb_environment::terraform::{account_backend, region_backend};
+use inferadb_environment::{Backend, Home, HomeFacts};
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes, Zone};
 
@@ -54,22 +54,14 @@ fn check_id(cloud: Home, actual: &str, expected: &str, name: &str) -> Result<()>
     if actual == expected {
         return Ok(());
     }
-    let (subject, selection, key) = match cloud {
-        Home::Aws => (
-            "credentials are",
-            "Select other credentials with `AWS_PROFILE`",
-            "account",
-        ),
-        Home::DigitalOcean => (
-            "token is",
-            "Set another `DIGITALOCEAN_TOKEN`",
-            "digitalocean_team",
-        ),
-        Home::Gcp => ("credentials are", "Run `flux inferadb init`", "gcp_project"),
-    };
-    let noun = cloud.account_noun();
+    let HomeFacts {
+        account_noun: noun,
+        account_key: key,
+        account_selection: selection,
+        ..
+    } = cloud.facts();
     Err(Error::new(format!(
-        "your {subject} for the {noun} {actual}, but {name} is in {expected}"
+        "your credentials are for the {noun} {actual}, but {name} is in {expected}"
     ))
     .next(format!(
         "{selection}, or correct `{key}` in `environments/{name}.yaml`."
@@ -135,7 +127,7 @@ impl Deployment {
         let Some((home, account)) = self.environment.home().zip(self.account_id()) else {
             return "on Docker".to_owned();
         };
-        let mut accounts = vec![format!("in the {} {account}", home.account_noun())];
+        let mut accounts = vec![format!("in the {} {account}", home.facts().account_noun)];
         for (cloud, noun, id) in [
             (
                 ProviderType::Gcp,
@@ -166,9 +158,7 @@ impl Deployment {
         let volumes = self
             .read(move |environment| environment.volumes(&owned))
             .await?;
-        // One Cloud NAT serves all zones.
-        let has_cloud_nat = region.cloud == ProviderType::Gcp && environment.profile().is_full();
-        let nat_zones = environment.nat_gateways(region) + f64::from(u8::from(has_cloud_nat));
+        let nat_zones = environment.nat_gateways(region);
         let mut footprint = Footprint {
             region: Some(cluster.region.clone()),
             nodes: Vec::new(),

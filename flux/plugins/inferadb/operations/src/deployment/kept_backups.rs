@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use clouds::CloudRegion;
 use inferadb_terminal::error::{Error, Result};
-use provider_requests::account::DeleteKeptBackups;
+use provider_requests::account::{DeleteKeptBackups, DescribeAccount};
 
-use super::{Deployment, Leftovers};
-use crate::inventory::Cluster;
+use super::Deployment;
 use crate::progress::Step;
+use crate::provider::location;
 use crate::terraform::{Change, Plan};
 
 /// Fails if a plan to destroy would delete backups. That happens if `keep_backups` has not reached
@@ -33,54 +33,38 @@ pub(crate) fn check_plan(plan: &Plan, environment: &str) -> Result<()> {
     )))
 }
 
-/// Returns the cloud and the region of each bucket by its name.
-async fn list(
+/// Returns the cloud and the region of each bucket by its name, for one region or for all. It asks
+/// the cloud, because the environment's file may no longer have a region, or backups at all.
+pub(crate) async fn list(
     deployment: &Deployment,
-    clusters: &[&Cluster],
+    region: Option<&str>,
 ) -> Result<BTreeMap<String, CloudRegion>> {
-    let is_everything = clusters.len() == deployment.fleet.environment(deployment.name())?.len();
     let mut buckets = BTreeMap::new();
-    if !deployment.environment.has_backups() {
+    let home = deployment.environment.home();
+    let Some(home) = home.filter(|_| deployment.environment.profile().is_full()) else {
         return Ok(buckets);
-    }
-    for cluster in clusters {
-        let resources = deployment.account(cluster).await?.resources;
+    };
+    for place in deployment.places() {
+        let place = location(home.cloud(), place);
+        let request = DescribeAccount {
+            environment: Some(deployment.name().to_owned()),
+            ..DescribeAccount::default()
+        };
+        let resources = deployment
+            .provider
+            .ask(place.clone(), request)
+            .await?
+            .resources;
         let kept = resources
             .into_iter()
-            .filter(|it| it.is_kept && (is_everything || it.region == cluster.region));
-        buckets.extend(kept.filter_map(|kept| Some((kept.name, cluster.home_location()?))));
+            .filter(|it| it.is_kept && region.is_none_or(|region| it.region == region));
+        buckets.extend(kept.map(|kept| (kept.name, place.clone())));
     }
     Ok(buckets)
 }
 
-/// Returns the buckets that remain when these clusters are gone.
-pub(crate) async fn names(deployment: &Deployment, clusters: &[&Cluster]) -> Result<Vec<String>> {
-    let mut names: Vec<String> = list(deployment, clusters).await?.into_keys().collect();
-    let at_home = Leftovers::find(deployment, clusters).await?;
-    names.extend(at_home.backup_buckets().map(str::to_owned));
-    Ok(names)
-}
-
-/// Returns the buckets that may have backups, even if the environment no longer writes any. A
-/// bucket that the plugin has created only counts if it has backups, because it already exists
-/// before the first secret does.
-pub(crate) async fn with_content(
-    deployment: &Deployment,
-    clusters: &[&Cluster],
-) -> Result<Vec<String>> {
-    let at_home = Leftovers::find(deployment, clusters).await?;
-    let mut names = at_home.buckets_with_backups(deployment).await?;
-    for cluster in clusters {
-        let resources = deployment.account(cluster).await?.resources.into_iter();
-        names.extend(resources.filter(|it| it.is_kept).map(|it| it.name));
-    }
-    Ok(names)
-}
-
-pub(crate) async fn delete(deployment: &Deployment, clusters: &[&Cluster]) -> Result<()> {
-    let at_home = Leftovers::find(deployment, clusters).await?;
-    at_home.delete_backups(deployment).await?;
-    for (bucket, location) in list(deployment, clusters).await? {
+pub(crate) async fn delete(deployment: &Deployment, region: Option<&str>) -> Result<()> {
+    for (bucket, location) in list(deployment, region).await? {
         let step = Step::start(format!("Deleting the backups in {bucket}"));
         let request = DeleteKeptBackups {
             bucket: bucket.clone(),

@@ -1,10 +1,10 @@
 //! An environment with everything that the commands which run Terraform need to work on it.
 
 pub(crate) mod account;
-mod backup_keys;
+mod account_state;
 pub(crate) mod dev_registry;
 mod files;
-mod home;
+mod homes;
 pub(crate) mod kept_backups;
 mod plans;
 mod roots;
@@ -19,9 +19,10 @@ use crate::git::{BRANCH, Branch, Checkout, check_origin};
 use crate::inventory::{Cluster, Fleet};
 use crate::process::blocking;
 use crate::provider::Provider;
+use crate::secret_store::SecretStore;
 use crate::terraform::Tool;
 pub(crate) use files::{take_steps, write_changed};
-pub(crate) use home::{HomePlan, Leftovers};
+pub(crate) use homes::{HomePlan, Remainder};
 pub(crate) use plans::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
 use workspace::Workspace;
 
@@ -149,6 +150,19 @@ impl Deployment {
 
     pub(crate) fn region(&self, cluster: &Cluster) -> Result<&Region> {
         Ok(self.environment.region(&cluster.region)?)
+    }
+
+    /// Returns the store as the environment's file describes it. Until `apply` has finished, the
+    /// clusters' settings can still name a lost region.
+    pub(crate) fn secret_store(&self) -> Result<SecretStore> {
+        let mut store = SecretStore::new(&self.provider, &self.fleet, self.name())?;
+        let settings = self.settings();
+        if let (SecretStore::Cloud(store), Some(first)) =
+            (&mut store, settings.first_state_region())
+        {
+            store.leave(&settings.lost_regions, first);
+        }
+        Ok(store)
     }
 
     pub(crate) fn checkout(&self) -> Checkout<'_> {

@@ -124,13 +124,17 @@ impl<'a> Plans<'a> {
                 .join("terraform.tfstate");
             needs_zone = deployment.domain().is_some() && account.zone.is_none();
             is_new = !account.has_bucket || tokio::fs::try_exists(&state).await.unwrap_or(true);
+            let may_change_state = purpose == Purpose::Apply;
+            deployment
+                .forget_lost_resources(&terraform, may_change_state, &step)
+                .await?;
             if is_new {
                 terraform = without_backend(deployment, terraform).await?;
             }
             let adoption = Adoption {
-                provider: &deployment.provider,
                 account: &account.id,
                 zone: account.zone.as_ref().map(|zone| zone.id.as_str()),
+                ..deployment.adoption()
             };
             plans.account = Some(AccountPlan {
                 planned: Planned::new(terraform, purpose, adoption, &step).await?,
@@ -138,13 +142,18 @@ impl<'a> Plans<'a> {
             });
         } else if includes_account {
             step.update("the account");
-            plans.home = HomePlan::new(deployment).await?;
+            plans.home = deployment.plan_home().await?;
             needs_zone = plans.home.as_ref().is_some_and(HomePlan::creates_zone);
         }
         for &cluster in clusters {
             step.update(&cluster.name);
             let terraform = deployment.region_root(cluster)?;
-            let plan = |terraform| Planned::new(terraform, purpose, deployment.adoption(), &step);
+            let adoption = Adoption {
+                is_half_created: purpose == Purpose::Apply
+                    && deployment.is_half_created(cluster).await?,
+                ..deployment.adoption()
+            };
+            let plan = |terraform| Planned::new(terraform, purpose, adoption, &step);
             let plan = if needs_zone {
                 RegionPlan::NeedsZone
             } else if is_new || !deployment.has_backend(cluster).await? {

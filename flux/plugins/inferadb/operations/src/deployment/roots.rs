@@ -1,10 +1,10 @@
 //! The Terraform root modules of an environment.
 
+use inferadb_environment::Release;
 use inferadb_environment::terraform::region_backend;
-use inferadb_environment::{Home, Release};
 use inferadb_terminal::error::Result;
 
-use super::Deployment;
+use super::{Deployment, homes};
 use crate::inventory::Cluster;
 use crate::progress::Step;
 use crate::releases;
@@ -24,8 +24,8 @@ impl Deployment {
         let folder = self.environment.region_folder(region);
         let root = self.root(&folder, self.environment.release(region), &cluster.name)?;
         Ok(match region_backend(&self.environment, region) {
-            Some(it) if it.home == Home::DigitalOcean => root.with_spaces_backend(&it.region),
-            _ => root,
+            Some(backend) => homes::with_backend(root, &backend),
+            None => root,
         })
     }
 
@@ -47,7 +47,19 @@ impl Deployment {
             provider: &self.provider,
             account: self.account_id().unwrap_or_default(),
             zone: None,
+            is_half_created: false,
         }
+    }
+
+    /// Returns whether `apply` has yet to finish creating a region whose network exists. Its state
+    /// has one place for each account, environment and name, so no other state manages that.
+    pub(super) async fn is_half_created(&self, cluster: &Cluster) -> Result<bool> {
+        let creation = inferadb_environment::Step::Create(cluster.region.clone());
+        if !self.environment.steps(None).contains(&creation) {
+            return Ok(false);
+        }
+        let mut resources = self.account(cluster).await?.resources.into_iter();
+        Ok(resources.any(|it| it.region == cluster.region && !it.is_kept))
     }
 
     /// Writes the lock files that are missing or out of date, and returns their paths.

@@ -17,6 +17,7 @@ use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::process::Program;
 use crate::progress::Step;
 use crate::readiness::Expected;
+use crate::variables;
 
 /// What the checks have found out.
 #[derive(Default)]
@@ -64,8 +65,13 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         }
     }
     tools(run).await?;
-    controller_token(run)?;
-    super::keys::check_encryption_key(run)?;
+    let applied: Vec<ProviderType> = run
+        .clusters
+        .iter()
+        .filter(|_| run.includes(Phase::Infrastructure))
+        .map(|cluster| cluster.provider_type)
+        .collect();
+    variables::check(&applied)?;
 
     let step = Step::start("Checking the account");
     deployment.check_credentials(&run.clusters).await?;
@@ -94,7 +100,7 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
     step.finish(match deployment.environment.home() {
         Some(home) => format!(
             "{} {}{quota}",
-            home.account_noun(),
+            home.facts().account_noun,
             deployment.adoption().account
         ),
         None => "Docker is running".to_owned(),
@@ -181,27 +187,6 @@ async fn tools(run: &Run<'_>) -> Result<()> {
         flux::age_key(run).await?;
     }
     Step::done(&found);
-    Ok(())
-}
-
-/// Fails if the token for DigitalOcean's controllers is missing. Terraform would only report that
-/// after the user has delegated the DNS zone.
-fn controller_token(run: &Run<'_>) -> Result<()> {
-    const VARIABLE: &str = "TF_VAR_digitalocean_controller_token";
-    let is_needed = run
-        .clusters
-        .iter()
-        .any(|cluster| cluster.provider_type == ProviderType::DigitalOcean);
-    if is_needed
-        && run.includes(Phase::Infrastructure)
-        && std::env::var_os(VARIABLE).is_none_or(|token| token.is_empty())
-    {
-        return Err(
-            Error::new("the controllers on DigitalOcean need their own token").next(format!(
-                "Set `{VARIABLE}`, as docs/deploy/choosing-clouds.md describes."
-            )),
-        );
-    }
     Ok(())
 }
 

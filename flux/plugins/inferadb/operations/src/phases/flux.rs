@@ -13,6 +13,7 @@ use super::git::Git;
 use super::manifests::{instance, of_release, read_object};
 use super::run::{Phase, Run};
 use crate::deployment::{Deployment, dev_registry};
+use crate::duration::format_time;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::process::Program;
@@ -20,6 +21,7 @@ use crate::progress::{Poll, Step, wait_until};
 use crate::readiness::next_step;
 use crate::secret::Secret;
 use crate::secret_store::GitStore;
+use crate::status::EXPIRES;
 
 pub(crate) const NAMESPACE: &str = "flux-system";
 const OPERATOR: &str = "flux-operator";
@@ -120,7 +122,14 @@ pub(crate) async fn install(
         (instance.text("/spec/sync/pullSecret"), &git.credentials)
         && (running.is_none() || replaces || get(kinds::SECRET, name).await?.is_none())
     {
-        apply_secret(kubernetes, name, &credentials.secret_data()).await?;
+        let mut secret = secret(name, &credentials.secret_data());
+        if let Some(time) = credentials
+            .expiry(instance.required("/spec/sync/url")?)
+            .await?
+        {
+            secret.0["metadata"]["annotations"] = json!({ EXPIRES: format_time(time) });
+        }
+        kubernetes.apply(kinds::SECRET, &secret).await?;
     }
     apply_store_key(run.deployment, kubernetes).await?;
     apply_address(run, cluster, kubernetes).await?;
@@ -248,16 +257,18 @@ async fn install_operator(
         .map(drop)
 }
 
-async fn apply_secret(kubernetes: &Kubernetes, name: &str, values: &[(&str, &str)]) -> Result<()> {
+fn secret(name: &str, values: &[(&str, &str)]) -> Object {
     let data: Json = values
         .iter()
         .map(|(key, value)| (*key, STANDARD.encode(value)))
         .collect();
-    let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name, "namespace": NAMESPACE }, "data": data });
-    kubernetes
-        .apply(kinds::SECRET, &Object(secret))
-        .await
-        .map(drop)
+    let metadata = json!({ "name": name, "namespace": NAMESPACE });
+    Object(json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data }))
+}
+
+async fn apply_secret(kubernetes: &Kubernetes, name: &str, values: &[(&str, &str)]) -> Result<()> {
+    let secret = secret(name, values);
+    kubernetes.apply(kinds::SECRET, &secret).await.map(drop)
 }
 
 /// Gives Flux the key for the secrets in Git. That key changes when a person loses access.

@@ -60,7 +60,8 @@ pub(crate) async fn apply_account(
         remote.push_state(&state, &step).await?;
         deployment.workspace.delete_copy().await?;
     }
-    deployment.apply_backup_keys().await
+    deployment.copy_account_state().await?;
+    deployment.complete_account().await
 }
 
 pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -> Result<()> {
@@ -83,7 +84,7 @@ pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -
             .apply(&cluster.name, run.options.max_disruption)
             .await?;
     }
-    deployment.create_dns_record().await
+    Box::pin(deployment.complete_regions()).await
 }
 
 /// Plans a new region. Fails if the plan does more than create, because the user has approved

@@ -1,8 +1,7 @@
 //! Who could get the keys of the clusters that a run creates.
 
 use clouds::ProviderType;
-use clouds::encryption::EncryptionKey;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_message;
 
 use super::run::{Phase, Run};
@@ -15,18 +14,6 @@ fn applied_on<'a>(run: &Run<'a>, cloud: ProviderType) -> Option<&'a Cluster> {
     cluster
         .copied()
         .filter(|_| run.includes(Phase::Infrastructure))
-}
-
-/// Fails if a cluster on DigitalOcean has no encryption key. The provider would only report that
-/// after it has created the region.
-pub(crate) fn check_encryption_key(run: &Run<'_>) -> Result<()> {
-    if applied_on(run, ProviderType::DigitalOcean).is_none() {
-        return Ok(());
-    }
-    EncryptionKey::required().map(drop).map_err(|error| {
-        Error::new("DigitalOcean has no secret store, so the clusters' keys need your own key")
-            .next(error.to_string())
-    })
 }
 
 /// Names those who can read the keys while a node boots, and asks whether to go on.

@@ -1,8 +1,7 @@
 //! The phase `secrets`. Values are collected before the question, and only stored for keys that do
 //! not exist.
 
-use clouds::ProviderType;
-use inferadb_environment::{Home, Profile};
+use inferadb_environment::Profile;
 use inferadb_terminal::error::{Error, Result};
 
 use super::run::{Phase, Run};
@@ -44,7 +43,7 @@ pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     {
         return Ok(Secrets::default());
     }
-    let store = SecretStore::new(&deployment.provider, &deployment.fleet, deployment.name())?;
+    let store = deployment.secret_store()?;
     if matches!(store, SecretStore::Git(_)) {
         GitStore::check_access(&deployment.settings().secret_recipients).await?;
     }
@@ -98,10 +97,7 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
     let deployment = run.deployment;
     let name = store.name("control");
     let clusters = deployment.clusters()?;
-    if let Some(bucket) = kept_backups::with_content(deployment, &clusters)
-        .await?
-        .first()
-    {
+    if let Some(bucket) = kept_backups::list(deployment, None).await?.keys().next() {
         return Err(Error::new(format!(
             "`{name}` does not exist, but the backups in `{bucket}` need its master key"
         ))
@@ -147,23 +143,20 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
 
 fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let settings = run.deployment.settings();
+    let environment = &run.deployment.environment;
+    let has_routers = |region| settings.routed_network(region).is_some();
     let (need, is_used) = match key {
         "engine" | "control" | "fdb-dr" if !settings.inferadb => return Ok(Need::Unused),
-        "dns" | "tailscale-router" if settings.home() == Some(Home::DigitalOcean) => {
-            (Need::Required, key == "dns" && settings.profile.is_full())
+        "dns" => (
+            Need::Required,
+            settings.domain.is_some()
+                && settings.home().is_some_and(|it| it.facts().has_static_keys),
+        ),
+        "tailscale-router" if environment.permanent_regions().any(has_routers) => {
+            (Need::Required, true)
         }
-        "dns" => return Ok(Need::Unused),
-        // DigitalOcean has no routers, but the region of a drill may.
-        "tailscale-router"
-            if run
-                .deployment
-                .clusters()?
-                .iter()
-                .all(|cluster| cluster.provider_type == ProviderType::DigitalOcean) =>
-        {
-            (Need::Optional, settings.has_tailscale())
-        }
-        "tailscale-router" => (Need::Required, settings.has_tailscale()),
+        // For the region of a drill.
+        "tailscale-router" => (Need::Optional, settings.regions.iter().any(has_routers)),
         "fdb-dr"
             if run
                 .deployment

@@ -68,7 +68,14 @@ pub(crate) fn lost_access(environment: &str, keys: &[&KeyChange]) -> Option<Stri
 /// Says what remains to be done for each region that has left the file.
 pub(crate) fn removals(environment: &Environment) -> Vec<String> {
     let name = environment.name();
+    let is_lost = |region: &str| {
+        let place = environment.region(region).ok().and_then(|it| environment.home_region(it));
+        place.is_some_and(|place| environment.settings().is_lost(place))
+    };
     let note = |step| match step {
+        Step::Forget(region) if is_lost(&region) => Some(format!(
+            "`{region}` is lost. `apply` deletes its files, and nothing in its cloud region."
+        )),
         Step::Forget(region) => Some(format!(
             "`{region}` is no longer in `regions`. Delete its nodes and its database with `flux \
              inferadb destroy {name} {region}`. After that, `apply` deletes its files."

@@ -8,7 +8,7 @@ use inferadb_terminal::error::Result;
 use provider_requests::Request;
 use provider_requests::home::{
     ApplyBucket, CompareBucket, CreateKey, CreateZone, DeleteBucket, DeleteKey, GetIngress,
-    GetRecord, HasBackups, ListKeys, ProbeLocks, SetRecord,
+    GetRecord, ListBuckets, ListKeys, ProbeLocks, SetRecord,
 };
 
 use super::{NewKey, Provider, location};
@@ -43,9 +43,8 @@ impl<'a> HomeRegion<'a> {
         self.ask(DeleteBucket { name }).await
     }
 
-    pub(crate) async fn has_backups(&self, bucket: &str) -> Result<bool> {
-        let bucket = bucket.to_owned();
-        self.ask(HasBackups { bucket }).await
+    pub(crate) async fn buckets(&self) -> Result<Vec<String>> {
+        self.ask(ListBuckets {}).await
     }
 
     pub(crate) async fn can_lock(&self, bucket: &str) -> Result<bool> {

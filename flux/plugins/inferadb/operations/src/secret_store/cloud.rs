@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use clouds::CloudRegion;
-use inferadb_environment::{Home, SECRETS_REGION};
+use inferadb_environment::{Home, SECRETS_REGION, SecretCopies};
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::secrets::{
-    CreateSecret, GetSecret, GetVersion, ListSecrets, PutSecret, ReplicateSecret,
+    CreateSecret, GetSecret, GetVersion, ListSecrets, PromoteSecret, PutSecret, ReplicateSecret,
 };
 use provider_requests::{Request, SecretText};
 use time::OffsetDateTime;
@@ -29,6 +29,8 @@ pub struct CloudStore {
     prefix: String,
     region: String,
     replica_regions: Vec<String>,
+    /// The regions that may still have the originals of the secrets.
+    lost_regions: Vec<String>,
 }
 
 impl CloudStore {
@@ -56,8 +58,7 @@ impl CloudStore {
         replica_regions.retain(|other| *other != region);
         replica_regions.sort();
         replica_regions.dedup();
-        // Google keeps the copies by itself.
-        if home == Home::Gcp {
+        if home.facts().secret_copies != SecretCopies::Replicas {
             replica_regions.clear();
         }
         Ok(Self {
@@ -66,7 +67,18 @@ impl CloudStore {
             prefix: home.secret_prefix(environment),
             region,
             replica_regions,
+            lost_regions: Vec::new(),
         })
+    }
+
+    /// Stops using some regions. The store is then written in `successor`.
+    pub(crate) fn leave(&mut self, lost_regions: &[String], successor: &str) {
+        if lost_regions.contains(&self.region) {
+            successor.clone_into(&mut self.region);
+        }
+        self.replica_regions
+            .retain(|region| *region != self.region && !lost_regions.contains(region));
+        self.lost_regions = lost_regions.to_vec();
     }
 
     /// Returns the cloud region in which the store is written.
@@ -181,12 +193,24 @@ impl CloudStore {
 
     /// Makes sure that every region of the environment has a copy of a key.
     pub async fn replicate(&self, key: &str) -> Result<()> {
+        // AWS refuses to write, and also to overwrite, the replica of a lost secret.
+        let has_lost = !self.lost_regions.is_empty();
+        let regions = [&self.region].into_iter().chain(&self.replica_regions);
+        for region in regions.filter(|_| has_lost) {
+            let request = PromoteSecret {
+                name: self.name(key),
+                lost_regions: self.lost_regions.clone(),
+            };
+            let target = location(self.home.cloud(), region);
+            self.provider.ask(target, request).await?;
+        }
         if self.replica_regions.is_empty() {
             return Ok(());
         }
         let request = ReplicateSecret {
             name: self.name(key),
             regions: self.replica_regions.clone(),
+            replaces: has_lost,
         };
         self.ask(request).await
     }

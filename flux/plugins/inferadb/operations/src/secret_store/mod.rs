@@ -7,6 +7,7 @@ mod git;
 mod sops;
 mod values;
 
+use inferadb_environment::SecretCopies;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::inventory::Fleet;
@@ -29,7 +30,7 @@ impl SecretStore {
     pub fn new(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<Self> {
         let clusters = fleet.environment(environment)?;
         match clusters.iter().find_map(|cluster| cluster.home) {
-            Some(home) if home.has_secrets_in_git() => {
+            Some(home) if home.facts().secret_copies == SecretCopies::Git => {
                 Ok(Self::Git(GitStore::new(&fleet.root, environment)))
             }
             Some(home) => CloudStore::new(provider, fleet, environment, home).map(Self::Cloud),
@@ -43,6 +44,14 @@ impl SecretStore {
         match self {
             Self::Cloud(store) => store.region(),
             Self::Git(_) => "Git",
+        }
+    }
+
+    /// Returns the cloud regions with copies.
+    pub fn replica_regions(&self) -> &[String] {
+        match self {
+            Self::Cloud(store) => store.replica_regions(),
+            Self::Git(_) => &[],
         }
     }
 

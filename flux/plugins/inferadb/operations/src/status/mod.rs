@@ -4,6 +4,7 @@
 //! Nothing here fails or outlasts its timeout. What cannot be found out is a problem of its own.
 
 mod copies;
+mod credentials;
 mod diagnosis;
 mod model;
 mod monitoring;
@@ -24,6 +25,7 @@ use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
 use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
 pub(crate) use copies::compare_copies;
+pub(crate) use credentials::{EXPIRES, diagnose_router_keys};
 pub(crate) use model::{ClusterStatus, FleetStatus, Problem, Severity, State};
 use snapshot::Snapshot;
 
@@ -72,6 +74,7 @@ impl<'a> Monitor<'a> {
         match observed {
             Ok((api, snapshot)) => {
                 diagnosis::diagnose(cluster, &snapshot, &health, &mut status);
+                credentials::diagnose_git(cluster, &snapshot, &mut status);
                 let has_messages = !status.problems.is_empty();
                 let read = async {
                     if has_messages {

@@ -50,6 +50,8 @@ pub(super) struct Snapshot {
     pub(super) settings: Result<Option<Object>>,
     /// The Secret with the database's CA.
     pub(super) database_ca: Result<Option<Object>>,
+    /// The Secret with which Flux reads Git.
+    pub(super) git_secret: Result<Option<Object>>,
     pub(super) database: Result<Sample>,
     pub(super) monitoring: Result<Option<Monitoring>>,
     /// `None` unless the cluster is a standby.
@@ -75,12 +77,16 @@ impl Snapshot {
             };
             (settings, standby)
         };
-        let (readiness, (settings, standby), database_ca, database, monitoring, lists) = tokio::join!(
+        let (readiness, (settings, standby), database_ca, git_secret, database, monitoring, lists) = tokio::join!(
             before(deadline, api.send(Method::GET, "/readyz?verbose", None)),
             settings,
             before(
                 deadline,
                 api.get(kinds::SECRET, Some("cert-manager"), "foundationdb-ca")
+            ),
+            before(
+                deadline,
+                api.get(kinds::SECRET, Some("flux-system"), "flux-system")
             ),
             before(deadline, Sample::read(api)),
             before(deadline, Box::pin(Monitoring::read(api))),
@@ -91,6 +97,7 @@ impl Snapshot {
             readiness,
             settings,
             database_ca,
+            git_secret,
             database,
             monitoring,
             standby,
@@ -112,7 +119,13 @@ impl Snapshot {
     pub(super) fn gaps(&self) -> Vec<(&'static str, &Error)> {
         let singles = [
             ("ConfigMap", self.settings.as_ref().err()),
-            ("Secret", self.database_ca.as_ref().err()),
+            (
+                "Secret",
+                self.database_ca
+                    .as_ref()
+                    .and(self.git_secret.as_ref())
+                    .err(),
+            ),
         ];
         let lists = self
             .lists

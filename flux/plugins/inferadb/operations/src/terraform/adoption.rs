@@ -1,5 +1,5 @@
 //! Repairs what a killed Terraform leaves behind: resources that are not in the state, and tainted
-//! ones that must not be replaced. It only touches what the journal shows to be ours.
+//! ones that must not be replaced. It only touches what the journal or the records show to be ours.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,6 +52,9 @@ pub(crate) struct Adoption<'a> {
     pub(crate) account: &'a str,
     /// The ID of the existing DNS zone that this root module manages.
     pub(crate) zone: Option<&'a str>,
+    /// Whether a run has begun to create this root module's resources. It can have been killed on
+    /// another machine, which has its journal.
+    pub(crate) is_half_created: bool,
 }
 
 impl Terraform {
@@ -71,6 +74,11 @@ impl Terraform {
         // An import can reveal the ID of a resource that depends on it: region, cluster, roles.
         loop {
             let plan = self.plan(&[]).await?;
+            if adoption.is_half_created && imported.is_empty() {
+                for change in plan.changes.iter().filter(|it| it.action() == "create") {
+                    started.entry(change.address.clone()).or_default();
+                }
+            }
             let conflicts = self.conflicts(&plan, adoption.provider).await?;
             let imported_before = imported.len();
             let mut failures = Vec::new();
@@ -94,7 +102,10 @@ impl Terraform {
                 match self.change_state(&import, step).await? {
                     Ok(()) => drop(imported.insert(address.clone())),
                     Err(output) if output.contains(DOES_NOT_EXIST) => drop(started.remove(address)),
-                    Err(output) => failures.push((change, output)),
+                    Err(output) => match self.explain_lock(&output) {
+                        Some(locked) => return Err(locked),
+                        None => failures.push((change, output)),
+                    },
                 }
             }
             if plan.is_empty() {
@@ -361,6 +372,7 @@ mod tests {
         drop(plan);
 
         let adoption = Adoption {
+            is_half_created: false,
             provider: &Provider::at("unused".into()),
             account: "123456789012",
             zone: None,

@@ -9,6 +9,7 @@ use tokio::fs;
 
 use super::Terraform;
 use super::lock_file::{self, ADDRESS};
+use crate::process::blocking;
 
 /// Terraform and OpenTofu look for providers in this folder of a root module, without any CLI
 /// configuration.
@@ -16,6 +17,8 @@ const MIRROR: &str = "terraform.d/plugins";
 /// The script that Terraform runs as the provider. The installer uses the same one, so that both
 /// have the same checksum (ADR 0025).
 const LAUNCHER: &str = include_str!("../../../../../../provider/package/launcher.sh");
+
+const MODULES: &str = ".terraform/modules";
 
 /// The only provider that a root module can gain or lose.
 const GOOGLE: &str = "hashicorp/google";
@@ -46,8 +49,10 @@ impl Terraform {
             ])
             .args(options)
             .output()
+            .await?;
+        let modules = self.folder.join(MODULES);
+        blocking(move || prune(&modules).map_err(|error| Error::file("delete", &modules, error)))
             .await
-            .map(drop)
     }
 
     /// Whether the lock file exists, and `init` would leave it as it is.
@@ -78,6 +83,29 @@ impl Terraform {
         }
         Ok(())
     }
+}
+
+/// For each call of a module, Terraform copies the release's whole repository with its history.
+/// This keeps the folder that modules read.
+fn prune(modules: &Path) -> std::io::Result<()> {
+    let calls = match std::fs::read_dir(modules) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        calls => calls?,
+    };
+    for call in calls {
+        let call = call?;
+        // A link leads to files of the user.
+        if !call.file_type()?.is_dir() || !call.path().join("terraform/talos/patches").is_dir() {
+            continue;
+        }
+        for entry in std::fs::read_dir(call.path())? {
+            let entry = entry?;
+            if entry.file_type()?.is_dir() && entry.file_name() != "terraform" {
+                std::fs::remove_dir_all(entry.path())?;
+            }
+        }
+    }
+    Ok(())
 }
 
 async fn write_package(mirror: &Path, version: &str) -> std::io::Result<()> {

@@ -28,6 +28,7 @@ use serde_json::Value as Json;
 
 use crate::process::Program;
 use crate::progress::Step;
+use crate::secret::Secret;
 pub(crate) use adoption::Adoption;
 pub(crate) use attributes::AttributeChange;
 use events::{Event, Progress};
@@ -137,8 +138,20 @@ impl Terraform {
     }
 
     pub(crate) async fn state(&self) -> Result<State> {
-        let state = self.command("state").arg("pull").output().await?;
-        State::parse(state.expose())
+        State::parse(self.state_text().await?.expose())
+    }
+
+    pub(crate) async fn state_text(&self) -> Result<Secret> {
+        self.command("state").arg("pull").output().await
+    }
+
+    /// Removes resources from the state, and leaves them in the cloud.
+    pub(crate) async fn forget(&self, addresses: &[String], step: &Step) -> Result<()> {
+        self.unlock(step).await?;
+        let mut arguments = vec!["state", "rm"];
+        arguments.extend(addresses.iter().map(String::as_str));
+        let removed = self.change_state(&arguments, step).await?;
+        removed.map_err(|output| Error::new(format!("cannot change the state: {output}")))
     }
 
     /// Returns the value of an output, or null.

@@ -25,6 +25,13 @@ impl Terraform {
         self
     }
 
+    /// Returns what a person must put before a command of Terraform.
+    pub(super) fn backend_variables(&self) -> String {
+        let assign = |(ours, theirs)| format!("{theirs}=${ours} ");
+        let needed = self.spaces_region.as_ref().map(|_| CREDENTIALS.map(assign));
+        needed.unwrap_or_default().concat()
+    }
+
     /// Returns the options of `init` for the backend.
     pub(super) fn backend_options(&self) -> Result<Vec<String>> {
         let Some(region) = &self.spaces_region else {

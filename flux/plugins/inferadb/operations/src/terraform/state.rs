@@ -52,7 +52,7 @@ impl State {
         })
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.resources.is_empty()
     }
 
@@ -68,6 +68,30 @@ impl State {
             .flat_map(|resource| &resource.instances)
             .filter_map(|instance| instance.attributes[attribute].as_str())
             .collect()
+    }
+
+    /// Returns the addresses of the managed resources in some cloud regions. A region is their
+    /// attribute, or a key of `for_each` in their address.
+    pub(crate) fn in_regions(&self, regions: &[String]) -> Vec<String> {
+        let mut addresses = Vec::new();
+        for resource in self.resources.iter().filter(|it| it.mode == "managed") {
+            let module = resource.module.as_ref().map(|it| format!("{it}."));
+            let (module, kind) = (module.unwrap_or_default(), &resource.kind);
+            for instance in &resource.instances {
+                let address = match &instance.index_key {
+                    Json::Null => format!("{module}{kind}.{}", resource.name),
+                    index => format!("{module}{kind}.{}[{index}]", resource.name),
+                };
+                let is_in = |region: &String| {
+                    instance.attributes["region"] == *region
+                        || address.contains(&format!("[\"{region}\"]"))
+                };
+                if regions.iter().any(is_in) {
+                    addresses.push(address);
+                }
+            }
+        }
+        addresses
     }
 
     /// Returns the addresses of the tainted instances of these resources, and of the tainted

@@ -253,3 +253,19 @@ fn a_removed_region_keeps_its_files_until_it_is_destroyed() {
     assert_eq!(production.commits(), ["Apply nyc1", "Remove prod-sfo1"]);
     assert_eq!(workspace.shell("git ls-files | grep -c sfo1 || true"), "0");
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn status_announces_the_end_of_the_routers_key_two_weeks_ahead() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    workspace.write("provider/store/tailscale-router", "{}");
+    let status_after = |days: u32| {
+        workspace.shell(&format!(
+            "touch -d '{days} days ago 1 hour' provider/store/tailscale-router"
+        ));
+        production.run("status production").exits(0)
+    };
+    status_after(75).hides(&["subnet routers"]);
+    status_after(77).says("! Auth key of the subnet routers: expires in 13d, or earlier");
+}

@@ -220,7 +220,7 @@ fn locks_the_provider_of_the_pinned_release() {
         [ $1 = init ] || exec '{terraform}' "$@"
         root=$(mktemp -d ~/root.XXXXXX)
         touch .terraform.lock.hcl
-        cp -R '{}/terraform/modules/regional-stack/versions.tf' terraform.d .terraform.lock.hcl $root
+        cp -R '{}/terraform/modules/region/versions.tf' terraform.d .terraform.lock.hcl $root
         (cd $root && '{terraform}' "$@")
         cp $root/.terraform.lock.hcl ."#,
         test_support::repository().display(),

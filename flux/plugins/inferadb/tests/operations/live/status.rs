@@ -210,6 +210,19 @@ fn faults_of_controllers(cluster: &Cluster) {
         "! Certificate envoy-gateway-system/public: expires in 61d. cert-manager has not renewed \
          it",
     );
+    let token = |hours| {
+        let annotations = json!({ "inferadb.com/expires": in_hours(hours) });
+        let secret = json!({ "metadata": { "annotations": annotations } });
+        cluster.put(kinds::SECRET, "flux-system/flux-system", secret);
+    };
+    token(13 * 24 + 1);
+    assert_reported(
+        cluster,
+        "! Git token: expires in 13d. Set `GIT_PASSWORD` to a new one, and run `flux inferadb \
+         bootstrap prod nyc1 --only flux`",
+    );
+    // The later checks find no warning.
+    token(15 * 24);
 }
 
 fn faults_of_the_database(cluster: &Cluster) {

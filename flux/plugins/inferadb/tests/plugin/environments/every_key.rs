@@ -181,7 +181,7 @@ fn assert_every_key(home: &str, inits: &[&str]) {
                 assert_waits_or_is_refused(&key, &environment);
                 tested.insert(key.pattern);
             }
-            Err(why) if why.contains("only has an effect") => {}
+            Err(why) if has_no_effect(&key, &why) => {}
             Err(why) => drop(untested.insert(key.pattern, json!(why))),
         }
     }
@@ -201,6 +201,12 @@ fn assert_every_key(home: &str, inits: &[&str]) {
         json!(untested)
     );
     assert!(tested.len() > 90, "{tested:?}");
+}
+
+/// Whether the error is about the key itself or its mapping, and not about one that depends on it.
+fn has_no_effect(key: &Key, error: &str) -> bool {
+    let is_named = |name: &str| error.contains(&format!("`{name}` only has an effect"));
+    key.path.split('.').any(is_named)
 }
 
 fn assert_waits_or_is_refused(key: &Key, environment: &Environment) {

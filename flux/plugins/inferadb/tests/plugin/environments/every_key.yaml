@@ -8,6 +8,7 @@ values:
   secret_recipients:
     - .: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p, age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq]
   state_regions: [{ .: [europe-west3, europe-west9, europe-west4] }]
+  lost_regions: [{ .: [europe-west1] }]
   regions.*.release: *release
   regions.*.region:
     - { .: eu-west-2, regions.REGION.zones: [eu-west-2a, eu-west-2b, eu-west-2c] }

@@ -92,7 +92,7 @@ fn nothing_refers_to_aws_and_pods_have_identities() {
     ] {
         assert!(agent.contains(text), "{text}: {agent}");
     }
-    assert_eq!(user.settings("qa-fra1")["FDB_BACKUP_REPLICATED"], "false");
+    assert_eq!(user.settings("qa-fra1")["FDB_BACKUP_REPLICA"], "");
 }
 
 #[test]

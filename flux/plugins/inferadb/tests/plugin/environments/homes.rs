@@ -86,7 +86,7 @@ fn on_digitalocean_nothing_refers_to_aws() {
     // A cloud's own buckets answer while the region has no internet.
     let gate = objects.get("Deployment", "region-gate").to_string();
     assert!(gate.contains("INTERNET_URLS") && !gate.contains("digitaloceanspaces"));
-    assert_eq!(user.settings("qa-fra1")["FDB_BACKUP_REPLICATED"], "false");
+    assert_eq!(user.settings("qa-fra1")["FDB_BACKUP_REPLICA"], "");
     objects.get("ConfigMap", "placeholder");
 }
 

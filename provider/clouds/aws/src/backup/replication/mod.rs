@@ -177,13 +177,14 @@ pub(crate) async fn read(
     Ok((replica, former))
 }
 
-/// Returns the names of recorded replicas that do not exist or belong to another bucket.
+/// Returns the names of recorded replicas that do not exist, are lost, or belong to another bucket.
 pub(crate) async fn missing(aws: &Aws, source: &str, replicas: &Replicas) -> Result<Vec<String>> {
     let mut missing = Vec::new();
     for (name, region) in replicas.all() {
-        if !bucket::tags(aws, &region, &name)
-            .await?
-            .is_some_and(|tags| belongs_to(&tags, source))
+        if aws.settings().lost_regions.contains(&region)
+            || !bucket::tags(aws, &region, &name)
+                .await?
+                .is_some_and(|tags| belongs_to(&tags, source))
         {
             missing.push(name);
         }

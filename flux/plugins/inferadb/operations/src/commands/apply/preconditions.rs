@@ -1,20 +1,25 @@
 //! What must hold before `apply` changes anything.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use inferadb_environment::settings::Order;
 use inferadb_environment::{KeyChange, Step};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
+use tokio::time::Instant;
 
 use super::baseline::Baseline;
 use super::health::{self, Health};
 use crate::deployment::{Deployment, RegionPlan};
+use crate::duration::before;
 use crate::git::Branch;
 use crate::inventory::Cluster;
 use crate::phases::Phase;
 use crate::preview::{Preview, RegionChanges};
 use crate::secret_store::GitStore;
+
+const LOST_REGION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the steps. An apply that was interrupted and then reverted can have left the secrets
 /// encrypted for other people, which no record shows.
@@ -115,9 +120,18 @@ pub(super) async fn check_destroyed(deployment: &Deployment, steps: &[Step]) -> 
         let next = format!(
             "Nothing was changed. Run `flux inferadb destroy {name} {region}`, or put the region back."
         );
-        let account = deployment.account(cluster).await;
-        let account =
-            account.map_err(|error| error.context(format!("cannot check {}", cluster.name)))?;
+        let place = cluster.home_region.as_deref().unwrap_or_default();
+        let account = if deployment.settings().is_lost(place) {
+            // A region that answers is not lost, whatever the file says.
+            let deadline = Instant::now() + LOST_REGION_TIMEOUT;
+            let Ok(account) = before(deadline, deployment.account(cluster)).await else {
+                continue;
+            };
+            account
+        } else {
+            let account = deployment.account(cluster).await;
+            account.map_err(|error| error.context(format!("cannot check {}", cluster.name)))?
+        };
         let mut resources = account.resources.iter();
         if resources.any(|resource| resource.region == *region && !resource.is_kept) {
             return Err(Error::new(format!(

@@ -1,7 +1,6 @@
 //! The phase `backup`. FoundationDB is only known to work with S3, so on other object stores, a
 //! backup must succeed before anybody relies on it.
 
-use inferadb_environment::Home;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::database::Bucket;
@@ -13,7 +12,8 @@ use crate::progress::Step;
 pub(super) async fn prove(run: &Run<'_>, cluster: &Cluster) -> Result<()> {
     // A standby writes no backup.
     let has_backup = run.deployment.environment.has_backups() && !cluster.is_standby();
-    if !run.includes(Phase::Backup) || !has_backup || cluster.home == Some(Home::Aws) {
+    let is_proven = cluster.home.is_some_and(|it| it.facts().has_proven_buckets);
+    if !run.includes(Phase::Backup) || !has_backup || is_proven {
         return Ok(());
     }
     let bucket = Bucket::of(cluster, cluster)?;

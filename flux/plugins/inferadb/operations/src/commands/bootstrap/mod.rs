@@ -165,10 +165,10 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     if run.includes(Phase::Secrets) {
         Box::pin(checked.secrets.store()).await?;
     }
-    checked.git.include_secrets(&run).await?;
     if run.includes(Phase::Infrastructure) {
         Box::pin(infrastructure::apply(&run, plans.regions)).await?;
     }
+    checked.git.include_secrets(&run).await?;
     for cluster in &run.clusters {
         if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
             let kubernetes = Kubernetes::connect(cluster).await?;

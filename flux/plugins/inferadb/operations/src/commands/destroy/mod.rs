@@ -8,7 +8,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_message, print_warning};
 
-use crate::deployment::{Deployment, Leftovers, dev_registry, kept_backups};
+use crate::deployment::{Deployment, dev_registry, kept_backups};
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::output::{OutputArgs, count};
 use crate::procedures::check_role;
@@ -54,14 +54,15 @@ pub struct DestroyArgs {
 pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let deployment = Deployment::open(args.repository.root()?, &args.environment).await?;
     let name = deployment.name();
-    let clusters = select(&deployment, args.region.as_deref()).await?;
+    let region = args.region.as_deref();
+    let clusters = select(&deployment, region).await?;
     let step = Step::start(format!("Planning the deletion of {name}"));
     deployment.check_credentials(&clusters).await?;
     let mut deletions = Vec::new();
     for cluster in &clusters {
         deletions.extend(Deletion::plan(&deployment, cluster, &step).await?);
     }
-    let at_home = Leftovers::find(&deployment, &clusters).await?;
+    let at_home = deployment.leftovers(&clusters).await?;
     drop(step);
 
     let resources = at_home.count() + deletions.iter().map(Deletion::resources).sum::<usize>();
@@ -71,8 +72,13 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             .iter()
             .map(|cluster| cluster.name.as_str())
             .collect();
+        let data = if deployment.settings().inferadb {
+            "the database and all volumes"
+        } else {
+            "all volumes"
+        };
         print_message(&format!(
-            "This deletes {} {}: {}, with the database and its volumes.{}",
+            "This deletes {} {}: {}, with {data}.{}",
             names.join(" and "),
             deployment.place(&clusters),
             count(resources, "resource"),
@@ -91,25 +97,27 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             dev_registry::delete_leftovers(&deployment).await?;
         }
     } else if args.delete_backups {
-        let buckets = kept_backups::names(&deployment, &clusters).await?;
+        let buckets = kept_backups::list(&deployment, region).await?;
         if !buckets.is_empty() {
             print_message(&format!(
                 "This deletes all backups in {}.",
-                buckets.join(" and ")
+                buckets.into_keys().collect::<Vec<_>>().join(" and ")
             ));
             confirm(name, args.confirm.as_deref()).await?;
         }
     }
     if args.delete_backups {
-        kept_backups::delete(&deployment, &clusters).await?;
+        kept_backups::delete(&deployment, region).await?;
     }
-    let outcome = Outcome::read(&deployment, &clusters, args.region.as_deref(), resources).await?;
+    let outcome = Outcome::read(&deployment, &clusters, region, resources).await?;
     args.output.print(&outcome)?;
     if args.region.is_some() && deployment.settings().inferadb {
-        print_warning(
-            "the active database keeps all writes for a standby that has replicated it. Follow \
-             \"Remove a lost standby\" in docs/runbooks/region-failover.md.",
-        );
+        let page = "docs/runbooks/region-failover.md#remove-a-lost-standby";
+        print_warning(&format!(
+            "the active database keeps all writes for a standby that has replicated it. End the \
+             replication: {}",
+            deployment.settings().release.page(page)
+        ));
     }
     Ok(if outcome.is_complete() {
         Status::Success

@@ -1,8 +1,10 @@
 //! The credentials with which Flux reads the repository.
 
 use inferadb_terminal::error::{Error, Result};
+use time::OffsetDateTime;
 
 use super::deploy_key::DeployKey;
+use super::expiry;
 use crate::process::blocking;
 use crate::secret::Secret;
 use crate::{prompt, remote};
@@ -73,6 +75,15 @@ impl Credentials {
             }
             Self::DeployKey(key) => key.files(),
         }
+    }
+
+    /// Returns when they expire, if the host says so.
+    pub(crate) async fn expiry(&self, url: &str) -> Result<Option<OffsetDateTime>> {
+        let Self::Token { token, .. } = self else {
+            return Ok(None);
+        };
+        let (url, token) = (url.to_owned(), token.clone());
+        blocking(move || Ok(expiry::of_token(&url, &token))).await
     }
 
     /// Returns the commit of a reference, if that exists. Fails if the credentials can push.

@@ -3,6 +3,7 @@
 
 mod credentials;
 mod deploy_key;
+mod expiry;
 
 use inferadb_terminal::error::{Error, Result};
 
@@ -111,7 +112,8 @@ impl Git {
     /// Lets the clusters wait for the commits with which this run has stored secrets.
     pub(crate) async fn include_secrets(&mut self, run: &Run<'_>) -> Result<()> {
         let deployment = run.deployment;
-        let has_stored = run.includes(Phase::Account) || run.includes(Phase::Secrets);
+        let phases = [Phase::Account, Phase::Secrets, Phase::Infrastructure];
+        let has_stored = phases.into_iter().any(|phase| run.includes(phase));
         if has_stored && deployment.environment.secrets_folder().is_some() {
             self.commit = Some(Branch::fetch_head(&deployment.fleet.root, BRANCH).await?);
         }

@@ -83,6 +83,27 @@ fn a_protected_branch_does_not_delay_the_service() {
 }
 
 #[test]
+fn a_switch_deploys_no_change_that_awaits_apply() {
+    let world = World::replicating(2);
+    let workspace = &world.fork.workspace;
+    workspace
+        .run("init production --set replicas.engine.max=7 --set dns_record=authz")
+        .exits(0);
+    workspace.shell("git commit -qam Pending && git push -q origin main");
+    world.run(SWITCH).exits(0);
+    assert_eq!(roles(world), [(false, false), (true, false)]);
+    for cluster in &world.fork.clusters {
+        let settings = ["ENGINE_REPLICAS_MAX", "DNS_RECORD"].map(|key| cluster.setting(key));
+        assert_eq!(settings, ["15", "api"]);
+    }
+    world.fork.pull();
+    assert_eq!(
+        workspace.shell("git grep -l authz -- flux/clusters || true"),
+        ""
+    );
+}
+
+#[test]
 fn data_is_only_lost_with_consent_whatever_the_clocks_say() {
     let world = World::replicating(2);
     world.databases().is_cut = true;

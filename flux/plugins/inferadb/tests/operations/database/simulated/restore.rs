@@ -12,7 +12,7 @@ fn the_backups_of_a_lost_region_are_listed_from_their_replica() {
     world.set_running(NYC1, false);
     world.run_without_changes("backup list prod-nyc1").exits(3);
     for (from, bucket) in [
-        ("nyc1", "test-production-nyc1-fdb-backup-replica"),
+        ("nyc1", "test-production-nyc1-fdb-backup-replica-usw2"),
         ("sfo1", "test-production-sfo1-fdb-backup"),
         ("s3://elsewhere/", "elsewhere"),
     ] {

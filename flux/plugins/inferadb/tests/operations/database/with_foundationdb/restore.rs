@@ -192,14 +192,14 @@ fn the_replica_and_the_exported_keys_are_enough() {
     let count = world.commits().len();
     world.fork.workspace.shell(
         "rm provider/store/* && mv nyc1/s3/test-production-nyc1-fdb-backup \
-         sfo1/s3/test-production-nyc1-fdb-backup-replica",
+         sfo1/s3/test-production-nyc1-fdb-backup-replica-usw2",
     );
     world.run("backup list prod-sfo1 --from nyc1").exits(0);
     wait_until("the new cluster has a backup near version 0", || {
         sfo1.is("fdb_backup_running")
     });
     let restore = format!(
-        "restore prod-sfo1 --from s3://test-production-nyc1-fdb-backup-replica --to {time} --yes"
+        "restore prod-sfo1 --from s3://test-production-nyc1-fdb-backup-replica-usw2 --to {time} --yes"
     );
     workspace.write(
         "secrets/master-key-fingerprint/fingerprint",

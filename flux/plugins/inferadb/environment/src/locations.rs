@@ -3,12 +3,12 @@
 use clouds::ProviderType;
 
 /// Regions of several clouds that are close to each other.
-pub(super) struct Location {
+pub(crate) struct Location {
     /// The default name of a region there.
-    pub(super) name: &'static str,
-    pub(super) aws_region: &'static str,
+    pub(crate) name: &'static str,
+    pub(crate) aws_region: &'static str,
     /// The AWS region for copies of the backups. Data of the European Union stays in it.
-    pub(super) replica_region: &'static str,
+    pub(crate) replica_region: &'static str,
     /// The regions of Google Cloud and DigitalOcean.
     others: &'static [&'static str],
 }
@@ -66,42 +66,20 @@ static LOCATIONS: &[Location] = &[
     ),
 ];
 
-pub(super) fn find(region: &str) -> Option<&'static Location> {
+pub(crate) fn find(region: &str) -> Option<&'static Location> {
     LOCATIONS
         .iter()
         .find(|it| it.aws_region == region || it.others.contains(&region))
 }
 
-/// Returns the default for the backups of a region on DigitalOcean. Data of the United States and
-/// of the European Union stays there.
-pub(super) fn backup_region_of(region: &str) -> Option<&'static str> {
-    match region {
-        "nyc1" | "nyc2" | "nyc3" => Some("sfo3"),
-        "atl1" | "sfo2" | "sfo3" => Some("nyc3"),
-        "ams3" => Some("fra1"),
-        "fra1" => Some("ams3"),
-        _ => None,
-    }
+/// Returns the default name of a region.
+pub(crate) fn name_of(region: &str) -> String {
+    find(region).map_or_else(|| abbreviation(region), |location| location.name.to_owned())
 }
 
-/// Returns the default for the second region of a bucket on Google Cloud. Data of the United States
-/// and of the European Union stays there.
-pub(super) fn second_region_of(region: &str) -> Option<&'static str> {
-    let choices = clouds::gcp::second_regions(region);
-    let preferred: &[&'static str] = if region.starts_with("us-west") {
-        &["us-east4"]
-    } else {
-        &["us-west1", "europe-west4", "europe-west3"]
-    };
-    preferred.iter().copied().find(|it| choices.contains(it))
-}
-
-/// Returns the default name of a region. Elsewhere than in a known location, `ap-south-1` becomes
-/// `aps1`, since names in the cloud that contain it have limits.
-pub(super) fn name_of(region: &str) -> String {
-    if let Some(location) = find(region) {
-        return location.name.to_owned();
-    }
+/// Turns `ap-south-1` into `aps1`, since names in the cloud have limits. Buckets have it in their
+/// names, so no release may change it.
+pub(crate) fn abbreviation(region: &str) -> String {
     let Some((area, rest)) = region.split_once('-') else {
         return region.to_owned();
     };
@@ -113,7 +91,7 @@ pub(super) fn name_of(region: &str) -> String {
 }
 
 /// Returns the zones that most accounts have.
-pub(super) fn zones_of(cloud: ProviderType, region: &str) -> Vec<String> {
+pub(crate) fn zones_of(cloud: ProviderType, region: &str) -> Vec<String> {
     let separator = match cloud {
         ProviderType::Aws => "",
         ProviderType::Gcp => "-",

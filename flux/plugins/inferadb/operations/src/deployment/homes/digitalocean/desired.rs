@@ -19,7 +19,6 @@ const MARGIN_DAYS: u32 = 14;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Content {
     States,
-    Backups,
     Telemetry,
 }
 
@@ -66,14 +65,10 @@ impl Key {
     }
 }
 
-/// Returns the API for keys and DNS, which belong to no region. Other homes have none.
-pub(super) fn team<'a>(
-    provider: &'a Provider,
-    environment: &Environment,
-) -> Option<HomeRegion<'a>> {
-    let home = environment.home().filter(|it| *it == Home::DigitalOcean)?;
-    let region = environment.regions().first()?;
-    Some(HomeRegion::new(provider, home, &region.region))
+/// Returns the API for keys and DNS, which belong to no region.
+pub(super) fn team<'a>(provider: &'a Provider, environment: &Environment) -> HomeRegion<'a> {
+    let region = environment.regions().first().map(|it| it.region.as_str());
+    HomeRegion::new(provider, Home::DigitalOcean, region.unwrap_or_default())
 }
 
 pub(super) fn buckets(environment: &Environment, region: &Region) -> Vec<Bucket> {
@@ -94,18 +89,6 @@ pub(super) fn buckets(environment: &Environment, region: &Region) -> Vec<Bucket>
         states.spec.noncurrent_days = Some(STATE_VERSION_DAYS);
         buckets.push(states);
     }
-    if let Some((backup, it)) = settings
-        .backup
-        .as_ref()
-        .zip(environment.backup_bucket(region))
-    {
-        let mut backups = bucket(Content::Backups, it.name, it.region);
-        backups.spec.noncurrent_days = Some(backup.noncurrent_days);
-        if let Some(days) = backup.abort_incomplete_days {
-            backups.spec.abort_incomplete_days = days;
-        }
-        buckets.push(backups);
-    }
     let days = settings.observability_retention_days.iter();
     let days = days.flat_map(|days| [days.logs, days.traces, days.metrics]);
     for (program, days) in TELEMETRY.into_iter().zip(days) {
@@ -118,8 +101,13 @@ pub(super) fn buckets(environment: &Environment, region: &Region) -> Vec<Bucket>
     buckets
 }
 
-/// Each key has the name of the bucket that it writes to.
-pub(super) fn keys(environment: &Environment, region: &Region) -> Vec<Key> {
+/// Each key has the name of the bucket that it writes to. A key can only name a backup store that
+/// `exists`, and those come with their regions.
+pub(super) fn keys(
+    environment: &Environment,
+    region: &Region,
+    exists: &dyn Fn(&str) -> bool,
+) -> Vec<Key> {
     let key = |user: &str, bucket: String| Key {
         name: bucket.clone(),
         store_key: format!("bucket-{}-{user}", region.name),
@@ -133,12 +121,15 @@ pub(super) fn keys(environment: &Environment, region: &Region) -> Vec<Key> {
         ))
     });
     let mut keys: Vec<Key> = telemetry.collect();
-    let own = environment.backup_bucket(region);
-    if let Some(own) = own.filter(|_| environment.has_backups()) {
+    let store_of = |region| {
+        environment
+            .backup_bucket(region)
+            .filter(|it| exists(&it.name))
+    };
+    if let Some(own) = store_of(region).filter(|_| environment.has_backups()) {
         let mut backup = key("backup", own.name);
         // A region restores from the others' buckets when they are lost.
-        let regions = environment.regions().iter();
-        for bucket in regions.filter_map(|other| environment.backup_bucket(other)) {
+        for bucket in environment.regions().iter().filter_map(store_of) {
             let grant = backup.grants.entry(bucket.name);
             grant.or_insert_with(|| "read".to_owned());
             backup.hosts.insert(bucket.host);

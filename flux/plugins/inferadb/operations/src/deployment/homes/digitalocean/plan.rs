@@ -2,16 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use clouds::BucketKey;
 use inferadb_terminal::error::{Error, Result};
 
-use super::desired::{self, Bucket, Content, Key};
+use super::desired::{self, Bucket, Content};
+use super::keys::KeyPlan;
 use crate::deployment::Deployment;
 use crate::dns_record::{DnsRecord, Target};
 use crate::output::count;
 use crate::progress::Step;
-use crate::provider::HomeRegion;
-use crate::secret_store::GitStore;
 
 /// What an apply changes in the home.
 #[derive(Default)]
@@ -22,23 +20,17 @@ pub(crate) struct HomePlan {
     state_buckets: Vec<Bucket>,
     zone: Option<String>,
     record: Option<String>,
-    keys: Vec<Key>,
-    /// Keys that the store no longer has, or never got. None of them was replaced recently.
-    unused_keys: Vec<BucketKey>,
+    keys: KeyPlan,
     pub(crate) warnings: Vec<String>,
 }
 
 impl HomePlan {
-    /// Returns `None` if Terraform manages the home.
-    pub(crate) async fn new(deployment: &Deployment) -> Result<Option<Self>> {
-        let Some(team) = desired::team(&deployment.provider, &deployment.environment) else {
-            return Ok(None);
-        };
+    pub(crate) async fn new(deployment: &Deployment) -> Result<Self> {
         let mut plan = Self::default();
         plan.compare_buckets(deployment).await?;
-        plan.compare_keys(deployment, &team).await?;
+        plan.keys = KeyPlan::new(deployment).await?;
         plan.compare_dns(deployment).await?;
-        Ok(Some(plan))
+        Ok(plan)
     }
 
     async fn compare_buckets(&mut self, deployment: &Deployment) -> Result<()> {
@@ -57,35 +49,6 @@ impl HomePlan {
             }
             if drift.as_ref().is_none_or(|drift| !drift.is_empty()) {
                 self.buckets.push((bucket, drift));
-            }
-        }
-        Ok(())
-    }
-
-    async fn compare_keys(&mut self, deployment: &Deployment, team: &HomeRegion<'_>) -> Result<()> {
-        let environment = &deployment.environment;
-        let regions = environment.regions().iter();
-        let keys: Vec<Key> = regions
-            .flat_map(|region| desired::keys(environment, region))
-            .collect();
-        if keys.is_empty() {
-            return Ok(());
-        }
-        let store = GitStore::new(&deployment.fleet.root, deployment.name());
-        let existing = team.keys().await?;
-        let mut recent = store.list().await?;
-        recent.retain(|stored| !stored.is_delivered());
-        for key in keys {
-            let stored = store.note(&key.store_key).await?;
-            let (used, unused): (Vec<&BucketKey>, Vec<&BucketKey>) = existing
-                .iter()
-                .filter(|other| other.name == key.name)
-                .partition(|other| Some(&other.id) == stored.as_ref());
-            if recent.iter().all(|stored| stored.key != key.store_key) {
-                self.unused_keys.extend(unused.into_iter().cloned());
-            }
-            if used.iter().all(|used| used.grants != key.grants) {
-                self.keys.push(key);
             }
         }
         Ok(())
@@ -128,8 +91,12 @@ impl HomePlan {
         });
         let zone = self.zone.iter().map(|it| format!("DNS zone {it}"));
         let record = self.record.iter().map(|it| format!("DNS record {it}"));
-        let keys = self.keys.iter().map(|it| format!("Spaces key {}", it.name));
-        let unused = self.unused_keys.iter();
+        let keys = self
+            .keys
+            .new
+            .iter()
+            .map(|it| format!("Spaces key {}", it.name));
+        let unused = self.keys.unused.iter();
         let unused = unused.map(|it| format!("unused Spaces key {} ({})", it.name, it.id));
         buckets
             .chain(zone.chain(record).chain(keys).map(|it| ("create", it)))
@@ -140,9 +107,7 @@ impl HomePlan {
     /// The record stays missing until the active region exists.
     pub(crate) async fn apply(self, deployment: &Deployment) -> Result<()> {
         let provider = &deployment.provider;
-        let Some(team) = desired::team(provider, &deployment.environment) else {
-            return Ok(());
-        };
+        let team = desired::team(provider, &deployment.environment);
         let step = Step::start("Applying the account");
         for (bucket, _) in &self.buckets {
             step.update(&bucket.spec.name);
@@ -157,14 +122,6 @@ impl HomePlan {
         if let Some(zone) = &self.zone {
             team.create_zone(zone).await?;
         }
-        for key in &self.unused_keys {
-            team.delete_key(&key.id).await?;
-        }
-        let mut entries = Vec::new();
-        for key in &self.keys {
-            let new = team.create_key(&key.name, &key.grants).await?;
-            entries.push((key.store_key.clone(), key.properties(&new), new.id));
-        }
         step.finish(match self.changes().len() {
             0 => "The account is up to date, and Spaces locks states".to_owned(),
             changes => format!(
@@ -172,12 +129,9 @@ impl HomePlan {
                 count(changes, "resource")
             ),
         });
-        if !entries.is_empty() {
-            let store = GitStore::new(&deployment.fleet.root, deployment.name());
-            store.overwrite(&entries).await?;
-        }
+        self.keys.apply(deployment).await?;
         if self.record.is_some() {
-            deployment.create_dns_record().await?;
+            create_record(deployment).await?;
         }
         Ok(())
     }
@@ -194,12 +148,10 @@ fn cannot_lock(bucket: &Bucket) -> Error {
     )
 }
 
-impl Deployment {
-    /// Creates the public record, if no region manages it and it is missing.
-    pub(crate) async fn create_dns_record(&self) -> Result<()> {
-        match DnsRecord::of(self.fleet.active(self.name())?) {
-            Some(record) => record.create(&self.provider).await,
-            None => Ok(()),
-        }
+/// Creates the public record, if it is missing and the active region exists.
+pub(super) async fn create_record(deployment: &Deployment) -> Result<()> {
+    match DnsRecord::of(deployment.fleet.active(deployment.name())?) {
+        Some(record) => record.create(&deployment.provider).await,
+        None => Ok(()),
     }
 }

@@ -1,32 +1,52 @@
-//! The HMAC keys with which FoundationDB reaches Cloud Storage. They go from Google straight into
-//! the secret store, so that no state has them (ADR 0020).
+//! The home on Google Cloud. The plugin creates the HMAC keys with which FoundationDB reaches Cloud
+//! Storage. They go from Google straight into the secret store, so that no state has them.
 
-use inferadb_environment::{Home, Region};
+use inferadb_environment::{Environment, Home, Region};
 use inferadb_terminal::error::Result;
 use serde_json::json;
 
-use super::Deployment;
+use super::remainder::Remainder;
+use crate::deployment::Deployment;
 use crate::progress::Step;
 use crate::provider::{NewKey, Project};
 use crate::secret_store::{Properties, SecretStore};
 
-impl Deployment {
-    /// Gives each region a key, if the home is Google Cloud. The account's root must be applied.
-    pub(crate) async fn apply_backup_keys(&self) -> Result<()> {
-        let needs_keys =
-            self.environment.home() == Some(Home::Gcp) && self.environment.has_backups();
-        let Some(id) = self.account_id().filter(|_| needs_keys) else {
-            return Ok(());
-        };
-        let store = SecretStore::new(&self.provider, &self.fleet, self.name())?;
-        for region in self.environment.regions() {
-            let project = Project::new(&self.provider, id, &region.region);
-            apply(&project, &store, region).await.map_err(|error| {
-                error.context(format!("cannot give {} a key for its backups", region.name))
-            })?;
-        }
-        Ok(())
+pub(super) async fn remainders(deployment: &Deployment) -> Result<Vec<Remainder>> {
+    let prices = deployment.read(Environment::prices).await?;
+    let prices = prices.of(Home::Gcp.cloud());
+    let zone_price = prices.get("month", "hosted_zone")?;
+    let kinds = [
+        ("bucket", "google_storage_bucket", "name", 0.0),
+        ("DNS zone", "google_dns_managed_zone", "name", zone_price),
+        ("secret", "google_secret_manager_secret", "secret_id", 0.0),
+        ("service account", "google_service_account", "email", 0.0),
+        ("budget", "google_billing_budget", "display_name", 0.0),
+    ];
+    let mut remaining = Remainder::of_account(deployment, &kinds).await?;
+    let price = prices.get("month", "secret")?;
+    for stored in deployment.secret_store()?.list().await? {
+        remaining.push(Remainder::new("secret", &stored.key, price));
     }
+    Ok(remaining)
+}
+
+/// Gives each region a key. The account's root must be applied.
+pub(super) async fn apply_backup_keys(deployment: &Deployment) -> Result<()> {
+    let environment = &deployment.environment;
+    let Some(id) = deployment
+        .account_id()
+        .filter(|_| environment.has_backups())
+    else {
+        return Ok(());
+    };
+    let store = deployment.secret_store()?;
+    for region in environment.regions() {
+        let project = Project::new(&deployment.provider, id, &region.region);
+        apply(&project, &store, region).await.map_err(|error| {
+            error.context(format!("cannot give {} a key for its backups", region.name))
+        })?;
+    }
+    Ok(())
 }
 
 async fn apply(project: &Project, store: &SecretStore, region: &Region) -> Result<()> {

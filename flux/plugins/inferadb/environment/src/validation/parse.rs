@@ -8,12 +8,8 @@ use serde::Deserialize as _;
 use serde_json::Value as Json;
 
 use super::checks;
-use super::environment::Settings;
-use super::formats;
-use super::problem::Problem;
-use super::schema::{schema, schema_at};
-use super::scope::unmet_scope;
 use crate::error::{EnvironmentError, Result};
+use crate::settings::{Problem, Settings, formats, schema, schema_at, unmet_scope};
 use crate::yaml_edit;
 
 /// Returns the settings in the text of an environment's file.

@@ -1,7 +1,5 @@
 //! What the home has of some regions, for `destroy`.
 
-use std::collections::BTreeMap;
-
 use clouds::BucketKey;
 use inferadb_terminal::error::Result;
 
@@ -18,7 +16,7 @@ pub(crate) struct Leftovers<'a> {
     /// The record, if it points to one of the regions.
     record: Option<DnsRecord<'a>>,
     keys: Vec<BucketKey>,
-    buckets: BTreeMap<String, Bucket>,
+    telemetry: Vec<Bucket>,
 }
 
 impl<'a> Leftovers<'a> {
@@ -29,22 +27,24 @@ impl<'a> Leftovers<'a> {
             ..
         } = deployment;
         let mut found = Self::default();
-        let Some(team) = desired::team(provider, environment) else {
-            return Ok(found);
-        };
         let mut key_names = Vec::new();
         for cluster in clusters {
             let region = deployment.region(cluster)?;
             key_names.extend(
-                desired::keys(environment, region)
+                desired::keys(environment, region, &|_| true)
                     .into_iter()
                     .map(|it| it.name),
             );
             for bucket in desired::buckets(environment, region) {
-                let drift = bucket.cloud(provider).compare_bucket(&bucket.spec).await?;
-                found
-                    .buckets
-                    .extend(drift.map(|_| (bucket.spec.name.clone(), bucket)));
+                if bucket.content == Content::Telemetry
+                    && bucket
+                        .cloud(provider)
+                        .buckets()
+                        .await?
+                        .contains(&bucket.spec.name)
+                {
+                    found.telemetry.push(bucket);
+                }
             }
             if let Some(record) = DnsRecord::of(cluster)
                 && record.target(provider).await? == Target::Cluster
@@ -53,7 +53,7 @@ impl<'a> Leftovers<'a> {
             }
         }
         if !key_names.is_empty() {
-            found.keys = team.keys().await?;
+            found.keys = desired::team(provider, environment).keys().await?;
             found.keys.retain(|key| key_names.contains(&key.name));
         }
         Ok(found)
@@ -61,35 +61,7 @@ impl<'a> Leftovers<'a> {
 
     /// Returns the number of objects that go with the regions.
     pub(crate) fn count(&self) -> usize {
-        self.record.iter().count() + self.keys.len() + self.with(Content::Telemetry).count()
-    }
-
-    pub(crate) fn state_buckets(&self) -> impl Iterator<Item = &str> {
-        self.with(Content::States).map(|it| it.spec.name.as_str())
-    }
-
-    pub(crate) fn backup_buckets(&self) -> impl Iterator<Item = &str> {
-        self.with(Content::Backups).map(|it| it.spec.name.as_str())
-    }
-
-    pub(crate) async fn buckets_with_backups(
-        &self,
-        deployment: &Deployment,
-    ) -> Result<Vec<String>> {
-        let mut names = Vec::new();
-        for bucket in self.with(Content::Backups) {
-            let name = &bucket.spec.name;
-            if bucket.cloud(&deployment.provider).has_backups(name).await? {
-                names.push(name.clone());
-            }
-        }
-        Ok(names)
-    }
-
-    fn with(&self, content: Content) -> impl Iterator<Item = &Bucket> {
-        self.buckets
-            .values()
-            .filter(move |it| it.content == content)
+        self.record.iter().count() + self.keys.len() + self.telemetry.len()
     }
 
     /// Call this before the regions are deleted. Afterwards, another team can get their IP
@@ -103,20 +75,11 @@ impl<'a> Leftovers<'a> {
 
     /// Call it after the regions are deleted.
     pub(crate) async fn delete_keys_and_telemetry(&self, deployment: &Deployment) -> Result<()> {
-        if let Some(team) = desired::team(&deployment.provider, &deployment.environment) {
-            for key in &self.keys {
-                team.delete_key(&key.id).await?;
-            }
+        let team = desired::team(&deployment.provider, &deployment.environment);
+        for key in &self.keys {
+            team.delete_key(&key.id).await?;
         }
-        self.delete_buckets(deployment, Content::Telemetry).await
-    }
-
-    pub(crate) async fn delete_backups(&self, deployment: &Deployment) -> Result<()> {
-        self.delete_buckets(deployment, Content::Backups).await
-    }
-
-    async fn delete_buckets(&self, deployment: &Deployment, content: Content) -> Result<()> {
-        for bucket in self.with(content) {
+        for bucket in &self.telemetry {
             let name = &bucket.spec.name;
             let step = Step::start(format!("Deleting the bucket {name}"));
             bucket

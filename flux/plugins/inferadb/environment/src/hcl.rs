@@ -7,7 +7,7 @@ const INLINE_WIDTH: usize = 80;
 
 /// The content of a file, a block or an object.
 #[derive(Default)]
-pub(super) struct Body {
+pub(crate) struct Body {
     items: Vec<Item>,
 }
 
@@ -18,17 +18,17 @@ enum Item {
 }
 
 impl Body {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::default()
     }
 
     /// Returns a body with the attributes of a JSON object.
-    pub(super) fn of(object: &Json) -> Self {
+    pub(crate) fn of(object: &Json) -> Self {
         Self::new().values(object)
     }
 
     /// Adds the attributes of a JSON object. Nulls are left out, so that the defaults apply.
-    pub(super) fn values(mut self, object: &Json) -> Self {
+    pub(crate) fn values(mut self, object: &Json) -> Self {
         for (name, value) in object.as_object().into_iter().flatten() {
             if !value.is_null() {
                 self = self.expression(&key(name), &literal(value));
@@ -38,7 +38,7 @@ impl Body {
     }
 
     /// Adds an attribute that Terraform evaluates. The user's text in it must be a checked name.
-    pub(super) fn expression(mut self, name: &str, expression: &str) -> Self {
+    pub(crate) fn expression(mut self, name: &str, expression: &str) -> Self {
         self.items.push(Item::Attribute {
             name: name.to_owned(),
             expression: expression.to_owned(),
@@ -47,22 +47,28 @@ impl Body {
     }
 
     /// Adds a block after an empty line. `header` is its type with its labels.
-    pub(super) fn block(mut self, header: &str, body: Self) -> Self {
+    pub(crate) fn block(mut self, header: &str, body: Self) -> Self {
         self = self.gap();
         self.items
             .push(Item::Block(format!("{header} {}", body.into_object())));
         self
     }
 
-    pub(super) fn output(self, name: &str, description: &str, expression: &str) -> Self {
+    pub(crate) fn output(self, name: &str, description: &str, expression: &str) -> Self {
         let output = Self::new()
             .expression("description", &quote(description))
             .expression("value", expression);
         self.block(&format!("output {}", quote(name)), output)
     }
 
+    /// Adds the items of another body.
+    pub(crate) fn append(mut self, other: Self) -> Self {
+        self.items.extend(other.items);
+        self
+    }
+
     /// Adds an empty line, unless the body is empty or ends with one.
-    pub(super) fn gap(mut self) -> Self {
+    pub(crate) fn gap(mut self) -> Self {
         if !matches!(self.items.last(), None | Some(Item::Gap)) {
             self.items.push(Item::Gap);
         }
@@ -70,14 +76,14 @@ impl Body {
     }
 
     /// Returns the body in braces.
-    pub(super) fn into_object(self) -> String {
+    pub(crate) fn into_object(self) -> String {
         if self.items.is_empty() {
             return "{}".to_owned();
         }
         format!("{{\n{}}}", indent(&self.into_text()))
     }
 
-    pub(super) fn into_text(self) -> String {
+    pub(crate) fn into_text(self) -> String {
         let mut lines = Vec::new();
         let are_aligned = |a: &Item, b: &Item| a.width().is_some() && b.width().is_some();
         for group in self.items.chunk_by(are_aligned) {

@@ -4,17 +4,10 @@ use clouds::ProviderType;
 use ipnet::Ipv4Net;
 use serde_json::Value as Json;
 
-use super::cloud::CiTool;
-use super::environment::Settings;
-use super::home::Home;
-use super::home_checks;
-use super::nodes::WorkerPool;
-use super::problem::{Checked, Problem, require};
-use super::profile::Profile;
-use super::region::{Failover, Region, check_region_name};
-use super::schema::schema_at;
-use super::scope::unmet_scope;
-use super::workload::{PLATFORM_NAMESPACES, Redundancy};
+use crate::settings::{
+    Checked, CiTool, Failover, Home, PLATFORM_NAMESPACES, Problem, Profile, Redundancy, Region,
+    Settings, WorkerPool, check_region_name, require, schema_at, unmet_scope,
+};
 
 /// With a longer name, that of a state bucket could exceed 63 characters.
 const MAX_NAME: usize = 19;
@@ -89,7 +82,7 @@ pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
 
 pub(super) fn check(name: &str, settings: &Settings) -> Checked {
     check_access(settings)?;
-    home_checks::check(settings)?;
+    check_home(settings)?;
     check_storage(name, settings)?;
     if let Some(replicas) = &settings.replicas {
         for (service, range) in [("engine", &replicas.engine), ("control", &replicas.control)] {
@@ -102,7 +95,7 @@ pub(super) fn check(name: &str, settings: &Settings) -> Checked {
     }
     for region in &settings.regions {
         check_placement(name, settings, region)?;
-        home_checks::check_region(settings, region)?;
+        check_region_at_home(name, settings, region)?;
         check_pools(settings, region)?;
     }
     // The policies for apps would replace the platform's, and could cut off Flux itself.
@@ -165,11 +158,44 @@ fn home_cloud(settings: &Settings) -> ProviderType {
     settings.home().map_or(ProviderType::Aws, Home::cloud)
 }
 
-fn check_storage(name: &str, settings: &Settings) -> Checked {
-    for region in &settings.state_regions {
-        check_region_name(home_cloud(settings), region)
-            .map_err(|why| Problem::new(&["state_regions"], why))?;
+fn check_home(settings: &Settings) -> Checked {
+    let Some(home) = settings.home() else {
+        return Ok(());
+    };
+    for (key, regions) in [
+        ("state_regions", &settings.state_regions),
+        ("lost_regions", &settings.lost_regions),
+    ] {
+        for region in regions {
+            check_region_name(home.cloud(), region).map_err(|why| Problem::new(&[key], why))?;
+        }
     }
+    require(
+        settings.lost_regions.is_empty() || settings.first_state_region().is_some(),
+        &["lost_regions"],
+        "no region with a copy of the account's state is left. Create another environment, and \
+         restore a backup there.",
+    )?;
+    home.api().check(settings)
+}
+
+fn check_region_at_home(name: &str, settings: &Settings, region: &Region) -> Checked {
+    let Some(home) = settings.home() else {
+        return Ok(());
+    };
+    home.check_cloud(region.cloud)
+        .map_err(|why| Problem::new(&["regions", &region.name, "cloud"], why))?;
+    if let Some(place) = settings.home_region(region) {
+        require(
+            !settings.is_lost(place),
+            &["regions", &region.name],
+            format!("its state is in `{place}`, which is in `lost_regions`. Remove the region."),
+        )?;
+    }
+    home.api().check_region(name, settings, region)
+}
+
+fn check_storage(name: &str, settings: &Settings) -> Checked {
     require(
         !settings.state_encryption
             || settings
@@ -196,6 +222,11 @@ fn check_storage(name: &str, settings: &Settings) -> Checked {
     if let (Some(snapshots), Some(prefix)) = (&settings.etcd_snapshots, settings.bucket_prefix()) {
         check_region_name(ProviderType::Aws, &snapshots.region)
             .map_err(|why| Problem::new(&["etcd_snapshots", "region"], why))?;
+        require(
+            !settings.is_lost(&snapshots.region),
+            &["etcd_snapshots", "region"],
+            "the bucket is in one of `lost_regions`. Use another bucket.",
+        )?;
         let start = format!("{prefix}-{name}-");
         require(
             settings.permissions_boundary.is_some() || snapshots.bucket.starts_with(&start),
@@ -242,16 +273,18 @@ fn check_placement(name: &str, settings: &Settings, region: &Region) -> Checked 
             region.region
         ),
     )?;
-    let limit = if cloud == ProviderType::Gcp { 27 } else { 32 };
-    require(
-        !settings.has_tailscale() || name.len() + 1 + region.name.len() <= limit,
-        &["regions", &region.name],
-        format!(
-            "`{name}-{}` exceeds the limit of {limit} characters for subnet routers. Choose a \
-             shorter region name.",
-            region.name
-        ),
-    )?;
+    if let Some(network) = settings.routed_network(region) {
+        let limit = network.max_router_name;
+        require(
+            name.len() + 1 + region.name.len() <= limit,
+            &["regions", &region.name],
+            format!(
+                "`{name}-{}` exceeds the limit of {limit} characters for subnet routers. Choose a \
+                 shorter region name.",
+                region.name
+            ),
+        )?;
+    }
     let id = format!(
         "{name}-{}-{}",
         region.name,

@@ -1,0 +1,234 @@
+//! The arguments of the modules with the provider's resources: a region's network, its cluster and
+//! its backup store.
+
+use clouds::ProviderType;
+use ipnet::Ipv4Net;
+use serde_json::{Value as Json, json};
+
+use crate::environment::Environment;
+use crate::hcl::Body;
+use crate::homes::Dns;
+use crate::settings::{Failover, Nat, Profile, Region};
+
+/// The options in the file that are not for the cluster.
+const NETWORK_OPTIONS: [&str; 4] = [
+    "ingress_idle_timeout_seconds",
+    "ingress_size_unit",
+    "ports",
+    "region_timeouts",
+];
+
+pub(super) fn region(environment: &Environment, region: &Region) -> Body {
+    let settings = environment.settings();
+    let placement = json!({
+        "name": region.name,
+        "provider_type": region.cloud.as_str(),
+        "provider_region": region.region,
+        "zones": region.zones,
+        "cidr_block": region.cidr_block,
+    });
+    // The gateway admits and limits clients by their address, so it needs the PROXY protocol.
+    let access = match environment.profile() {
+        Profile::Dev => json!({}),
+        // No health check of Route 53 has to reach the ingress, so its security group can be as
+        // strict as the gateway.
+        Profile::Trial => json!({
+            "topology": "public",
+            "ingress_proxy_protocol": true,
+            "ingress_allowed_cidrs": settings.allowed_client_cidrs,
+        }),
+        Profile::Staging | Profile::Production => {
+            let private = settings.private_network(region);
+            let zonal = private.filter(|network| network.nat == Nat::Zonal);
+            json!({
+                "topology": private.map(|_| "private"),
+                "single_nat_gateway": zonal.map(|_| region.single_nat_gateway),
+                "public_ingress": private.map(|_| true),
+                "ingress_proxy_protocol": true,
+                "dns": dns(environment, region),
+            })
+        }
+    };
+    let options = json!({
+        "ingress_idle_timeout_seconds": region.options.ingress_idle_timeout_seconds,
+        "ingress_size_unit": region.options.ingress_size_unit,
+        "ports": region.options.ports,
+        "tags": settings.options.tags,
+        "timeouts": settings.options.region_timeouts,
+    });
+    Body::of(&placement)
+        .gap()
+        .values(&access)
+        .gap()
+        .values(&options)
+}
+
+/// All regions share one name. Their health decides where it points, so a promotion changes nothing
+/// here.
+fn dns(environment: &Environment, region: &Region) -> Option<Json> {
+    let settings = environment.settings();
+    let home = environment.home()?;
+    let Dns::HealthChecks {
+        failure_threshold,
+        request_interval,
+        is_always_possible,
+    } = home.facts().dns
+    else {
+        return None;
+    };
+    let has_failover = environment.regions().iter().any(|it| it.failover.is_some());
+    let failover = match (region.drill, has_failover) {
+        (false, _) => region.failover,
+        (true, true) => Some(Failover::Secondary),
+        // A record without failover cannot share its name.
+        (true, false) => return None,
+    };
+    let health_check = json!({
+        "path": "/healthz",
+        "failure_threshold": failure_threshold,
+        "request_interval": request_interval,
+    });
+    Some(json!({
+        "provider_type": home,
+        "zone": settings.domain,
+        "record": settings.dns_record,
+        "failover": failover,
+        "health_check": (is_always_possible || failover.is_some()).then_some(health_check),
+    }))
+}
+
+pub(super) fn cluster(environment: &Environment, region: &Region) -> Body {
+    let settings = environment.settings();
+    let region_id = match settings.routed_network(region) {
+        Some(_) => "[module.region.id, module.routers.instance_ids][0] # waits for the routers",
+        None => "module.region.id",
+    };
+    let networks = json!({
+        "pod_cidr": region.pod_cidr,
+        "service_cidr": region.service_cidr,
+        "ingress": true,
+    });
+    let versions = json!({
+        "talos_version": environment.talos_version(region),
+        "kubernetes_version": environment.kubernetes_version(region),
+    });
+    let control_plane = Body::of(&json!(region.control_plane))
+        .expression("config_patches", "module.patches.control_plane");
+    let mut snapshots = in_home(json!(settings.etcd_snapshots), environment, region);
+    if let Some(snapshots) = snapshots.as_object_mut() {
+        // The provider finds the region of the bucket itself.
+        snapshots.retain(|key, _| key != "region");
+    }
+    let data = json!({
+        "deletion_protection": is_protected(environment, region),
+        "etcd_snapshots": snapshots,
+    });
+    Body::of(&json!({ "name": environment.cluster_name(region) }))
+        .expression("region_id", region_id)
+        .gap()
+        .values(&networks)
+        .values(&api_access(environment, region))
+        .gap()
+        .values(&versions)
+        .expression("config_patches", "module.patches.all_nodes")
+        .expression("control_plane", &control_plane.into_object())
+        .values(&json!({ "worker_pools": region.worker_pools }))
+        .gap()
+        .append(cluster_options(environment, region))
+        .gap()
+        .values(&data)
+}
+
+fn api_access(environment: &Environment, region: &Region) -> Json {
+    let settings = environment.settings();
+    let mut admins: Vec<&Ipv4Net> = settings.admin_cidrs.iter().collect();
+    match environment.profile() {
+        Profile::Dev => return json!({}),
+        Profile::Trial => {}
+        // Connections through the subnet routers come from the network itself.
+        Profile::Staging | Profile::Production => admins.push(&region.cidr_block),
+    }
+    let private = settings.private_network(region);
+    json!({
+        "public_endpoint": private.map(|_| settings.has_public_endpoint()),
+        "kubernetes_api_allowed_cidrs": admins,
+        "talos_api_allowed_cidrs": admins,
+    })
+}
+
+fn cluster_options(environment: &Environment, region: &Region) -> Body {
+    let settings = environment.settings();
+    let mut body = Body::new();
+    let mut options = json!(region.options);
+    options["restore_from"] = in_home(options["restore_from"].take(), environment, region);
+    if let Some(home) = environment.home() {
+        body = body
+            .expression("secrets_in_state", "false")
+            .expression("cloud_integration", "true");
+        if home.facts().publishes_issuer {
+            // That module gets the user's value, and has the default.
+            options["oidc_issuer_url"] = Json::Null;
+            body = body.expression("oidc_issuer_url", "module.services.oidc_issuer_url");
+        }
+        body = body.expression("delete_volumes", "var.force_destroy");
+    }
+    match region.cloud {
+        ProviderType::Aws => {
+            let boundary = settings.permissions_boundary(environment.name());
+            options["aws"]["permissions_boundary"] = json!(boundary);
+        }
+        ProviderType::DigitalOcean => {
+            let version = region.options.digitalocean_controller_token_wo_version;
+            options["digitalocean_controller_token_wo_version"] = json!(version.unwrap_or(1));
+            body = body.expression(
+                "digitalocean_controller_token_wo",
+                "var.digitalocean_controller_token",
+            );
+        }
+        ProviderType::Docker | ProviderType::Gcp => {}
+    }
+    let without_network = |mut options: Json| {
+        if let Some(options) = options.as_object_mut() {
+            options.retain(|key, _| !NETWORK_OPTIONS.contains(&key.as_str()));
+        }
+        options
+    };
+    body.values(&without_network(json!(settings.options)))
+        .values(&without_network(options))
+}
+
+/// Returns `None` if the environment has no backups.
+pub(super) fn backup(environment: &Environment, region: &Region) -> Option<Body> {
+    let settings = environment.settings();
+    let backup = settings.backup.as_ref()?;
+    let home = environment.home()?.api();
+    let name = json!({ "name": environment.backup_bucket(region)?.name });
+    let options = json!({
+        "deletion_protection": is_protected(environment, region),
+        "tags": settings.options.tags,
+    });
+    let arguments = Body::of(&in_home(name, environment, region))
+        .expression("region_id", "module.region.id")
+        .values(&home.backup_copy(environment.name(), settings, region))
+        .gap()
+        .values(&json!(backup))
+        .values(&options)
+        .expression("force_destroy", "var.force_destroy")
+        .expression("keep_backups", "var.keep_backups");
+    Some(arguments)
+}
+
+fn is_protected(environment: &Environment, region: &Region) -> bool {
+    environment.settings().deletion_protection && !region.drill
+}
+
+/// Adds `cloud_region` to the arguments for a bucket, unless that is in the region itself.
+fn in_home(mut bucket: Json, environment: &Environment, region: &Region) -> Json {
+    if let Some((home, arguments)) = environment.home().zip(bucket.as_object_mut())
+        && let Some(place) = home.api().backup_region(region)
+        && (home.cloud(), place) != (region.cloud, &region.region)
+    {
+        arguments.insert("cloud_region".to_owned(), json!(format!("{home}/{place}")));
+    }
+    bucket
+}

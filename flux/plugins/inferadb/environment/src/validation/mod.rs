@@ -1,0 +1,8 @@
+//! Reads an environment's file. `parse` checks it against the schema, and then against the rules in
+//! `checks` and in its home.
+
+mod checks;
+mod parse;
+
+pub(crate) use checks::{check_name, missing_keys, overlap};
+pub(crate) use parse::{check_value, parse, parse_values};

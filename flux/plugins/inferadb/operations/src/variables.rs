@@ -1,0 +1,52 @@
+//! The environment variables without which Terraform cannot manage a cloud's regions.
+
+use clouds::ProviderType;
+use clouds::encryption::EncryptionKey;
+use inferadb_terminal::error::{Error, Result};
+
+/// The names of a variable, the usual one first, and what it contains.
+type Variable = (&'static [&'static str], &'static str);
+
+const OF_DIGITALOCEAN: &[Variable] = &[
+    (
+        &["DIGITALOCEAN_TOKEN", "DIGITALOCEAN_ACCESS_TOKEN"],
+        "your API token",
+    ),
+    (&["SPACES_ACCESS_KEY_ID"], "a Spaces key with full access"),
+    (&["SPACES_SECRET_ACCESS_KEY"], "the secret of that key"),
+    (
+        &["TF_VAR_digitalocean_controller_token"],
+        "another API token, for the clusters' controllers",
+    ),
+];
+
+/// Fails with all that are missing. Terraform and the provider would report one in each run, and
+/// some only after they have created something.
+pub(crate) fn check(clouds: &[ProviderType]) -> Result<()> {
+    let mut missing = Vec::new();
+    for cloud in ProviderType::ALL.iter().filter(|it| clouds.contains(it)) {
+        match cloud {
+            // Their credentials have many sources, so only a request can check them.
+            ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp => {}
+            ProviderType::DigitalOcean => {
+                missing.extend(unset(OF_DIGITALOCEAN));
+                // The cloud has no secret store for the clusters' keys.
+                missing.extend(EncryptionKey::required().err().map(|it| it.to_string()));
+            }
+        }
+    }
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let list = missing.join("\n  ");
+    Err(Error::new(format!("credentials are missing:\n  {list}\n"))
+        .next("Set these environment variables, and run the command again."))
+}
+
+fn unset(variables: &[Variable]) -> impl Iterator<Item = String> {
+    let is_set = |name: &&str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+    variables
+        .iter()
+        .filter(move |(names, _)| !names.iter().any(is_set))
+        .filter_map(|(names, content)| Some(format!("`{}`: {content}", names.first()?)))
+}
