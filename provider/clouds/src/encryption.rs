@@ -108,6 +108,11 @@ fn invalid(problem: &str) -> Error {
     }
 }
 
+/// Returns whether a file has the format of [`EncryptionKey::encrypt`].
+pub fn is_encrypted(file: &[u8]) -> bool {
+    file.starts_with(HEADER)
+}
+
 /// Returns the content of a file, which need not be encrypted. `object` names it in errors.
 ///
 /// # Errors

@@ -10,6 +10,7 @@ mod other_workloads;
 mod people;
 mod permissions;
 mod renewed_credentials;
+mod secret_sources;
 pub(crate) mod secret_store;
 mod secrets;
 mod short_lived_credentials;

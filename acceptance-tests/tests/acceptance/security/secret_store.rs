@@ -22,13 +22,13 @@ use crate::harness::policies::{self, INTEGRATION, NETWORKS, POOLS, SECRETS};
 use crate::harness::requests::{ask, location};
 use crate::harness::world::World;
 
-const STORE: &str = "secrets_in_state = false";
-const KEY: &str = "INFERADB_ENCRYPTION_KEY";
+pub(super) const STORE: &str = "secrets_in_state = false";
+pub(super) const KEY: &str = "INFERADB_ENCRYPTION_KEY";
 const POLICIES: [&str; 4] = [NETWORKS, INTEGRATION, POOLS, SECRETS];
 const SPOT_POOL: &str =
     "worker_pool {\nname = \"spot\"\ncount = 1\nmachine_type = \"small\"\nspot {}\n}";
 
-fn write(workspace: &Workspace, configuration: &Configuration) {
+pub(super) fn write(workspace: &Workspace, configuration: &Configuration) {
     workspace.write("main.tf", &configuration.hcl()).unwrap();
 }
 
@@ -37,7 +37,7 @@ fn assert_has_no_keys(workspace: &Workspace) {
     leaks::assert_files_are_free_of(workspace, &[PRIVATE_KEY]);
 }
 
-async fn command(workspace: &Workspace, arguments: &[&str]) -> Outcome {
+pub(super) async fn command(workspace: &Workspace, arguments: &[&str]) -> Outcome {
     let run = workspace.start_program(&cli_config::provider().unwrap(), arguments);
     run.unwrap().finish(workspace.limit()).await.unwrap()
 }
@@ -346,12 +346,7 @@ async fn refuses_what_would_expose_or_mix_secrets(kind: Kind) {
     let key = keys.find(|key| key.starts_with("secrets/")).unwrap();
     let planted = secrets_file() + "inferadb:\n    caGeneration: \"0\"\n";
     cloud.put_object(bucket, &key, planted.into()).unwrap();
-    workspace
-        .plan()
-        .await
-        .unwrap()
-        .fails()
-        .says(&["is not encrypted"]);
+    workspace.plan().await.unwrap().has_changes();
 }
 
 #[acceptance(gcp)]
@@ -393,40 +388,6 @@ async fn viewers_of_the_project_are_named_and_cannot_read_the_buckets(kind: Kind
         !policy.contains("projectViewer") && !policy.contains("projectEditor"),
         "{policy}"
     );
-}
-
-#[acceptance(digitalocean, needs = "unzip")]
-async fn the_secrets_of_another_cluster_are_drift(kind: Kind) {
-    let world = World::start().await;
-    let configuration = world.two_nodes(STORE).with_cluster(|it| it.workers = 0);
-    let workspace = world.workspace(kind, &configuration);
-    let stored_copy = async || {
-        let bucket = world.inventory().await.of("bucket")[0].name.clone();
-        let mut objects = world.digitalocean().objects(&bucket).unwrap().into_iter();
-        let (key, content) = objects.find(|it| it.0.starts_with("secrets/")).unwrap();
-        (bucket, key, content)
-    };
-    workspace.apply().await.unwrap().succeeds();
-    let (_, _, foreign) = stored_copy().await;
-    workspace.destroy().await.unwrap().succeeds();
-    workspace.apply().await.unwrap().succeeds();
-
-    let (bucket, key, _) = stored_copy().await;
-    let cloud = world.digitalocean();
-    cloud.put_object(&bucket, &key, foreign.clone()).unwrap();
-    workspace.plan().await.unwrap().has_changes();
-    workspace.apply_plan().await.unwrap().succeeds();
-    assert!(stored_copy().await.2 != foreign);
-    workspace.plan().await.unwrap().is_empty_plan();
-    assert_eq!(world.created_instances(), 2, "one node for each cluster");
-
-    // The machine's fingerprint lacks the token issuer that the cluster gets now.
-    let integrated = configuration.with_cluster(|it| {
-        it.extra += "\ncloud_integration = true\ndigitalocean {\ncontroller_token = \"dop_a\"\n}";
-    });
-    write(&workspace, &integrated);
-    workspace.apply().await.unwrap().succeeds();
-    workspace.plan().await.unwrap().is_empty_plan();
 }
 
 #[acceptance(gcp)]

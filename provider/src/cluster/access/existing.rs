@@ -7,8 +7,9 @@ use provider_requests::ProblemKind;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::hostname;
 use super::keyring::Keyring;
-use super::{hostname, talosconfig};
+use super::secret_sources::{self, Record};
 use crate::cluster::spec::endpoints::endpoint;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
@@ -63,51 +64,53 @@ impl ExistingCluster {
         (!address.is_empty()).then(|| endpoint(hostname::read(&self.anchor).unwrap_or(address)))
     }
 
-    /// Reads the cluster's secrets from the user data of a control-plane node, or from a node with
-    /// the credentials in `TALOSCONFIG`.
+    /// Reads the cluster's secrets.
     pub(crate) async fn secrets(&self) -> Result<SecretsBundle, Diagnostics> {
-        read_secrets(&*self.cloud, &self.id, &self.machines).await
+        let keyring = read_keyring(&*self.cloud, &self.id, &self.anchor, &self.machines).await?;
+        Ok(keyring.bundle)
     }
 }
 
-/// Reads the secrets from the user data of a control-plane node, or from a node with the
-/// credentials in `TALOSCONFIG`.
-pub(crate) async fn read_secrets(
-    cloud: &dyn Cloud,
-    id: &MemberId,
-    machines: &[Machine],
-) -> Result<SecretsBundle, Diagnostics> {
-    if !machines
+pub(crate) fn has_control_plane(machines: &[Machine]) -> bool {
+    machines
         .iter()
         .any(|machine| machine.role == MachineRole::ControlPlane)
-    {
+}
+
+/// Reads the secrets without a state.
+pub(crate) async fn read_keyring(
+    cloud: &dyn Cloud,
+    id: &MemberId,
+    anchor: &AnchorResource,
+    machines: &[Machine],
+) -> Result<Keyring, Diagnostics> {
+    if !has_control_plane(machines) {
         return Err(
             Diagnostic::error(format!("Cluster `{id}` has no control-plane nodes"))
                 .detail(
-                    "The provider reads the cluster's secrets from these nodes. If the creation \
-                     of the cluster was interrupted, apply its configuration. If the nodes were \
-                     deleted, replace the cluster with `terraform apply -replace=ADDRESS`. If no \
-                     state manages the cluster, delete it in the cloud and create a new one.",
+                    "If the creation of the cluster was interrupted, apply its configuration. If \
+                     the nodes were deleted, replace the cluster with `terraform apply \
+                     -replace=ADDRESS`. If no state manages the cluster, import it first.",
                 )
                 .into(),
         );
     }
-    let from_cloud = Keyring::read_back(cloud, machines)
-        .await
-        .map(|keyring| keyring.map(|keyring| keyring.bundle));
-    if let Ok(Some(bundle)) = from_cloud {
-        return Ok(bundle);
-    }
-    if let Some(bundle) = talosconfig::read_secrets(machines).await? {
-        return Ok(bundle);
-    }
+    let secrets = secret_sources::read(cloud, anchor, machines, Record::NoState).await?;
     let next_step = format!(
-        "The cluster's secrets are required. Allow access to the user data of the control-plane \
-         nodes, or set the environment variable `TALOSCONFIG` to a talosconfig of this cluster \
-         with the role `os:admin`. Someone who has access to the user data can create it with \
-         `terraform-provider-inferadb talosconfig {id}`."
+        "The cluster's secrets are required. Allow access to them, or set the environment variable \
+         `TALOSCONFIG` to a talosconfig of this cluster with the role `os:admin`. Someone who has \
+         access can create it with `terraform-provider-inferadb talosconfig {id}`."
     );
-    match from_cloud {
+    match secrets.readable(anchor) {
+        Ok(Some(keyring)) => Ok(keyring),
+        Ok(None) => Err(
+            Diagnostic::error(format!("Cannot read the secrets of cluster `{id}`"))
+                .detail(format!(
+                    "The cloud has no copy of the secrets that its nodes were created with.\n\n\
+                     {next_step}"
+                ))
+                .into(),
+        ),
         Err(errors) => Err(errors
             .into_iter()
             .map(|error| {
@@ -116,13 +119,6 @@ pub(crate) async fn read_secrets(
             })
             .collect::<Vec<_>>()
             .into()),
-        Ok(_) => Err(
-            Diagnostic::error(format!("Cannot read the secrets of cluster `{id}`"))
-                .detail(format!(
-                    "The cloud returns no user data for its control-plane nodes.\n\n{next_step}"
-                ))
-                .into(),
-        ),
     }
 }
 

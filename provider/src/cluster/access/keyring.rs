@@ -6,22 +6,20 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{Cloud, Machine, MachineRole};
+use clouds::{Machine, MachineRole};
 use planner::Trust;
 use serde::{Deserialize, Serialize};
 use talos::client::{Clients, Identity};
 use talos::config::MachineConfig;
 use talos::kubernetes::KubernetesClient;
 use talos::secrets::{CaCertificates, ClusterDetails, SecretsBundle};
-use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, path};
 use zeroize::Zeroizing;
 
 use super::credentials;
 use super::credentials::RUN_LIFETIME;
-use super::machines::{BOOTSTRAP_TAG, CAS_TAG, generation_in};
+use super::machines::CAS_TAG;
 use crate::cluster::spec::cluster::Spec;
-use crate::diagnostics;
 
 /// The secrets of a cluster. The type has no `Debug`, so that they reach no log.
 #[derive(Clone, Serialize, Deserialize)]
@@ -49,46 +47,30 @@ impl Keyring {
         }
     }
 
-    /// Returns the recorded keyring. Reads it from the user data instead if a kill has lost it, or
-    /// if a machine has newer CAs than it.
-    pub(crate) async fn load(
-        cloud: &dyn Cloud,
-        recorded: Option<Self>,
-        machines: &[Machine],
-    ) -> Result<Option<Self>, Diagnostics> {
-        let is_current = |keyring: &Self| {
-            control_plane(machines).all(|it| generation_in(&it.tags, CAS_TAG) <= keyring.generation)
-        };
-        match recorded.filter(is_current) {
-            None => Self::read_back(cloud, machines).await,
-            current => Ok(current),
+    /// Adds what the user data has of an unfinished rotation.
+    pub(super) fn rotating_from(
+        self,
+        old_cas: Option<CaCertificates>,
+        old_bundle: Option<SecretsBundle>,
+    ) -> Self {
+        Self {
+            old_cas,
+            old_bundle,
+            ..self
         }
     }
 
-    /// Reads the secrets from the user data of control-plane nodes.
-    pub(crate) async fn read_back(
-        cloud: &dyn Cloud,
-        machines: &[Machine],
-    ) -> Result<Option<Self>, Diagnostics> {
-        let generation = control_plane(machines)
-            .map(|machine| generation_in(&machine.tags, CAS_TAG))
-            .max()
-            .unwrap_or(0);
-        let (newest, older) = control_plane(machines)
-            .partition(|machine| generation_in(&machine.tags, CAS_TAG) == generation);
-        let Some((bundle, old_cas)) = read_user_data(cloud, newest).await? else {
-            return Ok(None);
-        };
-        let old_bundle = read_user_data(cloud, older)
-            .await?
-            .map(|(bundle, _)| bundle);
-        Ok(Some(Self {
-            bundle,
-            generation,
-            old_cas: old_cas.filter(|_| generation > 0),
-            old_bundle,
-            pending_from: None,
-        }))
+    /// Returns the secrets with the new CAs, and with the old ones.
+    pub(super) fn bundles(&self) -> impl Iterator<Item = &SecretsBundle> {
+        std::iter::once(&self.bundle).chain(&self.old_bundle)
+    }
+
+    /// Returns the secrets in a config with this trust.
+    pub(crate) fn bundle_for(&self, trust: Trust) -> &SecretsBundle {
+        self.old_bundle
+            .as_ref()
+            .filter(|_| self.is_rotating() && !trust.has_new_keys())
+            .unwrap_or(&self.bundle)
     }
 
     /// Begins a rotation if this generation is a later one.
@@ -138,8 +120,8 @@ impl Keyring {
 
     /// Returns whether one of these machines has just stored the new CAs.
     pub(crate) fn commit(&mut self, machines: &[Machine]) -> bool {
-        let is_stored = self.pending_from.is_some()
-            && control_plane(machines).any(|machine| self.is_in(&machine.tags));
+        let has_them = |it: &Machine| it.role == MachineRole::ControlPlane && self.is_in(&it.tags);
+        let is_stored = self.pending_from.is_some() && machines.iter().any(has_them);
         self.pending_from.take_if(|_| is_stored);
         is_stored
     }
@@ -240,48 +222,4 @@ impl Keyring {
         };
         connect().map_err(|error| credentials::invalid(&error.to_string()))
     }
-}
-
-fn control_plane(machines: &[Machine]) -> impl Iterator<Item = &Machine> {
-    machines
-        .iter()
-        .filter(|machine| machine.role == MachineRole::ControlPlane)
-}
-
-/// Returns the secrets of one of these machines, and the other CAs that it accepted. Prefers the
-/// node that bootstraps etcd.
-async fn read_user_data(
-    cloud: &dyn Cloud,
-    mut machines: Vec<&Machine>,
-) -> Result<Option<(SecretsBundle, Option<CaCertificates>)>, Diagnostics> {
-    machines.sort_by_key(|machine| (!machine.tags.contains_key(BOOTSTRAP_TAG), machine.index));
-    for machine in machines {
-        let summary = format!("Cannot read the user data of instance `{}`", machine.id);
-        let user_data = cloud
-            .user_data(&machine.id)
-            .await
-            .map_err(|error| diagnostics::read_error(&summary, &error))?;
-        let Some(user_data) = user_data else { continue };
-        match SecretsBundle::from_machine_config(&user_data) {
-            Ok(secrets) => return Ok(Some((secrets, accepted_cas(&user_data)))),
-            Err(error) => {
-                tracing::warn!(instance = machine.id, %error, "the user data has no secrets");
-            }
-        }
-    }
-    Ok(None)
-}
-
-/// Returns the additional CAs that user data accepts. Tries each version of Talos, because user
-/// data does not say which one it was written for.
-fn accepted_cas(user_data: &[u8]) -> Option<CaCertificates> {
-    let text = std::str::from_utf8(user_data).ok()?;
-    let parse = |minor| {
-        MachineConfig::parse(text, &TalosVersion::parse(&format!("v1.{minor}.0")).ok()?).ok()
-    };
-    (TalosVersion::OLDEST_MINOR..=TalosVersion::NEWEST_MINOR)
-        .rev()
-        .find_map(parse)?
-        .accepted_cas()
-        .pop()
 }

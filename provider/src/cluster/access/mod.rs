@@ -7,6 +7,7 @@ pub(crate) mod hostname;
 pub(crate) mod keyring;
 pub(crate) mod machines;
 pub(crate) mod region_context;
+pub(crate) mod secret_sources;
 pub(crate) mod secret_store;
 pub(crate) mod secrets;
 

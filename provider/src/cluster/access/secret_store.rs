@@ -1,10 +1,10 @@
 //! The copy of a cluster's secrets in the cloud's secret store, which takes the place of the one in
 //! the private state (docs/architecture-decisions/0011).
 //!
-//! It changes only when a rotation is complete. Until then, [`Keyring::load`] finds the new CAs in
-//! the user data, as it does after a kill.
+//! It changes only when a rotation is complete. Until then, [`super::secret_sources`] finds the new
+//! CAs in the user data, as it does after a kill.
 
-use clouds::{AnchorResource, AnchorTag, Cloud, Machine};
+use clouds::{AnchorResource, AnchorTag, Cloud};
 use talos::secrets::SecretsBundle;
 use tf_provider::Diagnostics;
 
@@ -12,7 +12,6 @@ use super::keyring::Keyring;
 use crate::capabilities::require;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cluster::Spec;
-use crate::cluster::spec::machine_config::ConfigInput;
 use crate::diagnostics;
 
 /// Tag of the anchor that tells an import and a delete that the cluster has a copy. Whenever the
@@ -24,54 +23,20 @@ pub(crate) fn is_used(anchor: &AnchorResource) -> bool {
 }
 
 /// The result of reading the copy.
-pub(crate) enum Stored {
+pub(super) enum Stored {
     Keyring(Box<Keyring>),
-    /// The copy does not exist, or does not contain the secrets of this cluster.
+    /// The copy does not exist, or is not a file of secrets.
     Missing,
     Denied(clouds::Error),
 }
 
-impl Stored {
-    /// Returns the keyring, or an error if the caller may not read it.
-    pub(crate) fn allowed(self, anchor: &AnchorResource) -> Result<Option<Keyring>, Diagnostics> {
-        match self {
-            Self::Keyring(keyring) => Ok(Some(*keyring)),
-            Self::Missing => Ok(None),
-            Self::Denied(error) => Err(unreadable(anchor, &error)),
-        }
-    }
-}
-
-fn unreadable(anchor: &AnchorResource, error: &clouds::Error) -> Diagnostics {
+pub(super) fn unreadable(anchor: &AnchorResource, error: &clouds::Error) -> Diagnostics {
     let summary = format!("Cannot read the secrets of cluster `{}`", anchor.name);
     diagnostics::read_error(&summary, error).into()
 }
 
-/// Reads the copy. Secrets with which none of the machines was created count as missing, because
-/// whoever can write to the store must not decide what the cluster and its cloud trust.
-pub(crate) async fn read(
-    cloud: &dyn Cloud,
-    anchor: &AnchorResource,
-    state: &ClusterModel,
-    machines: &[Machine],
-) -> Result<Stored, Diagnostics> {
-    let stored = read_unverified(cloud, anchor).await?;
-    if let Stored::Keyring(keyring) = &stored
-        && !machines.is_empty()
-        && let Some(input) = ConfigInput::new(state)
-    {
-        let configs = input.with_secrets(&keyring.bundle);
-        if !machines
-            .iter()
-            .any(|it| configs.has_secrets_of(&it.bundle_fingerprint))
-        {
-            return Ok(Stored::Missing);
-        }
-    }
-    Ok(stored)
-}
-
-async fn read_unverified(
+/// Reads the copy, which may be that of another cluster.
+pub(super) async fn read(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,
 ) -> Result<Stored, Diagnostics> {
@@ -102,9 +67,11 @@ pub(crate) async fn apply(
     if !is_used(anchor) {
         set_tag(cloud, anchor, true).await.map_err(failed)?;
     }
-    let stored = read_unverified(cloud, anchor).await?.allowed(anchor)?;
-    let is_current =
-        stored.is_some_and(|it| it.bundle == keyring.bundle && it.generation == keyring.generation);
+    let is_current = match read(cloud, anchor).await? {
+        Stored::Keyring(it) => it.bundle == keyring.bundle && it.generation == keyring.generation,
+        Stored::Missing => false,
+        Stored::Denied(error) => return Err(unreadable(anchor, &error)),
+    };
     if is_current || keyring.is_rotating() {
         return Ok(());
     }

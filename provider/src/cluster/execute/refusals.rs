@@ -48,7 +48,7 @@ pub(crate) fn how_to_regain_quorum(spec: &Spec) -> String {
         "Too few control-plane nodes respond for a quorum of etcd. Until they do, no node can be \
          replaced. Check that Terraform can reach them, and reboot their machines. If they do not \
          come back, restore the cluster:\n\n{}",
-        how_to_restore(spec)
+        how_to_restore(Some(spec))
     )
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn explain_refusal(
                  {}\n\n\
                  If an interrupted apply has removed the other nodes, apply with its `count` instead.",
                 members / 2 + 1,
-                how_to_restore(spec)
+                how_to_restore(Some(spec))
             ))
             .at(path!("control_plane")),
         Refusal::Unhealthy(nodes) => {
@@ -99,7 +99,7 @@ pub(crate) fn explain_refusal(
             let way_out = if nodes.iter().any(NodeName::is_control_plane) {
                 format!(
                     "Reboot their machines. If etcd has a quorum, you can also replace them with \
-                     `node_generations`. Otherwise, restore the cluster:\n\n{}", how_to_restore(spec))
+                     `node_generations`. Otherwise, restore the cluster:\n\n{}", how_to_restore(Some(spec)))
             } else {
                 "Reboot their machines, or replace them by increasing their numbers in \
                  `node_generations`.".to_owned()
@@ -151,8 +151,8 @@ pub(crate) fn explain_refusal(
     }
 }
 
-fn how_to_restore(spec: &Spec) -> String {
-    let find = list_command(spec).map_or_else(
+pub(crate) fn how_to_restore(spec: Option<&Spec>) -> String {
+    let find = spec.and_then(list_command).map_or_else(
         || {
             "Find the newest snapshot of etcd. Without one, skip the next step. The new cluster \
              is then empty."

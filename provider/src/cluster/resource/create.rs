@@ -13,6 +13,7 @@ use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{CAS_TAG, CREATED_WITH_TAG, generation_in};
 use crate::cluster::access::region_context::{RegionContext, check_kubernetes};
+use crate::cluster::access::secret_sources::{self, Record};
 use crate::cluster::access::{secret_store, secrets};
 use crate::cluster::execute::converge::converge;
 use crate::cluster::execute::run::{Mode, Run};
@@ -90,7 +91,7 @@ pub(super) async fn create(
     let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let apply_cluster = async { cloud.apply_cluster(&spec, &apply).await.map_err(failed) };
-    let get_secrets = choose_secrets(cloud, &plan, restore.as_ref(), &existing);
+    let get_secrets = choose_secrets(cloud, anchor.as_ref(), &plan, restore.as_ref(), &existing);
     let (cluster, bundle) = tokio::try_join!(apply_cluster, get_secrets)?;
     let keyring = Keyring::new(
         bundle.clone(),
@@ -172,11 +173,17 @@ pub(super) async fn create(
 /// Returns the secrets of the snapshot, of the machines that exist, of the user, or new ones.
 async fn choose_secrets(
     cloud: &dyn Cloud,
+    anchor: Option<&AnchorResource>,
     plan: &ClusterModel,
     restore: Option<&Restore>,
     existing: &[Machine],
 ) -> Result<SecretsBundle, Diagnostics> {
-    let stored = Keyring::read_back(cloud, existing).await?;
+    let stored = match anchor {
+        Some(anchor) => secret_sources::read(cloud, anchor, existing, Record::State(None))
+            .await?
+            .readable(anchor)?,
+        None => None,
+    };
     let chosen = restore::choose_secrets(stored.map(|it| it.bundle), restore, existing)?;
     match chosen.or(secrets::of_user(plan)?) {
         Some(bundle) => Ok(bundle),

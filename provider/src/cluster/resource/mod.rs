@@ -18,6 +18,7 @@ mod token_issuer;
 mod unchecked;
 mod update;
 mod volumes;
+mod without_control_plane;
 
 pub(super) mod conditions;
 pub(super) mod data_source;

@@ -12,7 +12,8 @@ use super::{copies, drift, token_issuer, unchecked};
 use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::secret_store::{self, Stored};
+use crate::cluster::access::secret_sources::{self, Record, Secrets};
+use crate::cluster::access::secret_store;
 use crate::cluster::access::secrets;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::observe::facts::Facts;
@@ -111,11 +112,14 @@ pub(super) async fn read(
     cluster
         .drift
         .extend(secret_store::drift_of_tag(anchor, &state));
-    let (keyring, denial) = if state.uses_secret_store() {
-        load_stored(cloud, anchor, &state, &existing, &mut cluster.drift).await?
-    } else {
-        (load_keyring(cloud, keyring, &existing).await, None)
-    };
+    let (keyring, denial) = load_keyring(
+        cloud,
+        anchor,
+        (&state, keyring),
+        &existing,
+        &mut cluster.drift,
+    )
+    .await?;
     cx.provider_data.planned.add_state(ownership_id);
 
     state.status = ownership::status(anchor).into();
@@ -331,41 +335,34 @@ fn drift_of_targets(spec: &Spec, facts: &Facts) -> Vec<String> {
         .collect()
 }
 
-/// Terraform loses the private state if the provider is killed during an update. Without the
-/// secrets, a plan cannot show steps.
+/// Returns the secrets, or why the caller cannot have them. Without them, a plan cannot show steps.
 async fn load_keyring(
     cloud: &dyn Cloud,
-    recorded: Option<Keyring>,
-    machines: &[Machine],
-) -> Option<Keyring> {
-    let loaded = Keyring::load(cloud, recorded.clone(), machines).await;
-    loaded
-        .inspect_err(
-            |errors| tracing::warn!(%errors, "cannot read the secrets that the state lacks"),
-        )
-        .ok()
-        .flatten()
-        .or(recorded)
-}
-
-/// Returns the secrets of a cluster that uses the secret store, or why the caller cannot have them.
-async fn load_stored(
-    cloud: &dyn Cloud,
     anchor: &AnchorResource,
-    state: &ClusterModel,
+    (state, in_state): (&ClusterModel, Option<Keyring>),
     machines: &[Machine],
     drift: &mut Vec<String>,
 ) -> Result<(Option<Keyring>, Option<clouds::Error>), Diagnostics> {
-    let stored = match secret_store::read(cloud, anchor, state, machines).await? {
-        Stored::Denied(error) => return Ok((None, Some(error))),
-        stored => stored.allowed(anchor)?,
-    };
-    let generation = stored.as_ref().map(|keyring| keyring.generation);
-    let keyring = load_keyring(cloud, stored, machines).await;
-    if generation != keyring.as_ref().map(|keyring| keyring.generation) {
-        drift.push("the secret store lacks the current secrets of the cluster".to_owned());
-    }
-    Ok((keyring, None))
+    let record = Record::of(state, in_state.as_ref());
+    Ok(
+        match secret_sources::read(cloud, anchor, machines, record).await? {
+            Secrets::Recorded(keyring) => (Some(keyring), None),
+            Secrets::Recovered(keyring) => {
+                // The refresh itself corrects the copy in the state.
+                if state.uses_secret_store() {
+                    drift.push(
+                        "the secret store lacks the current secrets of the cluster".to_owned(),
+                    );
+                }
+                (Some(keyring), None)
+            }
+            Secrets::Denied(error) => (None, Some(error)),
+            Secrets::Missing(errors) => {
+                tracing::warn!(%errors, "cannot read the current secrets");
+                (in_state, None)
+            }
+        },
+    )
 }
 
 /// Sets `drift` of a finished cluster. Without an API load balancer there are no endpoints, because

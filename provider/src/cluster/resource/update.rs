@@ -2,27 +2,28 @@
 
 use std::sync::Mutex;
 
-use clouds::{AnchorTag, ClusterState, OwnershipId};
+use clouds::{AnchorTag, ClusterState, Machine, OwnershipId};
 use planner::Approval;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
-use super::{copies, token_issuer};
+use super::{copies, token_issuer, without_control_plane};
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::hostname;
-use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::region_context::RegionContext;
+use crate::cluster::access::secret_sources::{self, Record};
 use crate::cluster::access::secret_store;
 use crate::cluster::execute::controller_token::replace_token;
 use crate::cluster::execute::converge::{connect, converge};
 use crate::cluster::execute::handover::may_leave_ingress;
 use crate::cluster::execute::run::{Mode, Run};
-use crate::cluster::model::{ClusterModel, Rollout};
+use crate::cluster::model::{ClusterModel, Rollout, parse_region_id};
 use crate::cluster::snapshots::store::store_secrets;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::set_endpoints;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::recorder::{Apply, StateRecorder};
+use crate::ids::MemberId;
 use crate::{deletion_protection, diagnostics, ownership};
 
 /// Updates the firewall and the load balancer, and then the nodes. `approval` is `None` if the plan
@@ -37,10 +38,11 @@ pub(super) async fn update(
     if plan.rollout.is_unknown() {
         plan.rollout = Rollout::unknown(&prior.rollout).into();
     }
-    let planned = Spec::require(&plan)?;
-    let prior_spec = Spec::parse(&prior);
-    let id = &planned.id;
-    let name = &planned.id.name;
+    let id = &MemberId {
+        region: parse_region_id(&prior.region_id)?,
+        name: prior.name.require("name")?.clone(),
+    };
+    let name = &id.name;
     let connection = cx
         .provider()
         .connection_for(
@@ -68,21 +70,25 @@ pub(super) async fn update(
     deletion_protection::apply(cloud, &anchor, &plan.deletion_protection)
         .await
         .map_err(failed)?;
-    let recorded = async || {
-        if prior.uses_secret_store() {
-            let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
-            let stored = secret_store::read(cloud, &anchor, &prior, &machines).await?;
-            stored.allowed(&anchor)
-        } else {
-            Ok(private.keyring.clone())
-        }
+    if prior.was_imported_without_control_plane() {
+        StateRecorder::new(cx, prior.clone(), private)
+            .update(|model, _| model.deletion_protection = plan.deletion_protection.clone());
+        return Err(without_control_plane::explain(name, Diagnostic::error).into());
+    }
+    let planned = Spec::require(&plan)?;
+    let prior_spec = Spec::parse(&prior);
+    let read_keyring = async |machines: &[Machine]| {
+        let record = Record::of(&prior, private.keyring.as_ref());
+        let secrets = secret_sources::read(cloud, &anchor, machines, record).await?;
+        secrets.readable(&anchor)
     };
     // Store the secrets in the new bucket now. Other programs can take snapshots before the next
     // apply does, and those could not be restored without the secrets.
-    if plan.etcd_snapshots != prior.etcd_snapshots
-        && let Some(keyring) = &recorded().await?
-    {
-        store_secrets(cx.provider(), &planned, keyring).await?;
+    if plan.etcd_snapshots != prior.etcd_snapshots {
+        let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
+        if let Some(keyring) = &read_keyring(&machines).await? {
+            store_secrets(cx.provider(), &planned, keyring).await?;
+        }
     }
     // Users can change these settings even if etcd has lost its quorum.
     if plan.changes_only_settings_of(&prior) && approval.is_none() {
@@ -95,7 +101,7 @@ pub(super) async fn update(
         .restore(cloud, &anchor.id)
         .await
         .map_err(failed)?;
-    let keyring = Keyring::load(cloud, recorded().await?, &machines)
+    let keyring = read_keyring(&machines)
         .await?
         .ok_or_else(|| missing_secrets(name))?;
     // The state starts with the prior values. Each step records what it has changed.
@@ -199,10 +205,11 @@ pub(super) async fn update(
 }
 
 fn missing_secrets(name: &str) -> Diagnostics {
-    Diagnostic::error(format!("The state has no secrets of cluster `{name}`"))
+    Diagnostic::error(format!("The secrets of cluster `{name}` are lost"))
         .detail(
-            "They cannot be read from the user data of the control-plane nodes either. Nothing \
-             was changed. Restore a state file that has them.",
+            "Neither the state, the secret store nor the user data has the secrets that the nodes \
+             were created with. Nothing was changed. Restore a version of the state or of the \
+             secret that has them.",
         )
         .into()
 }

@@ -68,6 +68,13 @@ pub(crate) struct ConfigGenerator<'a> {
     secrets: &'a SecretsBundle,
 }
 
+/// Returns whether a machine with this `bundle_fingerprint` was created with these secrets.
+pub(crate) fn has_secrets(bundle_fingerprint: &str, secrets: &SecretsBundle) -> bool {
+    bundle_fingerprint
+        .split_once('-')
+        .is_some_and(|(fingerprint, _)| fingerprint == secrets.fingerprint())
+}
+
 impl ConfigInput {
     /// Reads the input from a state or plan. Returns `None` if a value is unknown or invalid.
     pub(crate) fn new(model: &ClusterModel) -> Option<Self> {
@@ -197,22 +204,10 @@ impl<'a> ConfigGenerator<'a> {
         self.input.cluster.service_account_issuer.as_deref()
     }
 
-    /// Returns the `bundle_fingerprint` of the cluster's machines: a hash of what cannot change
-    /// after they have booted, which is the secrets, the config contract, the CIDR blocks and the
-    /// issuer of service-account tokens.
+    /// Returns the `bundle_fingerprint` of the cluster's machines, as `SECRETS-SETTINGS`. Both are
+    /// hashes of what cannot change after they have booted. The settings are the config contract,
+    /// the CIDR blocks and the issuer of service-account tokens.
     pub(crate) fn bundle_fingerprint(&self) -> String {
-        self.fingerprint_with(self.issuer())
-    }
-
-    /// Returns whether a machine with this `bundle_fingerprint` was created with these secrets. It
-    /// can be older than the cluster's `cloud_integration`.
-    pub(crate) fn has_secrets_of(&self, fingerprint: &str) -> bool {
-        [self.issuer(), None]
-            .into_iter()
-            .any(|issuer| self.fingerprint_with(issuer) == fingerprint)
-    }
-
-    fn fingerprint_with(&self, issuer: Option<&str>) -> String {
         let input = &self.input.cluster;
         let mut hash = Sha256::new();
         let cidrs = input
@@ -220,16 +215,15 @@ impl<'a> ConfigGenerator<'a> {
             .iter()
             .chain(&input.service_cidrs)
             .map(ToString::to_string);
-        let parts = [self.secrets.fingerprint(), input.contract.to_string()]
-            .into_iter()
-            .chain(cidrs);
-        for part in parts.chain(issuer.map(str::to_owned)) {
+        let parts = std::iter::once(input.contract.to_string()).chain(cidrs);
+        for part in parts.chain(self.issuer().map(str::to_owned)) {
             hash.update(part.as_bytes());
             hash.update([0]);
         }
         let digest = hash.finalize();
         format!(
-            "{:016x}",
+            "{}-{:016x}",
+            self.secrets.fingerprint(),
             digest
                 .iter()
                 .take(8)

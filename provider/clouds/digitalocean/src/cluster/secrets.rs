@@ -2,13 +2,14 @@
 //! the bucket of the region.
 
 use clouds::ResourceKind::Cluster;
-use clouds::encryption::EncryptionKey;
+use clouds::encryption::{EncryptionKey, is_encrypted};
 use clouds::{AnchorResource, Bucket, ClusterSecretsApi, Result};
 use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::anchors;
 use crate::client::DigitalOcean;
+use crate::machines::launches;
 use crate::spaces::Space;
 
 /// Returns the bucket and the key of the object.
@@ -28,12 +29,18 @@ impl ClusterSecretsApi for DigitalOcean {
         cluster: &AnchorResource,
     ) -> Result<Option<Zeroizing<Vec<u8>>>> {
         let (bucket, key) = locate(self, cluster)?;
-        bucket.get_decrypted(&key).await
+        // Whoever can plan can write to the bucket, but cannot encrypt.
+        let file = bucket.get(&key).await?.filter(|file| is_encrypted(file));
+        file.map(|file| bucket.decrypt(&key, &file)).transpose()
     }
 
     async fn write_cluster_secrets(&self, cluster: &AnchorResource, file: &str) -> Result<()> {
         let (bucket, key) = locate(self, cluster)?;
-        let encrypted = EncryptionKey::required()?.encrypt(file.as_bytes())?;
+        let encryption = EncryptionKey::required()?;
+        // The user data has the same secrets. It goes first, because only a missing file makes the
+        // next apply repeat this.
+        launches::encrypt_all(self, &cluster.id, &encryption).await?;
+        let encrypted = encryption.encrypt(file.as_bytes())?;
         bucket.put(&key, &encrypted, None).await
     }
 

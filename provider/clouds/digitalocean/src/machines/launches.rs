@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clouds::ResourceKind::Cluster;
-use clouds::encryption::EncryptionKey;
+use clouds::encryption::{EncryptionKey, is_encrypted};
 use clouds::{Bucket, Result};
 use zeroize::Zeroizing;
 
 use crate::anchors;
-use crate::api::CACHED;
 use crate::api::types::Droplet;
+use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
 use crate::records::USER_DATA;
 
@@ -75,7 +75,9 @@ impl Launch {
         cloud: &DigitalOcean,
     ) -> Result<Option<Zeroizing<Vec<u8>>>> {
         let bucket = cloud.records.bucket(&self.vpc);
-        bucket.get_decrypted(&self.key()).await
+        let file = bucket.get(&self.key()).await?;
+        file.map(|file| bucket.decrypt(&self.key(), &file))
+            .transpose()
     }
 
     pub(super) async fn confirm(&self, cloud: &DigitalOcean, droplet: &Droplet) -> Result<()> {
@@ -158,6 +160,22 @@ pub(crate) async fn confirm_all(
             .min_by_key(|node| node.id);
         if let (None, Some(droplet)) = (launch.id, first) {
             launch.confirm(cloud, droplet).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Encrypts the copies of user data that applies without a key have written.
+pub(crate) async fn encrypt_all(
+    cloud: &DigitalOcean,
+    cluster_id: &str,
+    key: &EncryptionKey,
+) -> Result<()> {
+    for launch in of_cluster(cloud, cluster_id, FRESH).await? {
+        let file = cloud.records.bucket(&launch.vpc).get(&launch.key()).await?;
+        if let Some(content) = file.filter(|file| !is_encrypted(file)) {
+            let encrypted = key.encrypt(&content)?;
+            launch.write(cloud, &launch.key(), &encrypted).await?;
         }
     }
     Ok(())

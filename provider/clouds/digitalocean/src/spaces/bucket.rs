@@ -116,26 +116,9 @@ impl Space {
         .map(http::Response::into_body))
     }
 
-    /// Like [`Space::get`], for an object with secrets. If the user has a key, it must be encrypted:
-    /// otherwise, whoever can write to the bucket could plant secrets of their own.
-    pub(crate) async fn get_decrypted(&self, key: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        use clouds::encryption::{EncryptionKey, VARIABLE, decrypt};
-
-        let object = format!("`{key}` in bucket `{}`", self.name);
-        let Some(file) = self.get(key).await? else {
-            return Ok(None);
-        };
-        let content = decrypt(&file, &object)?;
-        if content.as_slice() == file.as_ref() && EncryptionKey::from_environment()?.is_some() {
-            return Err(clouds::Error::Settings {
-                setting: VARIABLE,
-                message: format!(
-                    "It is set, but {object} is not encrypted. If the cluster was created without \
-                     a key, unset it. Otherwise, somebody has replaced the object: delete it."
-                ),
-            });
-        }
-        Ok(Some(content))
+    /// Decrypts the content of an object, which need not be encrypted.
+    pub(crate) fn decrypt(&self, key: &str, file: &[u8]) -> Result<Zeroizing<Vec<u8>>> {
+        clouds::encryption::decrypt(file, &format!("`{key}` in bucket `{}`", self.name))
     }
 
     /// Returns key and version of the first objects and delete markers.

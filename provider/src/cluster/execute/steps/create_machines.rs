@@ -102,7 +102,9 @@ impl Boot<'_> {
                 encryption_key: spec.disk_key.clone(),
             },
             user_data: Zeroizing::new(config.to_yaml().as_bytes().to_vec()),
-            bundle_fingerprint: configs.bundle_fingerprint(),
+            bundle_fingerprint: spec
+                .configs(cx.keyring.bundle_for(trust))
+                .bundle_fingerprint(),
             identity: cx
                 .run
                 .cluster

@@ -27,15 +27,100 @@ use crate::{ownership, tags};
 /// Default of `disk_size`.
 const DEFAULT_DISK_SIZE: i64 = 50;
 
-pub(super) async fn read(
+/// Returns the attributes that the cloud's objects have.
+pub(super) fn of_cloud(
     cx: &ReadContext<ProviderData>,
     region_context: &RegionContext,
     id: &MemberId,
     cluster: &ClusterState,
     details: &ClusterImport,
+) -> ClusterModel {
+    ClusterModel {
+        id: id.to_string().into(),
+        name: id.name.as_str().into(),
+        region_id: id.region.to_string().into(),
+        talos_version: Value::Null,
+        kubernetes_version: Value::Null,
+        image: Value::Null,
+        extensions: Value::Null,
+        schematic_id: Value::Null,
+        disk_encryption: Value::Null,
+        ingress: details.serves_ingress.into(),
+        pod_cidr: DEFAULT_POD_CIDR.into(),
+        service_cidr: DEFAULT_SERVICE_CIDR.into(),
+        kubernetes_api_allowed_cidrs: list_value(&cluster.kubernetes_api_allowed_cidrs),
+        talos_api_allowed_cidrs: list_value(&cluster.talos_api_allowed_cidrs),
+        public_endpoint: cluster.public_api.into(),
+        firewall_rules: firewall_rules_value(&cluster.firewall_rules),
+        cert_sans: Value::Null,
+        config_patches: none(),
+        config_patches_wo: Value::Null,
+        // The cloud does not store this. An import adds no credentials to a state unless the
+        // configuration asks for them.
+        credentials_in_state: false.into(),
+        cloud_integration: false.into(),
+        oidc_issuer_url: Value::Null,
+        registry_credentials: Value::Null,
+        delete_volumes: Value::Null,
+        cloud_cluster_id: Value::Null,
+        previous_issuer_url: Value::Null,
+        drain_timeout: Value::Null,
+        accept_config_loss: Value::Null,
+        accept_volume_loss: Value::Null,
+        unchecked_disruption_budgets: Value::Null,
+        node_generations: Value::Null,
+        ca_generation: 0.into(),
+        unstored_patches: Value::Known(tf_provider::Set::new()),
+        secrets_in_state: true.into(),
+        secrets_wo: Value::Null,
+        deletion_protection: Value::Null,
+        tags: cx.provider_data.without_default_tags(&cluster.user_tags()),
+        tags_all: tags::refresh(&Value::Null, &cluster.user_tags()),
+        status: ownership::READY.into(),
+        ownership_id: Value::Null,
+        environment: id.region.environment.as_str().into(),
+        account_id: region_context.account_id.as_str().into(),
+        provider_type: id.region.cloud_region.provider_type.as_str().into(),
+        provider_region: id.region.cloud_region.provider_region.as_str().into(),
+        config_contract: Value::Null,
+        anchor_id: cluster.anchor_id.as_str().into(),
+        drift: Value::Known(Vec::new()),
+        endpoint: Value::Null,
+        load_balancer_endpoint: Value::Null,
+        original_endpoint: Value::Null,
+        api_hostname: Value::Null,
+        max_disruption: Value::Null,
+        rollout: Rollout::empty(&Value::Null).into(),
+        internal_endpoint: Value::Null,
+        node_cidr: Value::Null,
+        talos_endpoint: Value::Null,
+        oidc_provider_id: Value::Null,
+        oidc_documents: Value::Null,
+        nodes: Value::Null,
+        kubeconfig: Value::Null,
+        talosconfig: Value::Null,
+        control_plane: Value::Null,
+        worker_pool: Value::Known(Vec::new()),
+        health_check: Value::Known(Vec::new()),
+        etcd_snapshots: Value::Null,
+        restore_from: Value::Null,
+        aws: Value::Null,
+        digitalocean: Value::Null,
+        gcp: Value::Null,
+        timeouts: Value::Null,
+    }
+}
+
+/// Adds the attributes that only the nodes know.
+pub(super) async fn add_those_of_nodes(
+    cx: &ReadContext<ProviderData>,
+    region_context: &RegionContext,
+    id: &MemberId,
+    (cluster, details): (&ClusterState, &ClusterImport),
     bundle: &SecretsBundle,
     existing: &ExistingNodes,
-) -> Result<ClusterModel, Diagnostics> {
+    model: &mut ClusterModel,
+) -> Result<(), Diagnostics> {
     let control_plane = existing
         .control_plane()
         .ok_or_else(|| no_config(id, "control plane"))?;
@@ -78,92 +163,25 @@ pub(super) async fn read(
         .config
         .as_ref()
         .and_then(MachineConfig::token_endpoint);
-    let mut model = ClusterModel {
-        id: id.to_string().into(),
-        name: id.name.as_str().into(),
-        region_id: id.region.to_string().into(),
-        talos_version: existing.version_text.as_str().into(),
-        kubernetes_version: kubernetes_version.to_string().into(),
-        image: image(region_context, id, cluster, existing).await,
-        extensions: Value::Null,
-        schematic_id: Value::Null,
-        disk_encryption: existing
-            .samples()
-            .filter_map(|node| node.config.as_ref())
-            .all(MachineConfig::has_disk_encryption)
-            .into(),
-        ingress: details.serves_ingress.into(),
-        pod_cidr: DEFAULT_POD_CIDR.into(),
-        service_cidr: DEFAULT_SERVICE_CIDR.into(),
-        kubernetes_api_allowed_cidrs: list_value(&cluster.kubernetes_api_allowed_cidrs),
-        talos_api_allowed_cidrs: list_value(&cluster.talos_api_allowed_cidrs),
-        public_endpoint: cluster.public_api.into(),
-        firewall_rules: firewall_rules_value(&cluster.firewall_rules),
-        cert_sans: Value::Known(cert_sans),
-        config_patches: none(),
-        config_patches_wo: Value::Null,
-        // The cloud does not store this. An import adds no credentials to a state unless the
-        // configuration asks for them.
-        credentials_in_state: false.into(),
-        cloud_integration: false.into(),
-        oidc_issuer_url: Value::Null,
-        registry_credentials: Value::Null,
-        delete_volumes: Value::Null,
-        cloud_cluster_id: Value::Null,
-        previous_issuer_url: Value::Null,
-        drain_timeout: Value::Null,
-        accept_config_loss: Value::Null,
-        accept_volume_loss: Value::Null,
-        unchecked_disruption_budgets: Value::Null,
-        node_generations: Value::Null,
-        ca_generation: 0.into(),
-        unstored_patches: Value::Known(tf_provider::Set::new()),
-        secrets_in_state: true.into(),
-        secrets_wo: Value::Null,
-        deletion_protection: Value::Null,
-        tags: cx.provider_data.without_default_tags(&cluster.user_tags()),
-        tags_all: tags::refresh(&Value::Null, &cluster.user_tags()),
-        status: ownership::READY.into(),
-        ownership_id: Value::Null,
-        environment: id.region.environment.as_str().into(),
-        account_id: region_context.account_id.as_str().into(),
-        provider_type: id.region.cloud_region.provider_type.as_str().into(),
-        provider_region: id.region.cloud_region.provider_region.as_str().into(),
-        config_contract: existing.config_contract.as_str().into(),
-        anchor_id: cluster.anchor_id.as_str().into(),
-        drift: Value::Known(Vec::new()),
-        endpoint: Value::Null,
-        load_balancer_endpoint: Value::Null,
-        original_endpoint: original_endpoint.map(str::to_owned).into(),
-        api_hostname: Value::Null,
-        max_disruption: Value::Null,
-        rollout: Rollout::empty(&Value::Null).into(),
-        internal_endpoint: Value::Null,
-        node_cidr: Value::Null,
-        talos_endpoint: Value::Null,
-        oidc_provider_id: Value::Null,
-        oidc_documents: Value::Null,
-        nodes: Value::Null,
-        kubeconfig: Value::Null,
-        talosconfig: Value::Null,
-        control_plane: Value::Null,
-        worker_pool: Value::Known(Vec::new()),
-        health_check: Value::Known(Vec::new()),
-        etcd_snapshots: Value::Null,
-        restore_from: Value::Null,
-        aws: Value::Null,
-        digitalocean: Value::Null,
-        gcp: Value::Null,
-        timeouts: Value::Null,
-    };
+    model.talos_version = existing.version_text.as_str().into();
+    model.kubernetes_version = kubernetes_version.to_string().into();
+    model.config_contract = existing.config_contract.as_str().into();
+    model.image = image(region_context, id, cluster, existing).await;
+    model.cert_sans = Value::Known(cert_sans);
+    model.original_endpoint = original_endpoint.map(str::to_owned).into();
+    model.disk_encryption = existing
+        .samples()
+        .filter_map(|node| node.config.as_ref())
+        .all(MachineConfig::has_disk_encryption)
+        .into();
     let disk_key = details
         .root_disks
         .get(&control_plane.machine.id)
         .and_then(|disk| disk.encryption_key.clone());
     model.set_setting(Setting::DiskKey, disk_key.into());
-    set_endpoints(&mut model, cluster);
-    super::integration::set(&mut model, cluster, details, bundle, existing)?;
-    set_cidrs(&mut model, control_plane, &config, bundle);
+    set_endpoints(model, cluster);
+    super::integration::set(model, cluster, details, bundle, existing)?;
+    set_cidrs(model, control_plane, &config, bundle);
     model.control_plane = read_control_plane(cx, region_context, details, existing, control_plane)
         .await
         .into();
@@ -176,7 +194,7 @@ pub(super) async fn read(
         pools.push(read_worker_pool(cx, region_context, id, details, existing, sample).await?);
     }
     model.worker_pool = pools.into();
-    Ok(model)
+    Ok(())
 }
 
 /// Sets `pod_cidr` and `service_cidr`. Patches can change them in the machine config, so the

@@ -26,11 +26,10 @@ use patches::{Sample, is_same_config};
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
-use crate::cluster::access::existing::missing_cluster;
-use crate::cluster::access::existing::read_secrets;
+use super::without_control_plane;
+use crate::cluster::access::existing::{has_control_plane, missing_cluster, read_keyring};
 use crate::cluster::access::hostname;
-use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::machines::{CAS_TAG, GENERATION_TAG, generation_in};
+use crate::cluster::access::machines::{GENERATION_TAG, generation_in};
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::access::secret_store;
 use crate::cluster::model::{ClusterModel, node_state, parse_region_id};
@@ -80,12 +79,22 @@ pub(super) async fn import(
         .await
         .map_err(failed)?;
 
-    let bundle = read_secrets(cloud, &id, &machines).await?;
-    let ca_generation = machines
-        .iter()
-        .map(|machine| generation_in(&machine.tags, CAS_TAG))
-        .max()
-        .unwrap_or(0);
+    let mut model = attributes::of_cloud(cx, &region_context, &id, &cluster, &details);
+    model.ownership_id = ownership_id.0.into();
+    model.secrets_in_state = (!secret_store::is_used(&anchor)).into();
+    model.deletion_protection = anchor.is_protected().into();
+    if !has_control_plane(&machines) {
+        let integration = cluster.integration.as_ref();
+        model.cloud_cluster_id = integration.map(|it| it.cluster_id.clone()).into();
+        cx.warn(without_control_plane::explain(
+            &id.name,
+            Diagnostic::warning,
+        ));
+        return Ok((model, ClusterPrivate::default()));
+    }
+
+    let keyring = read_keyring(cloud, &id, &anchor, &machines).await?;
+    let bundle = &keyring.bundle;
     let generations = machines.iter().map(|machine| {
         (
             machine.name(),
@@ -96,40 +105,31 @@ pub(super) async fn import(
         .filter(|(_, number)| *number > 0)
         .map(|(name, number)| (name, number.into()))
         .collect();
-    // The keyring from the user data also has the old CAs of an unfinished rotation.
-    let keyring = if ca_generation > 0 {
-        Keyring::read_back(cloud, &machines).await.ok().flatten()
-    } else {
-        None
-    };
-    let existing = nodes::read(cx, cloud, &bundle, &id, machines).await?;
-    let mut model = attributes::read(
+    let existing = nodes::read(cx, cloud, bundle, &id, machines).await?;
+    attributes::add_those_of_nodes(
         cx,
         &region_context,
         &id,
-        &cluster,
-        &details,
-        &bundle,
+        (&cluster, &details),
+        bundle,
         &existing,
+        &mut model,
     )
     .await?;
     extensions::set(cx, &region_context, &mut model, &existing).await;
-    model.ca_generation = i64::from(ca_generation).into();
+    model.ca_generation = i64::from(keyring.generation).into();
     model.node_generations = (!generations.is_empty()).then_some(generations).into();
     set_hostname(&mut model, &anchor);
-    model.ownership_id = ownership_id.0.into();
-    model.secrets_in_state = (!secret_store::is_used(&anchor)).into();
-    model.deletion_protection = anchor.is_protected().into();
     let groups =
         groups::add_pools(&region_context, &anchor.id, &existing.version, &mut model).await?;
     pool_versions::set(cx, &region_context, &mut model, &existing, &groups).await;
-    set_patches(cx, &mut model, &bundle, &existing, &groups)?;
-    set_nodes(&mut model, &bundle, &existing)?;
+    set_patches(cx, &mut model, bundle, &existing, &groups)?;
+    set_nodes(&mut model, bundle, &existing)?;
     Ok((
         model,
         ClusterPrivate {
             is_imported: true,
-            ..ClusterPrivate::new(keyring.unwrap_or_else(|| Keyring::new(bundle, ca_generation)))
+            ..ClusterPrivate::new(keyring)
         },
     ))
 }

@@ -132,7 +132,7 @@ pub(super) async fn read(
         if response.is_some() {
             None
         } else {
-            boot_config(cloud, machine).await
+            boot_config(cloud, machine, bundle).await
         }
     }))
     .await;
@@ -172,12 +172,18 @@ pub(super) async fn read(
     })
 }
 
-/// Returns the config in the user data of a machine, or `None` if it cannot be read.
-async fn boot_config(cloud: &dyn Cloud, machine: &Machine) -> Option<Zeroizing<String>> {
+/// Returns the config in the user data of a machine, or `None` if it cannot be read. Whoever has
+/// replaced the copy of it could not put the cluster's secrets into it.
+async fn boot_config(
+    cloud: &dyn Cloud,
+    machine: &Machine,
+    bundle: &SecretsBundle,
+) -> Option<Zeroizing<String>> {
     match cloud.user_data(&machine.id).await {
         Ok(data) => data.and_then(|data| {
             std::str::from_utf8(&data)
                 .ok()
+                .filter(|text| bundle.appears_in(text))
                 .map(|text| Zeroizing::new(text.to_owned()))
         }),
         Err(error) => {

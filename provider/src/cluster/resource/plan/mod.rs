@@ -231,10 +231,13 @@ pub(super) async fn update(
 ) -> Result<Option<Approval>, Diagnostics> {
     plan.status = ownership::READY.into();
     plan.tags_all = cx.provider_data.tags_all(&plan.tags);
-    let is_replaced = plan.name != prior.name
-        || plan.region_id != prior.region_id
-        || plan.pod_cidr != prior.pod_cidr
-        || plan.service_cidr != prior.service_cidr;
+    let is_moved = plan.name != prior.name || plan.region_id != prior.region_id;
+    if prior.was_imported_without_control_plane() && !is_moved {
+        super::without_control_plane::plan(cx, prior, plan);
+        return Ok(None);
+    }
+    let is_replaced =
+        is_moved || plan.pod_cidr != prior.pod_cidr || plan.service_cidr != prior.service_cidr;
     if is_replaced {
         // `read` does this too, but Terraform does not call it with `-refresh=false`.
         cx.provider_data
