@@ -25,6 +25,9 @@ pub struct Descriptor {
     pub region_aliases: &'static [Alias],
     /// Aliases of machine types.
     pub machine_type_aliases: &'static [Alias],
+    /// Families of machine types, each with the regions that do not offer it. Covers only the
+    /// families that defaults use.
+    pub missing_families: &'static [(&'static str, &'static [&'static str])],
     /// Types of root disks. The first is the default.
     pub disk_types: &'static [&'static str],
     /// Returns the region in the ID of an encryption key, if the key works only there.
@@ -244,6 +247,14 @@ impl Descriptor {
             .filter(|(_, only_in)| only_in.is_none() || *only_in == region)
             .map(|(block, _)| *block)
             .collect()
+    }
+
+    /// Returns whether a region is known not to offer a machine type or its alias.
+    pub fn lacks(&self, region: &str, machine_type: &str) -> bool {
+        let family = self.machine_type(machine_type).split(['.', '-']).next();
+        self.missing_families
+            .iter()
+            .any(|(missing, regions)| family == Some(missing) && regions.contains(&region))
     }
 
     /// Returns the schematic of the official images if the cloud has to import them.

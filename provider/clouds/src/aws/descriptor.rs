@@ -48,12 +48,55 @@ const MACHINE_TYPE_ALIASES: &[Alias] = &[
     ("large", "t3.2xlarge"),
 ];
 
+/// From the guide "Amazon EC2 instance types by Region". All regions have M6g and R7g.
+const MISSING_FAMILIES: &[(&str, &[&str])] = &[
+    (
+        "m5",
+        &[
+            "ap-east-2",
+            "ap-southeast-5",
+            "ap-southeast-6",
+            "ap-southeast-7",
+            "eusc-de-east-1",
+            "mx-central-1",
+        ],
+    ),
+    ("m5a", WITHOUT_T3A),
+    ("m5a", &["il-central-1"]),
+    ("m6i", &["ap-southeast-4", "eu-south-2"]),
+    ("t3", &["me-central-1"]),
+    ("t3a", WITHOUT_T3A),
+    ("t4g", &["me-central-1"]),
+];
+
+const WITHOUT_T3A: &[&str] = &[
+    "af-south-1",
+    "ap-east-1",
+    "ap-east-2",
+    "ap-northeast-3",
+    "ap-south-2",
+    "ap-southeast-3",
+    "ap-southeast-4",
+    "ap-southeast-5",
+    "ap-southeast-6",
+    "ap-southeast-7",
+    "ca-west-1",
+    "eu-central-2",
+    "eu-north-1",
+    "eu-south-2",
+    "eusc-de-east-1",
+    "me-central-1",
+    "me-south-1",
+    "mx-central-1",
+];
+
 /// AWS.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     provider_type: ProviderType::Aws,
     regions: REGIONS,
     region_aliases: REGION_ALIASES,
     machine_type_aliases: MACHINE_TYPE_ALIASES,
+    missing_families: MISSING_FAMILIES,
     disk_types: DISK_TYPES,
     key_region: super::arn::region,
     dns_region: Some("us-east-1"),

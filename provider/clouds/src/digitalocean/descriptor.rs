@@ -33,6 +33,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         ("medium", "s-4vcpu-8gb"),
         ("large", "s-8vcpu-16gb"),
     ],
+    // Sizes depend on the team's tier too, so only the API knows them.
+    missing_families: &[],
     disk_types: &[],
     key_region: |_| None,
     dns_region: None,
@@ -122,7 +124,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     firewall: None,
     ingress: None,
     health_checks: None,
-    // DigitalOcean's documentation, "VPC Limits".
+    // DigitalOcean's documentation, "VPC Limits", as of 2025-09-11.
     reserved_cidrs: &[
         ("10.229.0.0/16", None),
         ("10.244.0.0/16", None),

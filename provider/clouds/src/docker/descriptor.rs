@@ -38,6 +38,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     regions: &[REGION],
     region_aliases: &[(REGION, REGION)],
     machine_type_aliases: MACHINE_TYPE_ALIASES,
+    missing_families: &[],
     disk_types: &[],
     key_region: |_| None,
     dns_region: None,

@@ -27,6 +27,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         ("medium", "e2-standard-4"),
         ("large", "e2-standard-8"),
     ],
+    // Compute Engine's release notes of 2025-03-04. The types of `africa-south1`, `europe-west10`,
+    // `me-central2` and `northamerica-south1` are unconfirmed. All other regions have E2 and N2.
+    missing_families: &[("n2", &["europe-north2"])],
     disk_types: &["pd-balanced", "pd-ssd", "pd-standard", "hyperdisk-balanced"],
     // `projects/PROJECT/locations/LOCATION/…`. Locations such as `global` and `us` serve several
     // regions.

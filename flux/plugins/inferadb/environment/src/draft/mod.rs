@@ -1,11 +1,12 @@
 //! An environment's file while `init` fills it in.
 //!
 //! `file` has the values, which start as those in `profiles`. `new_region` adds a region, with the
-//! defaults of `locations` and `cidr_blocks`.
+//! defaults of `locations`, `cidr_blocks` and `machine_types`.
 
 mod cidr_blocks;
 mod file;
 mod locations;
+mod machine_types;
 mod new_region;
 mod profiles;
 

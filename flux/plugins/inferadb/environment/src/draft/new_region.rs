@@ -7,7 +7,7 @@ use ipnet::Ipv4Net;
 use serde_json::{Value as Json, json};
 
 use super::file::Draft;
-use super::{cidr_blocks, locations, profiles};
+use super::{cidr_blocks, locations, machine_types, profiles};
 use crate::error::{EnvironmentError, Result};
 use crate::settings::{Home, Profile, check_region_name, check_value};
 use crate::yaml_edit::set_in;
@@ -143,7 +143,8 @@ impl Draft {
         } else if profile.is_full() && !self.home().rewrites_dns() {
             values["failover"] = json!(if others == 0 { "PRIMARY" } else { "SECONDARY" });
         }
-        let nodes = self.nodes_on(cloud, &template);
+        let mut nodes = self.nodes_on(cloud, &template);
+        machine_types::fit(&mut nodes, cloud, region);
         for key in ["single_nat_gateway", "control_plane", "worker_pools"] {
             set_in(&mut values, &[key], &nodes[key]);
         }
@@ -295,5 +296,69 @@ fn adapt(pool: &mut Json, cloud: ProviderType, machine_type: &Json) {
             }
         }
         ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::settings::{Release, overlap};
+
+    /// Returns the first region of a new environment, unless `init` asks for another choice.
+    fn first_region(mut draft: Draft, cloud: ProviderType, region: &str) -> Option<Json> {
+        let elsewhere = Some(cloud.descriptor().regions[0].to_owned());
+        let new = NewRegion {
+            cloud: Some(cloud),
+            region: Some(region.to_owned()),
+            backup_region: elsewhere
+                .clone()
+                .filter(|_| cloud == ProviderType::DigitalOcean),
+            backup_replica_region: elsewhere.filter(|_| cloud == ProviderType::Aws),
+            ..NewRegion::default()
+        };
+        let name = draft.add_region(&new).ok()??;
+        Some(draft.values["regions"][name].take())
+    }
+
+    #[test]
+    fn the_defaults_fit_every_region() {
+        let without_environments = Path::new(env!("CARGO_MANIFEST_DIR")).join("profiles");
+        let drafts = [Profile::Trial, Profile::Staging, Profile::Production].map(|profile| {
+            Draft::new(&without_environments, "qa", profile, &Release::Local).unwrap()
+        });
+        let clouds = [
+            ProviderType::Aws,
+            ProviderType::DigitalOcean,
+            ProviderType::Gcp,
+        ];
+        for (cloud, descriptor) in clouds.map(|cloud| (cloud, cloud.descriptor())) {
+            let regions = descriptor.regions.iter();
+            for (region, draft) in regions.flat_map(|region| drafts.iter().map(|it| (*region, it)))
+            {
+                let Some(values) = first_region(draft.clone(), cloud, region) else {
+                    assert_eq!(region, "us-west-1", "only it has too few zones");
+                    continue;
+                };
+                let network = values["cidr_block"].as_str().unwrap().parse().unwrap();
+                for reserved in descriptor.reserved_in(Some(region)) {
+                    assert!(!overlap(network, reserved.parse().unwrap()), "{region}");
+                }
+                let pools = values["worker_pools"].as_object().unwrap().values();
+                for pool in pools.chain([&values["control_plane"]]) {
+                    let others = pool["spot"]["instance_types"]
+                        .as_array()
+                        .into_iter()
+                        .flatten();
+                    for name in others.chain([&pool["machine_type"]]) {
+                        assert!(
+                            !descriptor.lacks(region, name.as_str().unwrap()),
+                            "{region}: {name}"
+                        );
+                    }
+                }
+            }
+        }
     }
 }
