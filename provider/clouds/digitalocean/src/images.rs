@@ -1,17 +1,22 @@
 //! Images of Talos. DigitalOcean downloads them from the Image Factory itself.
+//!
+//! Anyone in the team can give an image any name. So the bucket of the region decides which images
+//! nodes boot and applies delete, as it does for Droplets.
 
 use std::time::Duration;
 
+use clouds::ResourceKind::Cluster;
 use clouds::poll::Poll;
-use clouds::{ClusterRef, DiskImageApi, DiskImageSource, DiskImageSpec, Error, Result};
+use clouds::{Bucket, ClusterRef, DiskImageApi, DiskImageSource, DiskImageSpec, Error, Result};
 use clouds_macros::async_trait;
 use serde_json::json;
 
 use crate::api::types::{Droplet, Image, Resource};
 use crate::api::{Api, CACHED, FRESH, LISTING_DELAY};
 use crate::client::DigitalOcean;
-use crate::naming;
 use crate::requests::if_exists;
+use crate::spaces::Space;
+use crate::{anchors, naming};
 
 /// The only architecture of Droplets.
 pub(crate) const ARCHITECTURE: &str = "amd64";
@@ -21,8 +26,79 @@ const AVAILABLE: &str = "available";
 /// The status after a failed import.
 const FAILED: &str = "deleted";
 
-fn prefix(cluster_id: &str) -> String {
-    format!("{}-talos-", naming::object(cluster_id))
+/// The record of an image that the provider has requested.
+struct Import {
+    /// Ends with a random number, which nobody knows before the request.
+    name: String,
+    /// `None` until an apply has seen the image.
+    id: Option<u64>,
+}
+
+impl Import {
+    fn has_created(&self, image: &Image) -> bool {
+        self.id.map_or(image.name == self.name, |id| image.id == id)
+    }
+
+    /// IDs grow, so of several images with its name, the lowest one is the original.
+    fn image_among<'i>(&self, images: &'i [Image]) -> Option<&'i Image> {
+        let candidates = images.iter().filter(|image| self.has_created(image));
+        candidates.min_by_key(|image| image.id)
+    }
+}
+
+/// The folder with the records of a cluster's images.
+struct Imports {
+    bucket: Space,
+    folder: String,
+}
+
+impl Imports {
+    async fn of(cloud: &DigitalOcean, cluster_id: &str) -> Result<Self> {
+        let cluster = anchors::find(cloud, Cluster, cluster_id, CACHED).await?;
+        let cluster = cluster.ok_or_else(|| anchors::deleted("cluster", cluster_id))?;
+        Ok(Self {
+            bucket: cloud.records.bucket(&cluster.vpc.id),
+            folder: format!("images/{cluster_id}/"),
+        })
+    }
+
+    fn key(&self, import: &Import) -> String {
+        format!("{}{}", self.folder, import.name)
+    }
+
+    async fn read(&self) -> Result<Vec<Import>> {
+        let mut imports = Vec::new();
+        for object in self.bucket.list(&self.folder).await? {
+            let content = self.bucket.get(&object.key).await?.unwrap_or_default();
+            imports.push(Import {
+                name: object.key.replacen(&self.folder, "", 1),
+                id: String::from_utf8_lossy(&content).parse().ok(),
+            });
+        }
+        Ok(imports)
+    }
+
+    async fn write(&self, import: &Import) -> Result<()> {
+        let id = import.id.map(|id| id.to_string()).unwrap_or_default();
+        self.bucket
+            .put(&self.key(import), id.as_bytes(), None)
+            .await
+    }
+
+    /// Returns the images that exist, each with its record.
+    async fn images(&self, api: &Api) -> Result<Vec<(Import, Image)>> {
+        let images = api.list::<Image>(CACHED).await?;
+        let with_image = |import: Import| {
+            let image = import.image_among(&images)?.clone();
+            Some((import, image))
+        };
+        Ok(self
+            .read()
+            .await?
+            .into_iter()
+            .filter_map(with_image)
+            .collect())
+    }
 }
 
 impl From<Image> for clouds::Image {
@@ -44,9 +120,9 @@ impl DiskImageApi for DigitalOcean {
         spec: &DiskImageSpec,
         source: &dyn DiskImageSource,
     ) -> Result<clouds::Image> {
-        let name = format!(
-            "{}{}-{}",
-            prefix(&cluster.anchor_id),
+        let prefix = format!(
+            "{}-talos-{}-{}-",
+            naming::object(&cluster.anchor_id),
             spec.talos_version,
             spec.schematic
         );
@@ -56,21 +132,32 @@ impl DiskImageApi for DigitalOcean {
             object: object.clone(),
             message,
         };
-        let is_same = |image: &Image| image.name == name && image.status != FAILED;
+        let imports = Imports::of(self, &cluster.anchor_id).await?;
         let importing = self.importing.lock().await;
-        let mut image = if let Some(image) = self.api.find(CACHED, is_same).await? {
-            image
+        let mut existing = imports.images(&self.api).await?.into_iter();
+        let is_usable = |(import, image): &(Import, Image)| {
+            import.name.starts_with(&prefix) && image.status != FAILED
+        };
+        let (import, mut image) = if let Some(usable) = existing.find(is_usable) {
+            usable
         } else {
             let url = source.url().await.map_err(failed)?;
-            let body = json!({ "name": name, "url": url, "region": self.region(), "distribution": "Unknown" });
-            let image = self.api.create(&name, &body, is_same).await?;
-            self.api
-                .watch(LISTING_DELAY, |all: &[Image]| {
-                    all.iter().find(|one| one.id == image.id).cloned()
-                })
-                .await?
-                .unwrap_or(image)
+            let import = Import {
+                name: format!("{prefix}{:08x}", rand::random::<u32>()),
+                id: None,
+            };
+            imports.write(&import).await?;
+            let body = json!({ "name": import.name, "url": url, "region": self.region(), "distribution": "Unknown" });
+            let is_same = |image: &Image| import.has_created(image);
+            let image = self.api.create(&import.name, &body, is_same).await?;
+            let listed = |all: &[Image]| all.iter().find(|one| one.id == image.id).cloned();
+            let listed = self.api.watch(LISTING_DELAY, listed).await?;
+            (import, listed.unwrap_or(image))
         };
+        if import.id.is_none() {
+            let id = Some(image.id);
+            imports.write(&Import { id, ..import }).await?;
+        }
         drop(importing);
         // Read the image by its ID, because the list may leave out a failed one.
         let mut poll = Poll::new(IMPORT_TIMEOUT, Duration::from_secs(15));
@@ -89,32 +176,38 @@ impl DiskImageApi for DigitalOcean {
     }
 
     async fn uploaded_images(&self, cluster: &ClusterRef) -> Result<Vec<String>> {
-        let prefix = prefix(&cluster.anchor_id);
-        let images = self
-            .api
-            .filter(CACHED, |image: &Image| image.name.starts_with(&prefix))
-            .await?;
-        Ok(images.iter().map(|image| image.id.to_string()).collect())
+        let imports = Imports::of(self, &cluster.anchor_id).await?;
+        let images = imports.images(&self.api).await?;
+        Ok(images
+            .iter()
+            .map(|(_, image)| image.id.to_string())
+            .collect())
     }
 
     async fn delete_unused_images(&self, cluster: &ClusterRef) -> Result<()> {
-        delete_unused(&self.api, &cluster.anchor_id).await
+        delete_unused(self, &cluster.anchor_id).await
     }
 }
 
 /// Deletes the images of a cluster that none of its Droplets was created from.
-pub(crate) async fn delete_unused(api: &Api, cluster_id: &str) -> Result<()> {
-    let prefix = prefix(cluster_id);
+pub(crate) async fn delete_unused(cloud: &DigitalOcean, cluster_id: &str) -> Result<()> {
+    let api = &cloud.api;
+    let imports = Imports::of(cloud, cluster_id).await?;
     let tag = naming::tag(cluster_id);
     let droplets = api
         .filter(FRESH, |droplet: &Droplet| droplet.has_tag(&tag))
         .await?;
-    let is_unused = |image: &Image| {
-        image.name.starts_with(&prefix)
-            && droplets.iter().all(|droplet| droplet.image.id != image.id)
-    };
-    for image in api.filter(FRESH, is_unused).await? {
-        api.delete(&image).await?;
+    let is_used = |image: &Image| droplets.iter().any(|droplet| droplet.image.id == image.id);
+    let all = api.list::<Image>(FRESH).await?;
+    for import in imports.read().await? {
+        let image = import.image_among(&all);
+        if image.is_some_and(is_used) {
+            continue;
+        }
+        if let Some(image) = image {
+            api.delete(image).await?;
+        }
+        imports.bucket.delete(&[imports.key(&import)]).await?;
     }
     Ok(())
 }

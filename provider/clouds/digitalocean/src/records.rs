@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `region.json` | [`RegionRecord`] |
 //! | `cluster/NAME.json`, `backup/NAME.json` | [`Record`], the anchor of a cluster or backup store |
+//! | `images/CLUSTER_ID/NAME` | the ID of an image of Talos, or nothing until that is known |
 //! | `secrets/CLUSTER_ID.yaml` | the encrypted secrets of a cluster whose state does not have them |
 //! | `user-data/CLUSTER_ID/NODE/DROPLET` | the user data of a Droplet, encrypted if the user has a key |
 //! | `user-data/CLUSTER_ID/NODE/DROPLET.ID` | nothing: the key has the ID of that Droplet |

@@ -153,7 +153,7 @@ impl ClusterApi for DigitalOcean {
         if volumes == VolumePolicy::Delete {
             integration::delete_volumes(self, &anchor).await?;
         }
-        images::delete_unused(&self.api, anchor_id).await?;
+        images::delete_unused(self, anchor_id).await?;
         tags::delete_all(&self.api, anchor_id).await?;
         self.records
             .delete(&anchor.vpc.id, Cluster, &anchor.record)

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use clouds::digitalocean::DigitalOceanSettings;
-use clouds::{Error, ResourceKind};
+use clouds::{Error, ProviderType, ResourceKind};
 use sandbox_core::ledger::{Fault, Injection, Matcher, Outcome};
 use serde_json::{Value as Json, json};
+use test_support::versions::TALOS;
 
 use crate::fixture::{Run, assert_complete, destroy, list, settings, start};
 
@@ -163,4 +164,35 @@ async fn retries_server_errors_as_often_as_configured() {
     .unwrap();
     assert!(cloud.account().await.is_err());
     assert_eq!(sandbox.ledger().count(&Matcher::any()), 3);
+}
+
+#[tokio::test]
+async fn an_image_with_the_name_of_the_clusters_is_neither_booted_nor_deleted() {
+    let sandbox = start().await;
+    let (_, _, machine) = Run::new(&sandbox).apply().await.unwrap();
+    let own = list(&sandbox, "images")[0].clone();
+    let url = format!(
+        "https://factory.talos.dev/image/{}/{TALOS}/digital-ocean-amd64.raw.gz",
+        ProviderType::DigitalOcean
+            .descriptor()
+            .imported_schematic()
+            .unwrap()
+    );
+    let body = json!({ "name": own["name"], "url": url, "region": "nyc1" });
+    let foreign = sandbox.call("POST", "/v2/images", &body).unwrap()["image"]["id"].clone();
+    for path in [
+        format!("droplets/{}", machine.id),
+        format!("images/{}", own["id"]),
+    ] {
+        sandbox
+            .call("DELETE", &format!("/v2/{path}"), &json!(null))
+            .unwrap();
+    }
+
+    let (_, _, machine) = Run::new(&sandbox).apply().await.unwrap();
+    assert_ne!(machine.image_id, foreign.to_string());
+    Run::new(&sandbox).destroy().await.unwrap();
+    let images = list(&sandbox, "images");
+    assert_eq!(images.as_array().unwrap().len(), 1);
+    assert_eq!(images[0]["id"], foreign);
 }
