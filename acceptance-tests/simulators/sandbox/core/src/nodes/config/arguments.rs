@@ -8,70 +8,20 @@ use serde_json::Value;
 use super::MachineConfig;
 use crate::nodes::versions;
 
-/// Flags that all components have. This list and those below are parts of `--help` of Kubernetes
-/// v1.35. Add a flag when a test needs it.
-const COMMON: &[&str] = &[
-    "authorization-always-allow-paths",
-    "bind-address",
-    "contention-profiling",
-    "feature-gates",
-    "profiling",
-    "tls-cipher-suites",
-    "tls-min-version",
-    "v",
-    "vmodule",
-];
-const API_SERVER: &[&str] = &[
-    "api-audiences",
-    "audit-log-maxage",
-    "audit-log-maxbackup",
-    "audit-log-maxsize",
-    "default-not-ready-toleration-seconds",
-    "default-unreachable-toleration-seconds",
-    "disable-admission-plugins",
-    "enable-admission-plugins",
-    "event-ttl",
-    "max-mutating-requests-inflight",
-    "max-requests-inflight",
-    "oidc-client-id",
-    "oidc-groups-claim",
-    "oidc-issuer-url",
-    "oidc-username-claim",
-    "runtime-config",
-    "service-account-issuer",
-    "service-account-jwks-uri",
-];
-const CONTROLLER_MANAGER: &[&str] = &[
-    "cluster-signing-duration",
-    "node-cidr-mask-size",
-    "node-monitor-grace-period",
-    "terminated-pod-gc-threshold",
-];
-const SCHEDULER: &[&str] = &["kube-api-burst", "kube-api-qps"];
-const KUBELET: &[&str] = &[
-    "cloud-provider",
-    "feature-gates",
-    "max-pods",
-    "node-ip",
-    "node-labels",
-    "provider-id",
-    "register-with-taints",
-    "rotate-server-certificates",
-    "v",
-];
+/// Returns whether `--help` of a program lists a flag. The lists are those of Kubernetes v1.36, of
+/// the kubelet v1.34 and of etcd v3.6.
+fn has_flag(program: &str, flag: &str) -> bool {
+    let flags = match program {
+        "etcd" => include_str!("flags/etcd.txt"),
+        "kubelet" => include_str!("flags/kubelet.txt"),
+        "kube-apiserver" => include_str!("flags/kube-apiserver.txt"),
+        "kube-controller-manager" => include_str!("flags/kube-controller-manager.txt"),
+        _ => include_str!("flags/kube-scheduler.txt"),
+    };
+    flags.split_whitespace().any(|known| known == flag)
+}
 
-/// Part of the flags of etcd v3.7, and the start of what it prints after an unknown one.
-const ETCD: &[&str] = &[
-    "auto-compaction-mode",
-    "auto-compaction-retention",
-    "election-timeout",
-    "heartbeat-interval",
-    "listen-metrics-urls",
-    "log-level",
-    "metrics",
-    "quota-backend-bytes",
-    "snapshot-count",
-];
+/// The start of what etcd prints after an unknown flag.
 const ETCD_USAGE: &str = "Usage:\n\n  etcd [flags]\n    Start an etcd server.\n\n  etcd --version\n    Show the version of etcd.\n";
 
 /// Arguments that Talos sets, and that settings can change. This list and the next are parts of
@@ -106,7 +56,7 @@ impl MachineConfig {
             .at(&["cluster", "etcd", "extraArgs"])?
             .as_object()?
             .keys()
-            .find(|name| !ETCD.contains(&name.as_str()))?;
+            .find(|name| !has_flag("etcd", name))?;
         Some(format!(
             "flag provided but not defined: -{unknown}\n{ETCD_USAGE}"
         ))
@@ -118,7 +68,7 @@ impl MachineConfig {
         let unknown = self
             .kubelet_arguments()
             .into_keys()
-            .find(|name| !KUBELET.contains(&name.as_str()))?;
+            .find(|name| !has_flag("kubelet", name))?;
         Some(format!(
             "\"command failed\" err=\"failed to parse kubelet flag: unknown flag: --{unknown}\"\n"
         ))
@@ -197,11 +147,6 @@ impl MachineConfig {
                 "Error: service IP family {services:?} must match public address family\n"
             ));
         }
-        let known = match component {
-            "kube-apiserver" => API_SERVER,
-            "kube-controller-manager" => CONTROLLER_MANAGER,
-            _ => SCHEDULER,
-        };
         let minor = versions::minor(&self.component_version(component));
         let is_known_gate = |gate: &str| {
             let removed = REMOVED_FEATURE_GATES
@@ -213,7 +158,7 @@ impl MachineConfig {
             let removed = REMOVED_FLAGS
                 .iter()
                 .any(|(owner, name, last)| (*owner, *name) == (component, flag) && minor <= *last);
-            removed || COMMON.contains(&flag) || known.contains(&flag)
+            removed || has_flag(component, flag)
         };
         let settings = self.component_settings(component);
         let arguments = settings.get("extraArgs").and_then(Value::as_object)?;
@@ -231,5 +176,21 @@ impl MachineConfig {
                  feature gate: {gate}\n"
             ))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_component_starts_with_its_own_flags_only() {
+        let error = |flag: &str| {
+            let text = format!("kind: KubeAPIServerConfig\nextraArgs: {{{flag}: a}}\n");
+            let config = MachineConfig::parse(text.as_bytes()).expect("a config");
+            config.argument_error("kube-apiserver")
+        };
+        assert_eq!(error("audit-log-path"), None);
+        assert!(error("audit-log").is_some() && error("leader-elect").is_some());
     }
 }
