@@ -10,6 +10,10 @@ use super::fields::Schema;
 
 /// Checks a string of a type. The error completes the sentence "the value …".
 pub(super) fn check(type_name: &str, text: &str) -> Result<(), String> {
+    // The only enumeration that Talos also reads from its number, and from an empty string.
+    if type_name == "nethelpers.FailOverMAC" && matches!(text, "" | "0" | "1" | "2") {
+        return Ok(());
+    }
     if let Some(values) = Schema::values(type_name) {
         if values.iter().any(|value| value.eq_ignore_ascii_case(text)) {
             return Ok(());

@@ -17,10 +17,13 @@ impl Validator<'_> {
             self.add("cluster", "the config has no `cluster` section");
             return;
         }
-        let has_document = documents.get("KubeClusterConfig").is_some();
+        // Since v1.14, Talos needs the endpoint here only beside these fields. No patch can remove it.
+        let lacks = |field| documents.cluster(&[field]).is_none();
+        let is_optional = documents.get("KubeClusterConfig").is_some()
+            || (self.minor >= 14 && lacks("controlPlane") && lacks("serviceAccount"));
         match non_empty(documents.cluster(&["controlPlane", "endpoint"])) {
             Some(url) => self.check("cluster.controlPlane.endpoint", endpoint(url)),
-            None if has_document => {}
+            None if is_optional => {}
             None => self.add(
                 "cluster.controlPlane.endpoint",
                 "the endpoint of the Kubernetes API is not set",

@@ -4,7 +4,7 @@
   localASN: 64512
   neighbors: [{address: 10.1.0.1, peerASN: 64513, holdTime: 30s}, {link: eth1, peerASN: 64514, bfd: {transmitInterval: 1s}}]
 - {kind: BlackholeRouteConfig, name: 192.0.2.0/24, metric: 100}
-- {kind: BondConfig, name: bond0, links: [eth1, eth2], bondMode: active-backup, addresses: [{address: 10.1.0.2/24}]}
+- {kind: BondConfig, name: bond0, links: [eth1, eth2], bondMode: active-backup, failOverMac: active, addresses: [{address: 10.1.0.2/24}]}
 - {kind: BridgeConfig, name: br0, links: [eth1], stp: {enabled: true}}
 - {kind: CRIBaseRuntimeSpecConfig, overrides: {hostname: a}}
 - {kind: CRICustomizationConfig, name: metrics, content: "[metrics]"}

@@ -134,6 +134,44 @@ fn mutate(document: &mut Value, random: &mut Random) {
     }
 }
 
+/// Returns the first reason for which the provider rejects a config.
+fn objection(config: &str, version: &TalosVersion) -> Option<String> {
+    match MachineConfig::parse(config, version) {
+        Ok(config) => validate(&config, version).first().map(ToString::to_string),
+        Err(error) => Some(error.to_string()),
+    }
+}
+
+/// Random mutations seldom hit a given field, and Go often treats an empty value as a missing one.
+#[test]
+#[ignore = "exhaustive, needs machinery"]
+fn accepts_each_empty_value_that_talos_accepts() {
+    let mut wrongly_rejected = Vec::new();
+    for mut machinery in Machinery::all() {
+        let version = TalosVersion::parse(&machinery.version).unwrap();
+        for original in originals(&mut machinery) {
+            for pointer in pointers(&original.document, "") {
+                let mut document = original.document.clone();
+                let value = document.pointer_mut(&pointer).unwrap();
+                *value = match value {
+                    Value::Array(_) => json!([]),
+                    Value::Object(_) => json!({}),
+                    Value::String(_) => json!(""),
+                    _ => continue,
+                };
+                let config = original.config_with(&document);
+                if let Some(ours) = objection(&config, &version)
+                    && machinery.load(&config).is_ok()
+                {
+                    wrongly_rejected
+                        .push(format!("{version}, {}{pointer}: {ours}", kind(&document)));
+                }
+            }
+        }
+    }
+    assert!(wrongly_rejected.is_empty(), "{wrongly_rejected:#?}");
+}
+
 fn rejects_the_mutations_that_talos_rejects(cases: u64) {
     for mut machinery in Machinery::all() {
         let version = TalosVersion::parse(&machinery.version).unwrap();
@@ -142,15 +180,8 @@ fn rejects_the_mutations_that_talos_rejects(cases: u64) {
         for (seed, original) in (0..cases).zip(originals.iter().cycle()) {
             let mut document = original.document.clone();
             mutate(&mut document, &mut Random::new(seed));
-            // Talos v1.14 loads this, but a node without the endpoint of Kubernetes cannot join.
-            if document["cluster"] == json!({}) {
-                continue;
-            }
             let config = original.config_with(&document);
-            let ours = match MachineConfig::parse(&config, &version) {
-                Ok(config) => validate(&config, &version).first().map(ToString::to_string),
-                Err(error) => Some(error.to_string()),
-            };
+            let ours = objection(&config, &version);
             let name = format!("seed {seed}, {}", kind(&document));
             match (machinery.load(&config), ours) {
                 (Ok(_), None) => {}
