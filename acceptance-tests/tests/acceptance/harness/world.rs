@@ -18,7 +18,7 @@ use super::engine::{Engine, required};
 const ADDRESS: &str = "inferadb.com/address";
 /// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's
 /// CAs takes a debug build 0.1 s each time.
-const TRUSTED_CA: &str = concat!(
+pub(crate) const TRUSTED_CA: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/acceptance/harness/unused-ca.crt"
 );
