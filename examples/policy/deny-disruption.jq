@@ -6,8 +6,9 @@ def violations:
   if .actions | index("delete") then "the cluster is destroyed"
   elif .actions != ["update"] then empty
   elif .after.rollout == null then "the steps are unknown"
-  # An unchanged value describes an earlier update.
-  elif .after.rollout == .before.rollout then empty
+  elif .after.rollout.status == "assumed" then "the update is assumed"
+  # With the same number, the steps are those of an earlier update.
+  elif .after.rollout.number == .before.rollout.number then empty
   elif .after.rollout.status != "planned" then "the update is \(.after.rollout.status)"
   else
     .after.rollout

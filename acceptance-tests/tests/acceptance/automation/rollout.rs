@@ -116,23 +116,31 @@ async fn a_saved_plan_has_the_steps(kind: Kind) {
 #[acceptance(digitalocean, needs = "jq")]
 async fn a_plan_without_the_secrets_is_only_assumed(kind: Kind) {
     let world = World::start().await;
-    let tagged = |team: &str| {
+    let with = |team: &str, generation: u32| {
         world.two_nodes(&format!(
-            "secrets_in_state = false\ntags = {{ team = \"{team}\" }}"
+            "secrets_in_state = false\ntags = {{ team = \"{team}\" }}\n\
+             node_generations = {{ general-0 = {generation} }}"
         ))
     };
-    let mut workspace = world.workspace(kind, &tagged("a"));
+    let mut workspace = world.workspace(kind, &with("a", 0));
     Planner(None).end(&world, &mut workspace);
     workspace.apply().await.unwrap().succeeds();
+    let mut last = plan(&workspace, &with("a", 1)).await;
+    workspace.apply_plan().await.unwrap().succeeds();
 
-    // Also if the last update was assumed too.
+    // Also if the last update was assumed too. Nothing but the status changes.
+    last["status"] = json!("assumed");
     for team in ["b", "c"] {
         let planner = Planner::begin(&world, &mut workspace);
-        plan(&workspace, &tagged(team)).await;
+        assert_eq!(plan(&workspace, &with(team, 1)).await, last);
         assert_eq!(violations(&workspace).await, ["the update is assumed"]);
         planner.end(&world, &mut workspace);
         workspace.apply_plan().await.unwrap().succeeds();
     }
+    workspace.plan().await.unwrap().is_empty_plan();
+    last["status"] = json!("planned");
+    assert_eq!(plan(&workspace, &with("d", 1)).await, last);
+    assert!(violations(&workspace).await.is_empty());
 }
 
 #[acceptance(groups, needs = "jq")]

@@ -7,7 +7,7 @@ use crate::safeguards::Disruption;
 /// What an update does to the nodes.
 #[derive(Object, Clone, Default, PartialEq)]
 pub(crate) struct Rollout {
-    /// Increases with each update that has steps, is assumed or is refused.
+    /// Increases with each update that has steps or is refused. If it stays, the plan has no steps.
     pub(crate) number: Value<i64>,
     /// `planned`, `assumed`, `refused` or `unknown`.
     pub(crate) status: Value<String>,
@@ -52,14 +52,13 @@ impl Rollout {
         }
     }
 
-    /// Returns the value for an update whose plan could not read the nodes. `planned` has the steps
-    /// that follow from the state, or equals `prior` if there are none.
-    pub(crate) fn assumed(prior: &Value<Self>, planned: &Value<Self>) -> Self {
-        let steps = planned.known().filter(|_| planned != prior).cloned();
-        Self {
-            number: Self::next_number(prior).into(),
-            status: "assumed".into(),
-            ..steps.unwrap_or_else(|| Self::empty(prior))
+    /// Says whether the plan of an update has read the nodes. Without steps, all else stays as the
+    /// last update has left it, so that the plan does not list those steps as removed.
+    pub(crate) fn set_assumed(&mut self, is_assumed: bool) {
+        if is_assumed {
+            self.status = "assumed".into();
+        } else if self.status.as_str() == Some("assumed") {
+            self.status = "planned".into();
         }
     }
 

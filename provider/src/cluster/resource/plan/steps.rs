@@ -155,8 +155,10 @@ pub(super) async fn plan_steps(
             .map(|(name, node)| (name, node.into()))
             .collect(),
     );
-    if is_assumed && plan.stored() != *prior {
-        plan.rollout = Rollout::assumed(&prior.rollout, &plan.rollout).into();
+    if plan.stored() != *prior
+        && let Some(rollout) = plan.rollout.known_mut()
+    {
+        rollout.set_assumed(is_assumed);
     }
     if zones.is_none() && !is_unchanged {
         plan.rollout = Value::unknown();

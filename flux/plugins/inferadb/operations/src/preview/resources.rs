@@ -40,9 +40,20 @@ impl RootChanges {
             .warnings
             .iter()
             .filter(|(address, _)| address.is_some());
+        let assumed = plan.changes.iter().filter(|change| change.is_assumed());
+        let assumed = assumed.map(|change| {
+            format!(
+                "{}: not checked on the nodes, because these credentials cannot read the \
+                 cluster's secrets. The apply can find more steps.",
+                change.address
+            )
+        });
         Self {
             resources: resources.collect(),
-            warnings: warnings.map(|(_, text)| text.clone()).collect(),
+            warnings: warnings
+                .map(|(_, text)| text.clone())
+                .chain(assumed)
+                .collect(),
         }
     }
 

@@ -92,6 +92,11 @@ impl Change {
         )
     }
 
+    /// Whether this is the update of a cluster whose nodes the provider could not read.
+    pub(crate) fn is_assumed(&self) -> bool {
+        self.action() == "update" && self.change.after["rollout"]["status"] == "assumed"
+    }
+
     /// Returns what an update or a replacement changes, apart from what the rollout describes.
     pub(crate) fn attributes(&self) -> Vec<AttributeChange> {
         if !matches!(self.action(), "update" | "replace") {

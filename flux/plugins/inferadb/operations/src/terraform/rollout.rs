@@ -57,10 +57,10 @@ pub(crate) enum Rollout {
 }
 
 impl Rollout {
-    /// Reads the attribute before and after an update. If it stays the same, its steps are those of an
-    /// earlier update.
+    /// Reads the attribute before and after an update. If its number stays the same, its steps are
+    /// those of an earlier update.
     pub(super) fn of_update(before: &Json, after: &Json) -> Option<Self> {
-        (after.is_null() || before != after)
+        (after["number"].is_null() || before["number"] != after["number"])
             .then(|| Self::deserialize(after).unwrap_or(Self::Unknown))
             .filter(|rollout| !matches!(rollout, Self::Planned { steps, .. } if steps.is_empty()))
     }
@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn what_is_not_understood_is_unknown() {
-        let before = json!({ "status": "refused", "steps": ["No quorum"], "disruption": null });
+        let before =
+            json!({ "number": 1, "status": "refused", "steps": ["No quorum"], "disruption": null });
         assert_eq!(Rollout::of_update(&before, &before), None);
         assert_eq!(
             Rollout::of_update(&Json::Null, &before).unwrap().lines(),

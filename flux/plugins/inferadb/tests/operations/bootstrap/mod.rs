@@ -162,6 +162,13 @@ fn deletes_no_node_without_being_told_that_it_may() {
         allowed.json()["plan"]["changes"][0]["resources"][0]["rollout"]["deletedNodes"],
         json!(["general-1"])
     );
+    let mut assumed = rollout.clone();
+    assumed["status"] = json!("assumed");
+    plan_rollout(&workspace, &assumed);
+    run(&workspace, bootstrap)
+        .exits(2)
+        .says("Drain and delete 1 node")
+        .says("not checked");
     plan_rollout(&workspace, &json!({ "status": "refused", "steps": [] }));
     run(&workspace, bootstrap)
         .exits(2)
