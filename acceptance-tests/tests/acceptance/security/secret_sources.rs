@@ -95,6 +95,14 @@ async fn the_secrets_of_another_cluster_are_never_used(kind: Kind) {
     assert_eq!(issued_ca(&world, &workspace).await, None);
     let plan = workspace.plan().await.unwrap();
     plan.warns(&["Cannot check the nodes without the cluster's secrets"]);
+
+    // Without machines, nothing can verify the store's copy, so the apply changes nothing.
+    for instance in world.inventory().await.machines() {
+        world.terminate_instance(&instance).await;
+    }
+    let before = world.ledger().newest();
+    workspace.apply().await.unwrap().fails().says(&["quorum"]);
+    world.assert_unchanged_since(before);
 }
 
 /// Creates a cluster without an encryption key, and moves its secrets to the store with one.

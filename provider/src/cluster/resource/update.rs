@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 
 use clouds::{AnchorTag, ClusterState, Machine, OwnershipId};
-use planner::Approval;
+use planner::{Approval, Refusal};
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
@@ -16,6 +16,7 @@ use crate::cluster::access::secret_store;
 use crate::cluster::execute::controller_token::replace_token;
 use crate::cluster::execute::converge::{connect, converge};
 use crate::cluster::execute::handover::may_leave_ingress;
+use crate::cluster::execute::refusals::explain_refusal;
 use crate::cluster::execute::run::{Mode, Run};
 use crate::cluster::model::{ClusterModel, Rollout, parse_region_id};
 use crate::cluster::snapshots::store::store_secrets;
@@ -101,6 +102,16 @@ pub(super) async fn update(
         .restore(cloud, &anchor.id)
         .await
         .map_err(failed)?;
+    // The planner would refuse too, but only after the apply has published the keys of secrets that
+    // no machine has confirmed.
+    if machines.is_empty() {
+        let members = planned.nodes.values().filter(|it| it.is_control_plane());
+        let refusal = Refusal::LostQuorum {
+            existing: 0,
+            members: members.count(),
+        };
+        return Err(explain_refusal(&planned, &refusal, Diagnostic::error).into());
+    }
     let keyring = read_keyring(&machines)
         .await?
         .ok_or_else(|| missing_secrets(name))?;
