@@ -46,13 +46,41 @@ async fn a_lockout_is_reverted(cluster: &Running, patched: &[&str]) {
     assert!(modes(cluster, "general-0").is_empty());
 }
 
+async fn refuses_what_a_trial_would_miss(cluster: &Running) {
+    let only_talos = ALLOW.replace("1-65535", "50000");
+    cluster.configure(|it| it.extra = patches(&[BLOCK, &only_talos]));
+    let plan = cluster.plan().await.fails();
+    plan.says(&["2379", "2380", "6443", "10250", "50001"]);
+
+    // Without a default action, a rule blocks the clients that it does not list.
+    let worker = &cluster.created["nodes"]["general-0"]["private_ip"];
+    let exception = format!("/8, except: {}/32", worker.as_str().unwrap());
+    let without_worker = ALLOW.replace("/8", &exception);
+    cluster.configure(|it| it.extra = patches(&[&without_worker]));
+    let plan = cluster.plan().await.fails().says(&["6443", "50001"]);
+    assert!(!plan.report().contains("2380"), "{}", plan.report());
+
+    // New nodes have no trial.
+    cluster.configure(|it| {
+        it.extra = format!(
+            "worker_pool {{\nname = \"new\"\ncount = 1\nmachine_type = \"small\"\n{}\n}}",
+            patches(&[BLOCK])
+        );
+    });
+    let plan = cluster.plan().await.fails();
+    plan.says(&["`new`", "10250", "50000"]);
+}
+
 #[acceptance]
 async fn a_firewall_becomes_permanent_only_if_it_admits_terraform(kind: Kind) {
     let cluster = Running::create(kind, |it| it.workers = 1).await;
     a_lockout_is_reverted(&cluster, &[BLOCK]).await;
 
+    refuses_what_a_trial_would_miss(&cluster).await;
+
     cluster.configure(|it| it.extra = patches(&[BLOCK, ALLOW]));
-    cluster.apply().await.succeeds();
+    let applied = cluster.apply().await.succeeds();
+    applied.warns(&["tests only the Talos API", "CNI"]);
     assert_eq!(modes(&cluster, "general-0"), ["TRY", "NO_REBOOT"]);
     cluster.plan().await.is_empty_plan();
 }

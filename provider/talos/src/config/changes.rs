@@ -30,7 +30,44 @@ pub struct Change {
     pub path: String,
 }
 
+impl Change {
+    /// Returns whether the setting is this one, or is in this section, list or kind of document.
+    pub fn is_within(&self, section: &str) -> bool {
+        let rest = self.path.strip_prefix(section);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+    }
+}
+
+/// Settings that are part of neither the API server's pod, its certificates nor the kubelet.
+const APART_FROM_API_SERVER: [&str; 18] = [
+    "KmsgLogConfig",
+    "KubeInlineManifestConfig",
+    "KubeNodeConfig.annotations",
+    "KubeNodeConfig.labels",
+    "RegistryAuthConfig",
+    "RegistryMirrorConfig",
+    "RegistryTLSConfig",
+    "SysctlConfig",
+    "TimeSyncConfig",
+    "cluster.extraManifests",
+    "cluster.inlineManifests",
+    "machine.logging",
+    "machine.nodeAnnotations",
+    "machine.nodeLabels",
+    "machine.registries",
+    "machine.sysctls",
+    "machine.sysfs",
+    "machine.time",
+];
+
 impl MachineConfig {
+    /// Returns whether the API server is known to keep running while its node gets `next`.
+    pub fn keeps_api_server_with(&self, next: &Self, version: &TalosVersion) -> bool {
+        let is_apart =
+            |change: &Change| APART_FROM_API_SERVER.iter().any(|it| change.is_within(it));
+        self.changes_to(next, version).iter().all(is_apart)
+    }
+
     /// Returns what `next` adds, changes and removes.
     pub fn changes_to(&self, next: &Self, version: &TalosVersion) -> BTreeSet<Change> {
         // As a node reads them: without the empty values that Talos drops.

@@ -7,7 +7,9 @@ use talos::config::{Change, Edit};
 use tf_provider::{Diagnostic, PlanContext, path};
 
 use super::config_changes::{ConfigChanges, Transition};
+use super::host_firewall::{check_ports, closes_talos_api};
 use crate::cluster::execute::refusals::{bullets, quoted};
+use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::patches::visible_changes;
 use crate::provider_data::ProviderData;
@@ -55,8 +57,8 @@ fn lost_paths<'t>(spec: &Spec, transition: &'t Transition) -> Vec<&'t String> {
         .as_ref()
         .map(|unpatched| visible_changes(unpatched, next, version));
     let is_configured = |change: &Change| {
-        let mut paths = configured.iter().flatten().map(|it| it.path.as_str());
-        paths.any(|path| is_within(&change.path, path) || is_within(path, &change.path))
+        let mut others = configured.iter().flatten();
+        others.any(|other| change.is_within(&other.path) || other.is_within(&change.path))
     };
     let lost = changes
         .iter()
@@ -64,14 +66,24 @@ fn lost_paths<'t>(spec: &Spec, transition: &'t Transition) -> Vec<&'t String> {
     lost.map(|change| &change.path).collect()
 }
 
-fn is_within(path: &str, section: &str) -> bool {
-    let rest = path.strip_prefix(section);
-    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+/// Refuses a firewall that would pass its trial although it breaks the cluster.
+pub(super) fn check_firewalls(
+    cx: &PlanContext<ProviderData>,
+    prior: &ClusterModel,
+    changes: &ConfigChanges,
+) -> Result<(), Diagnostic> {
+    let fails_trial = |it: &Transition| it.is_reached_directly && closes_talos_api(&it.next);
+    changes
+        .0
+        .iter()
+        .filter(|it| !it.running.has_network_of(&it.next) && !fails_trial(it))
+        .try_for_each(|it| check_ports(cx, Some(prior), prior, &it.node, &it.next))
 }
 
 pub(super) fn warn_about_effects(cx: &PlanContext<ProviderData>, changes: &ConfigChanges) {
     let mut manifests = BTreeSet::new();
     let mut untried = BTreeSet::new();
+    let mut firewalls = BTreeSet::new();
     for Transition {
         node,
         running,
@@ -93,8 +105,9 @@ pub(super) fn warn_about_effects(cx: &PlanContext<ProviderData>, changes: &Confi
                 .into_iter()
                 .filter(|name| !is_own(name)),
         );
-        if !is_reached_directly && !running.has_network_of(next) {
-            untried.insert(node.pool_name());
+        if !running.has_network_of(next) {
+            untried.extend((!is_reached_directly).then(|| node.pool_name()));
+            firewalls.extend(next.has_firewall().then(|| node.pool_name()));
         }
     }
     if !manifests.is_empty() {
@@ -103,6 +116,16 @@ pub(super) fn warn_about_effects(cx: &PlanContext<ProviderData>, changes: &Confi
                 "These manifests change or go: {}. Talos only creates the objects that are missing. \
                  Change or delete the others with `kubectl`, or with the tool that manages them.",
                 quoted(manifests)
+            )),
+        );
+    }
+    if !firewalls.is_empty() {
+        cx.warn(
+            Diagnostic::warning("The apply tests only the Talos API behind the new firewall").detail(format!(
+                "Check that the rules of {} admit the load balancers and their clients to port 6443 \
+                 and to the ingress ports, and all nodes to the ports of the CNI. Talos keeps \
+                 established connections, so a missing rule can show only after a reboot.",
+                quoted(firewalls)
             )),
         );
     }

@@ -6,6 +6,7 @@ use clouds::Cloud;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
 use super::groups::{check_node_templates, with_groups};
+use super::host_firewall::check_ports;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::spec::machine_config::ConfigGenerator;
 use crate::cluster::spec::nodes::DesiredNode;
@@ -42,6 +43,10 @@ pub(super) async fn check_configs(
             Ok(config) => {
                 if node.is_control_plane() {
                     errors.extend(super::pod_blocks::check_pod_blocks(prior, plan, &config));
+                }
+                // `config_effects` checks the pools that have nodes, if their firewall changes.
+                if prior.is_none_or(|prior| prior.node(&node.name()).is_none()) {
+                    errors.extend(check_ports(cx, prior, plan, node, &config).err());
                 }
                 conflicts.extend(super::integration::check_config(configs, node, &config).err());
                 if let Some(hostname) = config.hostname() {

@@ -23,6 +23,7 @@ mod etcd_snapshots;
 mod extensions;
 mod firewall;
 mod groups;
+mod host_firewall;
 mod ingress_targets;
 mod integration;
 pub(super) mod keys;

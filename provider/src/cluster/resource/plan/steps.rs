@@ -5,7 +5,7 @@ use talos::config::Edit;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 
 use super::config_changes::ConfigChanges;
-use super::config_effects::{check_import, warn_about_effects};
+use super::config_effects::{check_firewalls, check_import, warn_about_effects};
 use super::disk_encryption::check_volumes;
 use super::nodes::PlannedNodes;
 use super::replacements::check_hostname;
@@ -86,6 +86,7 @@ pub(super) async fn plan_steps(
     let observed = &comparison.observation()?;
     let changes = &ConfigChanges::of(comparison, observed, prior)?;
     check_volumes(changes, prior, plan)?;
+    check_firewalls(cx, prior, changes)?;
     if private.is_some_and(|private| private.is_imported) {
         check_import(spec, changes)?;
     }
