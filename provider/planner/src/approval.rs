@@ -99,13 +99,15 @@ impl Approval {
         &self.pools
     }
 
-    /// Leaves the repair of machines that have become unhealthy since the plan to the next plan.
+    /// Leaves the repairs that the plan has not shown to the next plan: those of machines that have
+    /// become unhealthy since, and those that the recovery of other machines has made possible.
     ///
     /// A repair deletes the machine. That is not approved, so it would stop the whole apply.
     pub fn defer_repairs(&self, observed: &mut Observation) {
         for machine in &mut observed.machines {
             machine.is_unhealthy &= self.unhealthy.contains(&machine.id);
         }
+        observed.deferred_repairs = &self.unhealthy - &self.deleted;
     }
 
     /// Returns the disruptions of a later plan that are not approved, such as `reboot general-0`.

@@ -40,6 +40,8 @@ pub struct Observation {
     pub rotates_cas: bool,
     /// Whether objects of deleted machines may be left.
     pub has_leftovers: bool,
+    /// The unhealthy machines that the plan of the running apply has left alone.
+    pub deferred_repairs: BTreeSet<MachineId>,
     /// The tasks that the running apply has completed. No API shows them, and each can be repeated.
     pub completed: BTreeSet<Task>,
 }
@@ -130,6 +132,8 @@ pub struct Machine {
     pub config: ConfigChange,
     /// Whether its version of Talos accepts the specified machine config.
     pub accepts_config: bool,
+    /// Whether the specified config differs only in settings that restart no API server.
+    pub keeps_api_server: bool,
     /// Whether it runs network settings that an interrupted apply has tried, and Talos will revert.
     pub has_unconfirmed_config: bool,
     /// The CAs in its machine config.

@@ -175,19 +175,19 @@ fn interrupts_api(before: &Observation, step: &Step) -> bool {
     else {
         return false;
     };
-    let restarts = matches!(
-        action,
-        Action::Configure(_)
-            | Action::SetTrust
-            | Action::SetIssuer(_)
-            | Action::SetVersion(Component::ApiServer | Component::Kubelet)
-    );
+    let restarts = |machine: &Machine| match action {
+        Action::Configure(_) => !machine.keeps_api_server,
+        Action::SetTrust
+        | Action::SetIssuer(_)
+        | Action::SetVersion(Component::ApiServer | Component::Kubelet) => true,
+        _ => false,
+    };
     before.phase == Phase::Running
         && before.voters() == 1
-        && (restarts || action.reboots())
         && targets
             .iter()
-            .any(|target| before.machine(&target.id).is_some_and(Machine::is_voter))
+            .filter_map(|target| before.machine(&target.id))
+            .any(|machine| machine.is_voter() && (action.reboots() || restarts(machine)))
 }
 
 /// Returns whether the previous configuration can no longer be applied after a step.

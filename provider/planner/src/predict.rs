@@ -190,6 +190,7 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
             .collect(),
         config: ConfigChange::None,
         accepts_config: true,
+        keeps_api_server: false,
         has_unconfirmed_config: false,
         trust: new.trust,
         accepts_revoked_cas: false,

@@ -195,6 +195,8 @@ impl<'a> View<'a> {
                 // good.
                 if self.observed.workloads.has_data_on(&machine.id) {
                     self.not_repaired.push((NoRepair::LocalVolume, machine));
+                } else if self.observed.deferred_repairs.contains(&machine.id) {
+                    self.not_repaired.push((NoRepair::NotPlanned, machine));
                 } else {
                     *fate = Fate::Goes(Removal::Unhealthy);
                 }

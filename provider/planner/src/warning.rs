@@ -42,4 +42,6 @@ pub enum NoRepair {
     Pool,
     /// So many other nodes are unhealthy that the cause is probably not the machine.
     Cluster,
+    /// Another reason held when the running apply was planned.
+    NotPlanned,
 }

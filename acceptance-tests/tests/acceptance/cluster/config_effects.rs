@@ -6,6 +6,7 @@ use terraform_driver::Kind;
 
 use crate::harness::assertions::cluster;
 use crate::harness::world::World;
+use crate::security::write_only::{self, REGISTRY};
 
 #[acceptance]
 async fn no_setting_is_ignored_silently(kind: Kind) {
@@ -88,4 +89,30 @@ async fn an_apply_removes_only_what_its_plan_has_named(kind: Kind) {
             "machine.sysctls.vm.swappiness"
         ])
     );
+}
+
+#[acceptance]
+async fn a_new_registry_password_interrupts_nothing_and_can_differ_in_the_apply(kind: Kind) {
+    let world = World::start().await;
+    let with = |patches: &str| {
+        let extra = format!(
+            "max_disruption = \"none\"\nconfig_patches_wo = [{REGISTRY}]\nconfig_patches = [{patches}]"
+        );
+        world.two_nodes(&extra).with_cluster(|it| it.workers = 0)
+    };
+    let mut workspace = write_only::workspace(&world, kind, &with(""), "ephemeral");
+    workspace.apply().await.unwrap().succeeds();
+
+    workspace.set("TF_VAR_secret", "planned");
+    workspace.plan().await.unwrap().has_changes();
+    workspace.set("TF_VAR_secret", "applied");
+    workspace.apply_plan().await.unwrap().succeeds();
+    workspace.plan().await.unwrap().is_empty_plan();
+
+    // Any flag of the API server restarts it.
+    let flag = "{apiVersion: v1alpha1, kind: KubeAPIServerConfig, extraArgs: {event-ttl: 2h}}";
+    let hcl = with(&format!("{flag:?}")).hcl();
+    workspace.write("main.tf", &hcl).unwrap();
+    let plan = workspace.plan().await.unwrap().fails();
+    plan.says(&["exceed `max_disruption`"]);
 }

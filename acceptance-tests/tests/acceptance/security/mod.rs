@@ -15,4 +15,4 @@ pub(crate) mod secret_store;
 mod secrets;
 mod short_lived_credentials;
 mod unstored_patches;
-mod write_only;
+pub(crate) mod write_only;

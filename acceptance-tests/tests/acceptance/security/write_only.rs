@@ -25,7 +25,7 @@ const PLANTED: &str = "pl4nted-x";
 const TOKEN: &str = "pl4nte.d";
 const SECRETS: [&str; 3] = [PLANTED, TOKEN, leaks::PRIVATE_KEY];
 
-pub(super) const REGISTRY: &str = r#"yamlencode({ apiVersion = "v1alpha1", kind = "RegistryAuthConfig", name = "registry.example.com", username = "u", password = "${var.secret}-registry" })"#;
+pub(crate) const REGISTRY: &str = r#"yamlencode({ apiVersion = "v1alpha1", kind = "RegistryAuthConfig", name = "registry.example.com", username = "u", password = "${var.secret}-registry" })"#;
 const SYSCTL: &str = r#"yamlencode({ machine = { sysctls = { "vm.max_map_count" = "262144" } } })"#;
 
 /// Returns a file like that of `talosctl gen secrets`, whose tokens and symmetric keys are planted.
@@ -64,7 +64,7 @@ fn planted(world: &World, token_version: u32) -> Configuration {
     })
 }
 
-pub(super) fn workspace(
+pub(crate) fn workspace(
     world: &World,
     kind: Kind,
     configuration: &Configuration,

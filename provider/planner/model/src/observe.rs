@@ -207,6 +207,7 @@ impl Provider {
             is_etcd_full: world.is_etcd_full && world.has_quorum(),
             workloads: self.workloads(world),
             rotates_cas: self.rotates(),
+            deferred_repairs: BTreeSet::new(),
             has_leftovers: self.is_applying || (world.lost_nodes > 0 && world.api_responds()),
             completed: self.completed.clone(),
         }
@@ -336,6 +337,7 @@ impl Provider {
                 self.config_change(world, id.pool, running)
             }),
             accepts_config: running.is_none() || image.talos >= specified.config.needs_talos,
+            keeps_api_server: false,
             has_unconfirmed_config: running.is_some_and(|it| it.is_unconfirmed),
             trust: match running {
                 _ if !self.rotates() => Trust::New,

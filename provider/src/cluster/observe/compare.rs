@@ -1,7 +1,7 @@
 //! Compares facts with a spec, which gives the planner's observation. Plans and applies use the
 //! same code.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use planner::{
     ConfigChange, Disk, Etcd, Issuer, MachineId, NodeName, Observation, Phase, Power, Trust,
@@ -83,6 +83,7 @@ impl Comparison<'_> {
             workloads: workloads(self.spec, self.prior, self.keyring, self.facts)?,
             rotates_cas: self.keyring.is_rotating(),
             has_leftovers: self.facts.has_lost_nodes,
+            deferred_repairs: BTreeSet::new(),
             completed: self.journal.completed.clone(),
         })
     }
@@ -192,6 +193,9 @@ impl Comparison<'_> {
             components: self.components(&node, running.as_ref(), specified.as_ref())?,
             config,
             accepts_config,
+            keeps_api_server: node.is_control_plane()
+                && config != ConfigChange::None
+                && self.keeps_api_server(running.as_ref(), specified.as_ref()),
             has_unconfirmed_config: running.as_ref().is_some_and(MachineConfig::is_unconfirmed),
             // If the config is unknown, assume the least that the user data has. Otherwise, the
             // rotation could advance and cut the node off.
@@ -242,6 +246,19 @@ impl Comparison<'_> {
                     .find(|config| config.fingerprint() == *recorded)
             }),
         }
+    }
+
+    fn keeps_api_server(
+        &self,
+        running: Option<&MachineConfig>,
+        specified: Option<&MachineConfig>,
+    ) -> bool {
+        // The node reverts an unconfirmed config, to one that the plan cannot see.
+        let running = running.filter(|it| !it.is_unconfirmed() && !self.keyring.is_rotating());
+        running.zip(specified).is_some_and(|(running, specified)| {
+            let [running, next] = comparable(self.spec, self.keyring, running, specified);
+            running.keeps_api_server_with(&next, self.spec.talos_version())
+        })
     }
 
     /// Returns what it takes to apply the specified config, and whether the running version of

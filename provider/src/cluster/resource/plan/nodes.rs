@@ -9,6 +9,7 @@ use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::{ClusterModel, Node, pool_value};
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::nodes::DesiredNode;
+use crate::cluster::spec::patches::has_write_only;
 
 /// Returns a node that the apply creates.
 pub(super) fn new_node(
@@ -160,7 +161,13 @@ impl PlannedNodes<'_> {
                 &machine.zone,
                 &machine.machine_type,
             )?;
-            node.config = config.fingerprint().into();
+            // An ephemeral value can differ in the apply, whose plan must have the same result.
+            let may_differ = !actions.is_empty() && has_write_only(config.to_yaml());
+            node.config = if may_differ {
+                Value::unknown()
+            } else {
+                config.fingerprint().into()
+            };
         }
         Ok(node)
     }

@@ -10,8 +10,7 @@ use tf_provider::{Diagnostic, Diagnostics};
 
 use super::pool::PoolGroups;
 use super::wait::Wait;
-use crate::cluster::access::machines::OUTDATED_TAINT;
-use crate::cluster::access::machines::launched_node;
+use crate::cluster::access::machines::{OUTDATED_TAINT, launched_node};
 use crate::cluster::execute::errors::{health_check_error, lifecycle_error};
 use crate::cluster::spec::groups::{is_outdated, surplus};
 use crate::diagnostics;
