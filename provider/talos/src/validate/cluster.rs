@@ -17,7 +17,8 @@ impl Validator<'_> {
             self.add("cluster", "the config has no `cluster` section");
             return;
         }
-        // Since v1.14, Talos needs the endpoint here only beside these fields. No patch can remove it.
+        // Since v1.14, Talos needs the endpoint here only beside these fields. Patches cannot
+        // remove it anyway.
         let lacks = |field| documents.cluster(&[field]).is_none();
         let is_optional = documents.get("KubeClusterConfig").is_some()
             || (self.minor >= 14 && lacks("controlPlane") && lacks("serviceAccount"));
