@@ -22,7 +22,12 @@ async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     let mut laptop = Laptop::start(Kind::Terraform).await;
     laptop.provide_secrets();
     // Otherwise, an `apply` that stores secrets offers to add these.
-    for name in ["SLACK_TOKEN", "PAGERDUTY_ROUTING_KEY", "HEARTBEAT_URL", "TAILNET_DNS_NAME"] {
+    for name in [
+        "SLACK_TOKEN",
+        "PAGERDUTY_ROUTING_KEY",
+        "HEARTBEAT_URL",
+        "TAILNET_DNS_NAME",
+    ] {
         let variable = format!("INFERADB_SECRET_{name}");
         laptop.variables.insert(variable, "planted".to_owned());
     }

@@ -69,7 +69,10 @@ pub(crate) fn lost_access(environment: &str, keys: &[&KeyChange]) -> Option<Stri
 pub(crate) fn removals(environment: &Environment) -> Vec<String> {
     let name = environment.name();
     let is_lost = |region: &str| {
-        let place = environment.region(region).ok().and_then(|it| environment.home_region(it));
+        let place = environment
+            .region(region)
+            .ok()
+            .and_then(|it| environment.home_region(it));
         place.is_some_and(|place| environment.settings().is_lost(place))
     };
     let note = |step| match step {
