@@ -63,6 +63,9 @@ test-cloud: ## Test a region's life cycle in a real account, which costs money (
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)
 
+test-vms: ## Test encryption, a firewall, an upgrade and a rollback on real Talos in QEMU; needs root
+	@$(XTASK) test --vms
+
 fuzz: ## Fuzz the parsers, each for ten CPU minutes; needs Linux (TARGET=yaml, CPU_SECONDS=60)
 	@$(call require,cargo,Rust: https://rustup.rs)$(call require,c++,a C++ compiler such as GCC or Clang)
 	@acceptance-tests/tests/fuzz/run $(or $(CPU_SECONDS),600) $(TARGET)

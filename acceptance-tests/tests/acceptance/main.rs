@@ -37,4 +37,5 @@ mod security;
 mod test_cloud;
 mod upgrades;
 mod validation;
+mod virtual_machines;
 mod workloads;

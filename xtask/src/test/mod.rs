@@ -12,6 +12,7 @@ mod runner;
 mod selection;
 mod services;
 mod suites;
+mod virtual_machines;
 
 use anyhow::{Result, ensure};
 use toolbox::Toolbox;
@@ -30,6 +31,9 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
     sh.set_var("PATH", Toolbox::new(sh)?.path()?);
     if selection.database {
         return database::run(sh, &selection.patterns);
+    }
+    if selection.vms {
+        return virtual_machines::run(sh);
     }
     let program = selection
         .program()?
@@ -83,7 +87,8 @@ fn coverage(tier: Tier, included: usize, Inventory { build, tests }: &Inventory)
         Build::Full => tests.len().to_string(),
     };
     let mut lines = vec![format!(
-        "{subject} {included} of {total} Rust tests. {} run only in `make test-database`.",
+        "{subject} {included} of {total} Rust tests. {} run only in `make test-database` or \
+         `make test-vms`.",
         tests.iter().filter(|test| suite_of(test).is_none()).count()
     )];
     match tier {

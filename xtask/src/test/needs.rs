@@ -25,7 +25,7 @@ pub(super) const BASIC_TOOLS: &[&str] = &[
 pub(super) const ORACLES: &[&str] = &["machinery", "flux-oracle"];
 
 /// The needs that are no tools of `tools.yaml`, with the tools that they include.
-const OTHER_NEEDS: [(&str, &[&str]); 7] = [
+const OTHER_NEEDS: [(&str, &[&str]); 8] = [
     ("aws", &["python3"]),
     ("docker", &["versitygw"]),
     (
@@ -64,6 +64,7 @@ const OTHER_NEEDS: [(&str, &[&str]); 7] = [
             "valkey",
         ],
     ),
+    ("qemu", &["terraform"]),
     ("root", &[]),
     ("schemas", &[]),
 ];
@@ -155,6 +156,7 @@ pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
             )?;
             obtain(sh, "root")?;
         }
+        "qemu" => require_qemu(sh)?,
         "root" => ensure!(
             rustix::process::geteuid().is_root(),
             "Run these tests as root, in a VM or container."
@@ -212,6 +214,31 @@ fn require_foundationdb(sh: &Shell) -> Result<()> {
         "These tests need Linux. On Debian, run \
          `apt-get install bind9-dnsutils bubblewrap curl dnsmasq-base iproute2 ncat procps`.",
     )
+}
+
+fn require_qemu(sh: &Shell) -> Result<()> {
+    ensure!(
+        sh.var_os("INFERADB_TEST_TALOS_DISK").is_some(),
+        "Set INFERADB_TEST_TALOS_DISK to a disk image of Talos. See \
+         docs/develop/testing-on-virtual-machines.md."
+    );
+    let advice = "Install it from https://github.com/siderolabs/talos/releases.";
+    require(sh, &["talosctl"], advice)?;
+    require(
+        sh,
+        &[
+            "dnsmasq",
+            "ip",
+            "nft",
+            "qemu-img",
+            "qemu-system-x86_64",
+            "slirp4netns",
+            "unshare",
+        ],
+        "On Debian or Ubuntu, run `apt-get install dnsmasq-base iproute2 nftables ovmf \
+         qemu-system-x86 qemu-utils slirp4netns`.",
+    )?;
+    obtain(sh, "root")
 }
 
 fn require(sh: &Shell, programs: &[&str], advice: &str) -> Result<()> {

@@ -22,6 +22,9 @@ pub(crate) struct Selection {
     /// `restore`
     #[arg(long, group = "suites")]
     pub(super) database: bool,
+    /// Run the test on real Talos in QEMU
+    #[arg(long, group = "suites", conflicts_with = "patterns")]
+    pub(super) vms: bool,
     /// Run these suites
     #[arg(long, group = "suites", value_delimiter = ',', value_parser = suite_names())]
     suite: Vec<String>,

@@ -240,12 +240,13 @@ const SDK_CRATES: [&str; 2] = ["clouds-aws", "clouds-gcp"];
 /// The suites that have tests of [`SDK_CRATES`].
 const SDK_SUITES: [&str; 4] = ["aws", "gcp", "sdk-units", "slow"];
 
-/// Returns the name of a test's suite. Only the tests of `make test-database` have none.
+/// Returns the name of a test's suite. Only the tests of `make test-database` and `make test-vms`
+/// have none.
 pub(super) fn suite_of(test: &Test) -> Option<&'static str> {
     let by_need = SUITE_BY_NEED.iter().find(|(need, _)| test.needs(need));
     let needs = test.declaration.needs.iter().map(String::as_str);
     let further: Vec<&str> = needs.filter(|need| !BASIC_TOOLS.contains(need)).collect();
-    if test.needs("foundationdb") {
+    if test.needs("foundationdb") || test.needs("qemu") {
         None
     } else if test.name.contains("model_traces::") {
         Some("model-traces")
@@ -302,6 +303,7 @@ mod tests {
             ("needs aws, flux-live", Some("bootstrap")),
             ("slow, needs terraform", Some("slow")),
             ("slow, needs foundationdb", None),
+            ("needs terraform, qemu", None),
         ] {
             let declaration = Declaration::parse(text, |_| true).unwrap();
             assert_eq!(

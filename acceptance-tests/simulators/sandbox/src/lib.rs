@@ -3,12 +3,14 @@
 //!
 //! [`Sandbox`] starts everything at once. [`digitalocean::Sandbox`] and [`gcp::Sandbox`] start one
 //! cloud, without Python. Each cloud is a crate, so that a program compiles only those that it
-//! starts. [`sandbox_core`] has what they share.
+//! starts. [`sandbox_core`] has what they share. [`virtual_machines`] runs real Talos instead of
+//! simulated nodes.
 
 pub mod container_nodes;
 pub mod control;
 pub mod docker_engine;
 mod sandbox;
+pub mod virtual_machines;
 
 pub use sandbox_aws::{self as aws, python};
 pub use sandbox_core::image_factory::disk::DiskImageSize;

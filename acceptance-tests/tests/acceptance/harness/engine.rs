@@ -30,7 +30,7 @@ pub(crate) struct Engine {
     _held: TcpListener,
 }
 
-fn variable(name: &str) -> Option<String> {
+pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 

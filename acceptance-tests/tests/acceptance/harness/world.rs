@@ -69,6 +69,11 @@ impl World {
         Self::new(Stage::Aws(Sandbox::start(config).await.unwrap()))
     }
 
+    /// Uses a DigitalOcean that the test has started.
+    pub(crate) fn of_digitalocean(cloud: digitalocean::Sandbox) -> Self {
+        Self::new(Stage::DigitalOcean(cloud))
+    }
+
     /// Starts the cloud of the running test.
     pub(crate) async fn start() -> Self {
         match Cloud::selected() {

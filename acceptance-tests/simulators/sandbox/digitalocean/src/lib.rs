@@ -22,13 +22,13 @@ mod state;
 mod traffic;
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use bytes::Bytes;
 use ipnet::Ipv4Net;
 use sandbox_core::Object;
-use sandbox_core::instance_host::Platform;
+use sandbox_core::instance_host::{InstanceHost, Platform};
 use sandbox_core::ledger::Ledger;
 use sandbox_core::load_balancer::ports;
 use sandbox_core::nodes::NodeHost;
@@ -58,12 +58,28 @@ impl Sandbox {
     /// Starts this cloud beside others.
     pub async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
         let host = site.host(config.runs_nodes);
-        let state = Shared::new(State::new(
-            config,
-            host,
-            site.nodes.schematics(),
-            site.load_balancers(Platform::DigitalOcean),
-        ));
+        let load_balancers = site.load_balancers(Platform::DigitalOcean);
+        Self::serve(site, config, host, load_balancers).await
+    }
+
+    /// Starts this cloud alone, with another host for its Droplets, and another base address for
+    /// its load balancers.
+    pub async fn start_with(
+        host: Arc<dyn InstanceHost>,
+        load_balancers: Ipv4Addr,
+    ) -> Result<Self, Error> {
+        let site = Site::with_defaults().await?;
+        Self::serve(site, Config::default(), host, load_balancers).await
+    }
+
+    async fn serve(
+        site: Arc<Site>,
+        config: Config,
+        host: Arc<dyn InstanceHost>,
+        load_balancers: Ipv4Addr,
+    ) -> Result<Self, Error> {
+        let schematics = site.nodes.schematics();
+        let state = Shared::new(State::new(config, host, schematics, load_balancers));
         let (address, server) = server::start(state.clone(), site.ledger.clone())
             .await
             .map_err(|error| Error::Server("DigitalOcean", error))?;

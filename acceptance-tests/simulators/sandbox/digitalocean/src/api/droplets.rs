@@ -88,7 +88,7 @@ fn instance(state: &mut State, id: u32, body: &Json, image: &Json) -> Result<Ins
     let private_ip = block
         .and_then(|block| block.hosts().nth(state.number() as usize))
         .ok_or_else(|| Refusal::invalid("The VPC has no free address."))?;
-    let [_, second, third, fourth] = private_ip.octets();
+    let [first, second, third, fourth] = private_ip.octets();
     let (schematic, talos_version) = state
         .image_contents
         .get(&id_text(&image["id"]))
@@ -102,7 +102,12 @@ fn instance(state: &mut State, id: u32, body: &Json, image: &Json) -> Result<Ins
         platform: Platform::DigitalOcean,
         instance_id: id.to_string(),
         private_ip,
-        public_ip: Some(Ipv4Addr::new(127, second.wrapping_add(100), third, fourth)),
+        public_ip: Some(Ipv4Addr::new(
+            first,
+            second.wrapping_add(100),
+            third,
+            fourth,
+        )),
         private_dns_name: text(&body["name"]).to_owned(),
         user_data: UserData::new(text(&body["user_data"]).as_bytes()),
         image_id: id_text(&image["id"]),
