@@ -136,6 +136,10 @@ fn normal(message: &str) -> String {
     if message == "stream terminated by RST_STREAM with error code: CANCEL" {
         return "context deadline exceeded".to_owned();
     }
+    // Go's client also says what it was doing.
+    if let Some(before) = message.strip_suffix(" while waiting for connections to become ready") {
+        return before.to_owned();
+    }
     // YAML libraries have different messages.
     if let Some((before, _)) = message.split_once("decode error: yaml:") {
         return format!("{before}decode error: yaml");

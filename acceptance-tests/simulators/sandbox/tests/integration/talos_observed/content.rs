@@ -28,6 +28,16 @@ pub(crate) fn compare(nodes: &Nodes, step: &Step, answer: &Answer) -> Option<Str
                 .collect();
             difference(&recorded, &simulated)
         }
+        ("machine.LifecycleService", "Upgrade") => {
+            let last = answer.messages.last()?.clone();
+            let simulated = machine::LifecycleServiceUpgradeResponse::decode(last).ok()?;
+            let last = step.answer["stream"].as_array()?.last()?;
+            let recorded = serde_json::from_value(last["progress"]["exit_code"].clone()).ok();
+            difference(
+                &recorded.map(machine::lifecycle_service_install_progress::Response::ExitCode),
+                &simulated.progress.and_then(|progress| progress.response),
+            )
+        }
         ("machine.MachineService", "Hostname") => {
             let simulated = machine::HostnameResponse::decode(first).ok()?;
             let mut recorded: Vec<(String, String, i64)> = messages()

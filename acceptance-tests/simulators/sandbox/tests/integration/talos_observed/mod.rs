@@ -39,6 +39,9 @@ async fn replay_version(recordings: Recordings) {
     one_member(&mut replay).await;
     three_members(&mut replay).await;
     loss_and_recovery(&mut replay).await;
+    if replay.recordings.has("virtual-machine") {
+        virtual_machine(&mut replay).await;
+    }
     if replay.recordings.has("userdata") {
         userdata(&mut replay).await;
     }
@@ -163,6 +166,26 @@ async fn loss_and_recovery(replay: &mut Replay) {
     replay
         .topic(&nodes, "recovery", |name| name == "the-others-join")
         .await;
+}
+
+/// What needs a disk or a kernel of its own.
+async fn virtual_machine(replay: &mut Replay) {
+    let both = [("g1", 21, "controlplane"), ("gw1", 31, "worker")];
+    let nodes = Nodes::start(185, &replay.recordings, &both).await;
+    nodes.wait_until_reachable("g1").await;
+    nodes.bootstrap("g1").await;
+    nodes.wait_for_status("gw1", "ready: true").await;
+    let mut scenario = async |wanted: &str| {
+        let is_wanted = |name: &str| name == wanted;
+        replay.topic(&nodes, "virtual-machine", is_wanted).await;
+    };
+    scenario("volumes").await;
+    scenario("installer").await;
+    scenario("firewall-tried").await;
+    nodes.wait_until_silent("gw1").await;
+    scenario("firewall-in-effect").await;
+    nodes.wait_for_status("gw1", "ready: true").await;
+    scenario("firewall-reverted").await;
 }
 
 async fn three(octet: u8, recordings: &Recordings) -> Nodes {

@@ -155,7 +155,13 @@ impl Nodes {
     }
 
     /// Returns the config in a recorded request, with the simulated addresses and CAs.
-    pub(crate) fn config_of(&self, data: &Value) -> String {
+    pub(crate) fn config_of(&self, endpoint: &str, data: &Value) -> String {
+        if let Some(document) = data["appended"].as_str() {
+            let address: Ipv4Addr = self.to_simulated(endpoint).parse().unwrap();
+            let node = self.addresses.iter().find(|(_, it)| **it == address);
+            let config = self.host.config(&format!("i-{}", node.unwrap().0));
+            return format!("{}\n---\n{document}", config.unwrap());
+        }
         if let Some(text) = data["text"].as_str() {
             return self.to_simulated(text);
         }
@@ -244,6 +250,22 @@ impl Nodes {
         .await;
     }
 
+    /// Waits until a new connection gets no answer.
+    pub(crate) async fn wait_until_silent(&self, name: &str) {
+        self.wait_until(&format!("the silence of {name}"), async || {
+            let answer = self.status(name, Duration::from_millis(300)).await;
+            (answer.code != "OK").then_some(())
+        })
+        .await;
+    }
+
+    async fn status(&self, name: &str, limit: Duration) -> Answer {
+        let admin = Credentials::admin();
+        let service = "cosi.resource.State";
+        self.call(name, &admin, service, "Get", &[], machine_status(), limit)
+            .await
+    }
+
     pub(crate) async fn boot_failure(&self, name: &str) -> String {
         let id = format!("i-{name}");
         let condition = async || {
@@ -260,18 +282,7 @@ impl Nodes {
     /// Waits until the node's status contains a text.
     pub(crate) async fn wait_for_status(&self, name: &str, part: &str) {
         self.wait_until(&format!("`{part}` of {name}"), async || {
-            let limit = Duration::from_secs(5);
-            let answer = self
-                .call(
-                    name,
-                    &Credentials::admin(),
-                    "cosi.resource.State",
-                    "Get",
-                    &[],
-                    machine_status(),
-                    limit,
-                )
-                .await;
+            let answer = self.status(name, Duration::from_secs(5)).await;
             let response = cosi::GetResponse::decode(answer.messages.first()?.clone()).ok()?;
             response
                 .resource?

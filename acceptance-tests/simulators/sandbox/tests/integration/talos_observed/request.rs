@@ -21,6 +21,16 @@ fn duration(value: &Value) -> Option<prost_types::Duration> {
     })
 }
 
+fn containerd(value: &Value) -> common::ContainerdInstance {
+    let name = |key: &str| value[key].as_str().unwrap_or_default();
+    let driver = common::ContainerDriver::from_str_name(name("driver"));
+    let namespace = common::ContainerdNamespace::from_str_name(name("namespace"));
+    common::ContainerdInstance {
+        driver: driver.unwrap_or_default().into(),
+        namespace: namespace.unwrap_or_default().into(),
+    }
+}
+
 /// Encodes the request of a recorded call. Replaces the IDs of etcd members.
 pub(crate) async fn encode(nodes: &Nodes, step: &Step, members: &[(u64, String)]) -> Bytes {
     let request = &step.request;
@@ -46,7 +56,9 @@ pub(crate) async fn encode(nodes: &Nodes, step: &Step, members: &[(u64, String)]
                 other => i32::try_from(other.as_i64().unwrap_or_default()).unwrap_or_default(),
             };
             machine::ApplyConfigurationRequest {
-                data: nodes.config_of(&request["data"]).into_bytes(),
+                data: nodes
+                    .config_of(&step.endpoint, &request["data"])
+                    .into_bytes(),
                 mode,
                 dry_run: flag("dry_run"),
                 try_mode_timeout: duration(&request["try_mode_timeout"]),
@@ -114,6 +126,19 @@ pub(crate) async fn encode(nodes: &Nodes, step: &Step, members: &[(u64, String)]
             machine::ImagePullRequest {
                 namespace,
                 reference: text("reference"),
+            }
+            .encode_to_vec()
+        }
+        "Pull" => machine::ImageServicePullRequest {
+            containerd: Some(containerd(&request["containerd"])),
+            image_ref: text("image_ref"),
+        }
+        .encode_to_vec(),
+        "Upgrade" if step.service == "machine.LifecycleService" => {
+            let image_name = request["source"]["image_name"].as_str().unwrap().to_owned();
+            machine::LifecycleServiceUpgradeRequest {
+                containerd: Some(containerd(&request["containerd"])),
+                source: Some(machine::InstallArtifactsSource { image_name }),
             }
             .encode_to_vec()
         }

@@ -180,7 +180,12 @@ pub(super) fn install(call: &Call) -> Result<Reply, Status> {
     if image.is_empty() {
         return Err(Status::invalid_argument("installer image name is required"));
     }
-    let driver = select_containerd(request.containerd)?;
+    let driver = select_containerd(request.containerd).map_err(|refusal| {
+        Status::internal(format!(
+            "upgrade failed: rpc error: code = InvalidArgument desc = {}",
+            refusal.message()
+        ))
+    })?;
     let mut is_pulled = false;
     call.update(|node| is_pulled = node.images_mut(driver).contains(&image));
     let installer = Installer::pull(&image, &call.runtime.schematics)
@@ -188,8 +193,8 @@ pub(super) fn install(call: &Call) -> Result<Reply, Status> {
         .filter(|_| is_pulled)
         .ok_or_else(|| {
             Status::internal(format!(
-                "upgrade failed: installer image {image:?} not found in containerd store: not \
-                 found"
+                "upgrade failed: installer image {image:?} not found in containerd store: image \
+                 {image:?}: not found"
             ))
         })?;
     call.update(|node| node.installing = true);
