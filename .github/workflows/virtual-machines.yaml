@@ -17,11 +17,15 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: sudo apt-get update && sudo apt-get install --yes dnsmasq-base nftables ovmf qemu-system-x86 qemu-utils slirp4netns
-      - run: xtask/scripts/download-talos.sh "$RUNNER_TEMP/talos"
-      - run: sudo --preserve-env env "PATH=$RUNNER_TEMP/talos:$PATH" make test-vms
+      - run: xtask/scripts/download-talos.sh "$RUNNER_TEMP/talos" >>"$GITHUB_PATH"
+      - run: sudo --preserve-env env "PATH=$PATH" make test-vms
         env:
           INFERADB_TEST_TALOS_DISK: ${{ runner.temp }}/talos/disk.raw
       - if: failure()
-        run: tail --lines=300 .build/consoles/*.log
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: consoles
+          path: .build/consoles
+          include-hidden-files: true
       - if: always() # the cache is saved without root
         run: sudo chown -R "$USER" "$HOME"

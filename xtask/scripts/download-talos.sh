@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Downloads what `make test-vms` needs: talosctl, and as disk.raw the official image from which tests upgrade.
+# Prints the folder for PATH.
 # Usage: xtask/scripts/download-talos.sh DIRECTORY
 set -euo pipefail
 
@@ -9,6 +10,7 @@ release=https://github.com/siderolabs/talos/releases/download/$version
 mkdir -p "$1"
 cd "$1"
 curl --fail --location --remote-name-all "$release/talosctl-linux-amd64" "$release/sha256sum.txt"
-sha256sum --check --ignore-missing sha256sum.txt
+sha256sum --check --quiet --ignore-missing sha256sum.txt
 install talosctl-linux-amd64 talosctl
 curl --fail --location "https://factory.talos.dev/image/$schematic/$version/digital-ocean-amd64.raw.gz" | gunzip >disk.raw
+pwd
