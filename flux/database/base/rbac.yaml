@@ -1,4 +1,5 @@
-# In each pod, fdb-kubernetes-monitor reports its configuration to the operator in annotations.
+# In each pod, fdb-kubernetes-monitor reports its configuration to the operator in annotations. The admission policy
+# fdb-pods limits it to that.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -13,7 +14,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list, watch, update, patch]
+    verbs: [get, list, watch, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -19,21 +19,13 @@ spec:
             inferadb.com/pool: database
           tolerations:
             - { key: dedicated, value: database, effect: NoSchedule }
-          # Cordoned nodes count too, so a drained pod waits for its node. Every node must keep a process that can be a
-          # coordinator.
-          topologySpreadConstraints:
-            - topologyKey: topology.kubernetes.io/zone
-              maxSkew: 1
-              whenUnsatisfiable: DoNotSchedule
-              labelSelector:
-                matchLabels:
-                  foundationdb.org/fdb-cluster-name: inferadb-fdb
-              matchLabelKeys: [foundationdb.org/fdb-process-class]
-            - topologyKey: kubernetes.io/hostname
-              maxSkew: 1
-              minDomains: ${FDB_NODES} # the pods of a deleted node wait for its replacement
-              whenUnsatisfiable: DoNotSchedule
-              labelSelector:
-                matchLabels:
-                  foundationdb.org/fdb-cluster-name: inferadb-fdb
-              matchLabelKeys: [foundationdb.org/fdb-process-class]
+          # Each node runs one process of each class, so a drained pod waits for its node, and a replacement for the pod that it
+          # replaces. Spread constraints would count a lost zone as empty, and let no pod start in the other zones (ADR 0033).
+          affinity:
+            podAntiAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - topologyKey: kubernetes.io/hostname
+                  labelSelector:
+                    matchLabels:
+                      foundationdb.org/fdb-cluster-name: inferadb-fdb
+                  matchLabelKeys: [foundationdb.org/fdb-process-class]

@@ -1,4 +1,4 @@
-# Three pods on each node with 2 cores and 16 GiB, and room for a fourth during a replacement.
+# Three pods on each node with 2 cores and 16 GiB, and room for a job of their size.
 - op: replace
   path: /spec/processes/general/customParameters
   value: [memory=4GiB, cache_memory=1GiB]

@@ -60,8 +60,7 @@ fn a_drain_takes_one_process_of_each_class() {
     }
 }
 
-/// Nine coordinators need nine nodes with a stateful process, and a node only has room for one more
-/// pod.
+/// Nine coordinators need nine nodes with a stateful process.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn processes_stay_on_their_nodes() {
@@ -76,15 +75,12 @@ fn processes_stay_on_their_nodes() {
             spec["automationOptions"]["maxConcurrentReplacements"], 1,
             "{cluster}"
         );
-        let spread =
-            &spec["processes"]["general"]["podTemplate"]["spec"]["topologySpreadConstraints"];
-        let hosts = list(spread)
-            .find(|one| one["topologyKey"] == "kubernetes.io/hostname")
-            .unwrap();
-        assert_eq!(
-            hosts["minDomains"], spec["processCounts"]["storage"],
-            "{cluster}"
-        );
+        // The suite `flux-live` shows what the scheduler makes of this.
+        let pod = &spec["processes"]["general"]["podTemplate"]["spec"];
+        let required = "/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution";
+        let rule = &pod.pointer(required).unwrap()[0];
+        assert_eq!(rule["topologyKey"], "kubernetes.io/hostname", "{cluster}");
+        assert!(pod["topologySpreadConstraints"].is_null(), "{cluster}");
     }
 }
 

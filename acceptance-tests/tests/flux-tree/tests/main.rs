@@ -36,6 +36,7 @@ mod quotas;
 mod sizes;
 mod standby;
 mod subnet_routers;
+mod tokens;
 mod traffic;
 mod tree;
 mod trial;

@@ -62,8 +62,8 @@ fn objects() -> impl Iterator<Item = &'static BuiltObject> {
 }
 
 /// Returns nothing if the chart is not available. Leaves out hooks.
-fn render(release: &BuiltObject) -> Vec<Json> {
-    let [_, name, version] = chart(built_objects(), release);
+pub(crate) fn render(objects: &[BuiltObject], release: &BuiltObject) -> Vec<Json> {
+    let [_, name, version] = chart(objects, release);
     let folder = charts().join(format!("{name}-{version}"));
     if !folder.is_dir() {
         return Vec::new();
@@ -131,7 +131,7 @@ fn privileged_accounts(objects: &[Json]) -> BTreeSet<&str> {
 fn pods_that_can_become_admins_run_on_the_control_plane() {
     let releases = || objects().filter(|built| built.kind() == "HelmRelease");
     let mut all: Vec<Json> = objects().map(|built| built.object.clone()).collect();
-    all.extend(releases().flat_map(render));
+    all.extend(releases().flat_map(|release| render(built_objects(), release)));
     let mut accounts = privileged_accounts(&all);
     for known in [
         "cert-manager",

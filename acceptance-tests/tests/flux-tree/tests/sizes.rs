@@ -166,7 +166,7 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
         let pod = &spec["processes"]["general"]["podTemplate"];
         let room = |resource| room(&environment, cluster, "database", resource);
         for resource in RESOURCES {
-            // The fourth pod is a replacement or a job.
+            // The fourth pod is a job.
             let jobs = objects.iter().filter(|object| {
                 object["kind"] != "FoundationDBCluster" && runs_on_database_nodes(object)
             });

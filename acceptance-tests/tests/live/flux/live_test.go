@@ -48,6 +48,9 @@ func TestClusters(t *testing.T) {
 			}
 			step("every Kustomization is ready, and every pod runs", c.testConvergence)
 			summary := c.summary()
+			if c.settings.text("FDB_NODES") != "1" {
+				step("database pods restart while a zone is down, and keep their nodes", c.testDatabasePlacement)
+			}
 			step("a second reconciliation only reverts drift", c.testSecondReconciliation)
 			step("a broken commit is not ready, and its fix prunes a file", c.testBrokenCommit)
 			step("without any file, only protected objects remain", c.testProtection)

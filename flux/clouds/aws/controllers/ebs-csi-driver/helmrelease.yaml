@@ -54,6 +54,8 @@ spec:
     node:
       metadataSources: kubernetes # pods cannot reach the instance metadata service
       enableWindows: false
+      serviceAccount:
+        disableMutation: true # with its default role, the pod on each worker can change every Node
     helmTester:
       enabled: false
   # The chart keeps the default capabilities, which the policy restricted-capabilities only allows for the pods on the nodes.

@@ -13,7 +13,9 @@ spec:
       labels:
         app.kubernetes.io/name: preemption-handler
     spec:
-      serviceAccountName: preemption-handler
+      # It uses the kubelet's certificate, which can only change this node and evict its pods. No role or admission policy can
+      # limit the evictions of a service account in that way.
+      automountServiceAccountToken: false
       priorityClassName: system-node-critical
       hostNetwork: true # other pods cannot reach the metadata service
       terminationGracePeriodSeconds: 1
@@ -22,8 +24,7 @@ spec:
       tolerations:
         - operator: Exists
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65534
+        runAsUser: 0 # owns the certificate
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: handler
@@ -42,6 +43,12 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: scripts, mountPath: /scripts }
+            - { name: ca, mountPath: /ca }
+            - { name: certificate, mountPath: /var/lib/kubelet/pki, readOnly: true } # has a link with this path
       volumes:
         - name: scripts
           configMap: { name: preemption-handler }
+        - name: ca
+          configMap: { name: kube-root-ca.crt }
+        - name: certificate
+          hostPath: { path: /var/lib/kubelet/pki, type: Directory }

@@ -2,16 +2,14 @@
 # Cordons this node and evicts its pods while Google says that it is preempted. Each round repeats what has failed.
 set -uo pipefail
 
-account=/var/run/secrets/kubernetes.io/serviceaccount
 annotation=inferadb.com/preempted
 
 request() {
   curl --fail --silent --show-error --max-time 5 "$@"
 }
 
-# The token is not an argument, which other processes could read.
 api() {
-  request --cacert "$account/ca.crt" --header @<(echo "Authorization: Bearer $(cat "$account/token")") "${@:2}" \
+  request --cacert /ca/ca.crt --cert /var/lib/kubelet/pki/kubelet-client-current.pem "${@:2}" \
     "https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT/api/v1/$1"
 }
 

@@ -81,7 +81,7 @@ spec:
       - name: fdb-tls
         secret:
           secretName: fdb-operator-tls
-  postRenderers: # by default, the chart also pulls two other versions of FoundationDB
+  postRenderers:
     - kustomize:
         patches:
           - patch: |
@@ -92,8 +92,36 @@ spec:
               spec:
                 template:
                   spec:
-                    initContainers:
+                    initContainers: # by default, the chart also pulls two other versions of FoundationDB
                       - { name: foundationdb-kubernetes-init-7-1, $patch: delete }
                       - { name: foundationdb-kubernetes-init-7-4, $patch: delete }
+                    containers:
+                      # With tracing, the image's client library crashes while no coordinator's name resolves. That happens
+                      # before the operator deletes ended pods, so they would never return (FoundationDB's issue 12166).
+                      - name: manager
+                        command: [env, --unset=FDB_NETWORK_OPTION_TRACE_ENABLE, /manager]
+                      # The operator ignores the status of pods, and schedules no reconciliation. Only a changed annotation lets
+                      # it notice a pod that a reboot has ended, or a server that has failed (ADR 0033).
+                      - name: wake
+                        image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
+                        workingDir: /var/run/secrets/kubernetes.io/serviceaccount
+                        command: [tini, -g, --, bash, -c]
+                        args:
+                          - |
+                            api=https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT/apis/apps.foundationdb.org/v1beta2
+                            while sleep 120; do
+                              curl --fail --silent --show-error --max-time 10 --output /dev/null --cacert ca.crt \
+                                --header @<(echo "Authorization: Bearer $(<token)") \
+                                --request PATCH --header 'Content-Type: application/merge-patch+json' \
+                                --data "{\"metadata\": {\"annotations\": {\"inferadb.com/woken-at\": \"$(date --utc +%FT%TZ)\"}}}" \
+                                "$api/namespaces/inferadb/foundationdbclusters/inferadb-fdb"
+                            done
+                        resources:
+                          requests: { cpu: 5m, memory: 8Mi }
+                          limits: { memory: 64Mi }
+                        securityContext:
+                          allowPrivilegeEscalation: false
+                          readOnlyRootFilesystem: true
+                          capabilities: { drop: [ALL] }
             target:
               kind: Deployment

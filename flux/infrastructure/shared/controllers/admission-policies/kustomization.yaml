@@ -4,6 +4,7 @@ kind: Kustomization
 resources:
   - cilium-nodes.yaml
   - fdb-layout.yaml
+  - fdb-pods.yaml
   - fdb-volume-size.yaml
   - host-network.yaml
   - node-certificates.yaml

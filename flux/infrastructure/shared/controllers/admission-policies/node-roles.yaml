@@ -1,5 +1,5 @@
-# Pods that run on every worker can patch Nodes: a CSI driver removes a taint, and the preemption handler cordons. With their
-# tokens, root on a worker could label it as a control-plane node, and attract Flux. NodeRestriction stops only the kubelet.
+# No pod of this tree that runs on every worker can change Nodes, but one that you add may. With its token, root on a worker could
+# label the worker as a control-plane node, and attract Flux. NodeRestriction stops only the kubelet.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -41,4 +41,35 @@ metadata:
   name: node-roles
 spec:
   policyName: node-roles
+  validationActions: [Deny]
+---
+# Pods select their pool by a label. Talos sets it with the kubelet's certificate, so NodeRestriction cannot protect it.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: node-pools
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [nodes, nodes/status]
+  matchConditions:
+    - name: is-machine
+      expression: request.userInfo.groups.exists(group, group in ['system:nodes', 'system:serviceaccounts'])
+    - name: has-pool
+      expression: oldObject.metadata.?labels[?'inferadb.com/pool'].hasValue()
+  validations:
+    - expression: object.metadata.?labels[?'inferadb.com/pool'] == oldObject.metadata.?labels[?'inferadb.com/pool']
+      reason: Forbidden
+      message: A node or a service account cannot move a Node to another pool.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: node-pools
+spec:
+  policyName: node-pools
   validationActions: [Deny]

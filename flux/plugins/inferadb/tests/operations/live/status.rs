@@ -100,6 +100,18 @@ fn faults_of_workloads(cluster: &Cluster) {
         "Unschedulable: 2 Insufficient cpu.",
     );
 
+    // A reboot ends pods for good, and only the operator replaces those of the database.
+    let server = "inferadb/inferadb-fdb-log-1";
+    let labels = json!({ "foundationdb.org/fdb-cluster-name": "inferadb-fdb" });
+    cluster.add_pod("inferadb-fdb-log-1", "foundationdb", "i-0b", &labels);
+    cluster.set_status(kinds::POD, server, &json!({ "phase": "Failed" }));
+    let advice = "The operator recreates it within minutes. If not, delete the pod, but not its volume claim";
+    assert_reported(
+        cluster,
+        &format!("✗ Pod {server}: it has ended, as in a reboot of its node. {advice}"),
+    );
+    cluster.delete(kinds::POD, server);
+
     let refused = json!({ "conditions": [{ "type": "ReplicaFailure", "status": "True", "message": "denied by allowed-registries" }] });
     inject(
         cluster,

@@ -20,6 +20,8 @@ use crate::progress::{Poll, Step, wait_until};
 
 const NAME: &str = "inferadb-chaos";
 const TAILSCALE: &str = "tailscale";
+const OPERATOR: &str = "fdb-operator";
+const CLASS_LABEL: &str = "foundationdb.org/fdb-process-class";
 const PROCESS_LABEL: &str = "foundationdb.org/fdb-process-group-id";
 /// Cilium cannot select pods by their zone. The value is the Job's UID, so a label that stays after
 /// a kill has no effect.
@@ -28,8 +30,15 @@ const CHAOS_LABEL: &str = "inferadb.com/chaos";
 pub(super) enum Fault {
     Partition,
     Tailscale,
-    Process { id: String },
-    Zone { name: String, pods: Vec<String> },
+    Process {
+        id: String,
+    },
+    Zone {
+        name: String,
+        pods: Vec<String>,
+        /// A pod in another zone, which is deleted during the fault and must run again.
+        restarted: Object,
+    },
 }
 
 /// Waits until the fault of another run has ended.
@@ -60,7 +69,7 @@ impl Fault {
         let pods = region.api.pods(SERVER).await?;
         let of_class = pods
             .iter()
-            .filter(|pod| pod.label("foundationdb.org/fdb-process-class") == Some(class));
+            .filter(|pod| pod.label(CLASS_LABEL) == Some(class));
         let id = of_class
             .filter_map(|pod| pod.label(PROCESS_LABEL))
             .choose(&mut rand::rng());
@@ -100,13 +109,25 @@ impl Fault {
             Error::new("unknown zone")
                 .next(format!("Available: {}.", Vec::from_iter(zones).join(", ")))
         })?;
-        // `fdb-status` stays connected, because this command watches the database from there.
+        // This command watches the database from `fdb-status`. The operator would move to another
+        // zone in a real outage.
         let isolated = pods.iter().filter(|pod| {
-            zone_of(pod) == Some(name) && pod.label(NAME_LABEL) != Some(STATUS.label.1)
+            let app = pod.label(NAME_LABEL);
+            zone_of(pod) == Some(name) && app != Some(STATUS.label.1) && app != Some(OPERATOR)
         });
+        // The other classes can be coordinators, of which the database may have none to spare.
+        let restarted = pods.iter().find(|pod| {
+            pod.label(CLASS_LABEL) == Some("stateless")
+                && zone_of(pod).is_some_and(|zone| zone != name)
+        });
+        let restarted = restarted.ok_or_else(|| {
+            Error::new(format!("no stateless server runs outside {name}"))
+                .next("Choose another zone, or another fault.")
+        })?;
         Ok(Self::Zone {
             name: name.to_owned(),
             pods: isolated.map(|pod| pod.name().to_owned()).collect(),
+            restarted: restarted.clone(),
         })
     }
 
@@ -116,9 +137,15 @@ impl Fault {
             Self::Partition => format!("Drop the traffic from the standbys for {duration}"),
             Self::Tailscale => format!("Disconnect the Connector from the tailnet for {duration}"),
             Self::Process { id } => format!("Kill the server {id}"),
-            Self::Zone { name, pods } => {
-                format!("Isolate {} pods in {name} for {duration}", pods.len())
-            }
+            Self::Zone {
+                name,
+                pods,
+                restarted,
+            } => format!(
+                "Isolate {} pods in {name} for {duration}, and restart {}",
+                pods.len(),
+                restarted.name()
+            ),
         }
     }
 
@@ -157,11 +184,37 @@ impl Fault {
         let mut policy = Object::new(kinds::CILIUM_POLICY, namespace, NAME, self.policy(uid));
         policy.0["metadata"]["ownerReferences"] =
             json!([{ "apiVersion": "batch/v1", "kind": "Job", "name": NAME, "uid": uid }]);
-        region
+        region.api.apply(kinds::CILIUM_POLICY, &policy).await?;
+        if let Self::Zone { restarted, .. } = self {
+            region
+                .api
+                .delete(kinds::POD, Some(NAMESPACE), restarted.name())
+                .await?;
+        }
+        Ok(duration)
+    }
+
+    /// Returns what should have recovered while the fault lasted, and has not.
+    pub(super) async fn damage(&self, region: &Region) -> Result<Option<Error>> {
+        let Self::Zone {
+            name, restarted, ..
+        } = self
+        else {
+            return Ok(None);
+        };
+        let pod = region
             .api
-            .apply(kinds::CILIUM_POLICY, &policy)
-            .await
-            .map(|_| duration)
+            .get(kinds::POD, Some(NAMESPACE), restarted.name())
+            .await?;
+        let is_back = pod.is_some_and(|pod| {
+            pod.is_ready() && pod.text("/metadata/uid") != restarted.text("/metadata/uid")
+        });
+        Ok((!is_back).then(|| {
+            Error::new(format!(
+                "{} did not run again while {name} was isolated",
+                restarted.name()
+            ))
+        }))
     }
 
     pub(super) async fn undo(&self, region: &Region) -> Result<()> {

@@ -50,7 +50,7 @@ enum Experiment {
     },
     /// Cut the database's Tailscale Connector off from the tailnet
     DisconnectTailscale(ExperimentArgs),
-    /// Isolate the pods of the database and of the services in one zone
+    /// Isolate the pods of the database and of the services in one zone, and restart a pod in another
     LoseZone {
         /// Zone, such as `us-east-1a` [default: a random one]
         #[arg(long)]

@@ -116,6 +116,7 @@ impl<'a> Watch<'a> {
                 .map_err(ends_by_itself)?,
         )
         .await;
+        let damage = fault.damage(self.region).await.map_err(ends_by_itself)?;
         fault.undo(self.region).await.map_err(ends_by_itself)?;
         let database = self.region.database();
         let ended = Instant::now();
@@ -138,7 +139,8 @@ impl<'a> Watch<'a> {
                 Poll::Pending(failure.problem().to_owned())
             }))
         });
-        Ok(recovered.await)
+        let recovered = recovered.await;
+        Ok(recovered.and_then(|time| damage.map_or(Ok(time), Err)))
     }
 
     async fn longest_pause(&self, is_over: &Cell<bool>) -> Duration {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::subject;
+use crate::database::containers::SERVER_LABEL;
 use crate::duration::{short, since};
 use crate::kubernetes::{Object, kinds};
 use crate::status::model::ClusterStatus;
@@ -88,10 +89,20 @@ pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
     }
 }
 
-/// Returns why a pod is not ready. Pods that have ended are left to their owners.
+/// Returns why a pod is not ready.
 fn cause(pod: &Object) -> Option<String> {
-    let has_ended = matches!(pod.text("/status/phase"), Some("Succeeded" | "Failed"));
-    if has_ended || pod.is_ready() || pod.text("/metadata/deletionTimestamp").is_some() {
+    if pod.text("/metadata/deletionTimestamp").is_some() {
+        return None;
+    }
+    if matches!(pod.text("/status/phase"), Some("Succeeded" | "Failed")) {
+        // Other owners replace such a pod at once, or report that it is missing.
+        return pod.label(SERVER_LABEL.0).map(|_| {
+            "it has ended, as in a reboot of its node. The operator recreates it within minutes. \
+             If not, delete the pod, but not its volume claim"
+                .to_owned()
+        });
+    }
+    if pod.is_ready() {
         return None;
     }
     if let Some(scheduled) = pod

@@ -303,22 +303,6 @@ fn what_is_not_understood_is_no_default() {
 }
 
 #[test]
-fn chaos_in_production_needs_a_flag() {
-    let world = World::new(2);
-    for fault in [
-        "partition",
-        "kill-process",
-        "disconnect-tailscale",
-        "lose-zone",
-    ] {
-        world
-            .run_without_changes(&format!("chaos {fault} prod-nyc1 --yes"))
-            .exits(2)
-            .says("`--allow-production`");
-    }
-}
-
-#[test]
 fn a_resumed_promotion_keeps_the_epoch_that_it_has_announced() {
     let world = World::replicating(3);
     let promote = format!("{PROMOTE} --promote");

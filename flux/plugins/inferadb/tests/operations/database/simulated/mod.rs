@@ -1,6 +1,7 @@
 //! The commands against simulated databases, in which a test decides when things go wrong.
 
 mod approvals;
+mod chaos;
 mod digitalocean;
 mod drill;
 mod failback;

@@ -240,13 +240,13 @@ impl Databases {
 
     /// Production's default: nine volumes of 64 GiB.
     fn status(&self, site: usize) -> Value {
-        let process =
-            json!({ "roles": [{ "role": "storage", "kvstore_total_bytes": 64_u64 << 30 }] });
+        let process = json!({ "uptime_seconds": 1, "roles": [{ "role": "storage", "kvstore_total_bytes": 64_u64 << 30 }] });
         let processes: Map<_, _> = (0..9).map(|id| (id.to_string(), process.clone())).collect();
-        json!({ "cluster": {
+        json!({ "client": { "database_status": { "available": true } }, "cluster": {
             "processes": processes,
+            "recovery_state": { "name": "fully_recovered" },
             "configuration": { "redundancy_mode": "three_data_hall" },
-            "data": { "total_kv_size_bytes": self.sites[site].data.writes.len() * 1000 },
+            "data": { "total_kv_size_bytes": self.sites[site].data.writes.len() * 1000, "state": { "healthy": true } },
         } })
     }
 

@@ -148,11 +148,12 @@ impl World {
         Some(world)
     }
 
-    /// Plays Flux for the DR agents, Cilium, the Job controller and Route 53.
+    /// Plays Flux for the DR agents, the operator, Cilium, the Job controller and Route 53.
     fn play_controllers(&self) {
         let mut serving = 0;
         let mut has_zone_fault = false;
         let mut job_started = None;
+        let mut servers = Vec::new();
         let mut sources = vec![String::new(); self.regions.len()];
         loop {
             std::thread::sleep(Duration::from_millis(200));
@@ -167,6 +168,10 @@ impl World {
             }
 
             let first = &self.regions[0];
+            first.recreate_servers(&servers);
+            servers = first
+                .cluster
+                .list(PODS, Some("foundationdb.org/fdb-cluster-name=inferadb-fdb"));
             let has_fault = |namespace| {
                 first
                     .cluster

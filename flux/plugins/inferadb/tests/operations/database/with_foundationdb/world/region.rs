@@ -222,6 +222,30 @@ impl Region {
         );
     }
 
+    /// Does what the operator does when the pod of a server was deleted. `before` are the objects
+    /// of the servers' pods at an earlier time.
+    pub(super) fn recreate_servers(&self, before: &[Value]) {
+        for object in before {
+            let name = text(&object["metadata"]["name"]);
+            let path = format!("{PODS}/{name}");
+            if self.cluster.get(&path).is_none() {
+                let pod = self.pod(name).unwrap();
+                pod.signal("KILL", None);
+                pod.start("foundationdb");
+                self.cluster.put(&path, object);
+                let uid = format!(
+                    "{}+",
+                    object["metadata"]["uid"].as_str().unwrap_or_default()
+                );
+                let ready = json!({ "conditions": [{ "type": "Ready", "status": "True" }] });
+                self.cluster.put(
+                    &path,
+                    &json!({ "metadata": { "uid": uid }, "status": ready }),
+                );
+            }
+        }
+    }
+
     /// Returns the pods with a label.
     pub(crate) fn select(&self, selector: &str) -> Vec<Arc<Pod>> {
         self.cluster

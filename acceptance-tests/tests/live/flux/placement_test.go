@@ -1,0 +1,100 @@
+package live
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// testDatabasePlacement shows where the real scheduler puts the database's pods in the failures that their rules exist for.
+func (c *cluster) testDatabasePlacement(*source) {
+	database := c.list(databaseKind)[0]
+	before := c.servers()
+	lost := c.domainOf(before[0])
+	isLost := func(pod object) bool { return c.domainOf(pod) == lost }
+	survivor := before[slices.IndexFunc(before, func(pod object) bool { return !isLost(pod) })].text("spec", "nodeName")
+
+	// No new pod starts in the lost zone.
+	var lostNodes []object
+	for _, pod := range before {
+		if isLost(pod) {
+			lostNodes = append(lostNodes, c.get("Node", "", pod.text("spec", "nodeName")))
+		}
+	}
+	c.cordon(lostNodes, true)
+	c.recreate(before, isLost, func(pod object) bool { return pod.condition("PodScheduled").text("status") == "False" })
+	c.recreate(before, func(pod object) bool { return pod.text("spec", "nodeName") == survivor }, func(pod object) bool { return pod.is("PodScheduled") })
+	if !slices.ContainsFunc(c.servers(), func(pod object) bool { return pod.text("spec", "nodeName") == survivor }) {
+		c.t.Fatalf("no pod has returned to %s", survivor)
+	}
+	c.cordon(lostNodes, false)
+	c.await("all servers run again", func() error { return c.runDatabase(database) })
+
+	// A second pod of a class on one node would block its drain, and leave another node without a coordinator.
+	name := database.name() + "-replacement"
+	c.await("the scheduler has seen the replacement", func() error {
+		err := c.runProcess(database, "stateless", "replacement")
+		if c.get("Pod", database.namespace(), name).condition("PodScheduled") == nil {
+			return errors.Join(errors.New("it has not"), err)
+		}
+		return nil
+	})
+	replacement := c.get("Pod", database.namespace(), name)
+	if node := replacement.text("spec", "nodeName"); node != "" {
+		c.t.Fatalf("a replacement has started on %s, although every node has a pod of its class", node)
+	}
+	c.delete(replacement)
+	c.awaitReady("")
+}
+
+func (c *cluster) servers() []object {
+	return slices.DeleteFunc(c.list("Pod"), func(pod object) bool {
+		return pod.text("metadata", "labels", "foundationdb.org/fdb-cluster-name") == ""
+	})
+}
+
+// domainOf returns the zone of a pod, or its node in a cloud that has only one zone.
+func (c *cluster) domainOf(pod object) string {
+	node := c.get("Node", "", pod.text("spec", "nodeName"))
+	if c.cloud() == "digitalocean" {
+		return node.name()
+	}
+	return node.text("metadata", "labels", zoneLabel)
+}
+
+func (c *cluster) cordon(nodes []object, isCordoned bool) {
+	for _, node := range nodes {
+		check(c.patch(node, object{"spec": object{"unschedulable": isCordoned}}))
+		c.await("the node has the scheduler's taint, or has lost it", func() error {
+			if slices.ContainsFunc(c.get("Node", "", node.name()).list("spec", "taints"), func(taint object) bool {
+				return taint.text("key") == "node.kubernetes.io/unschedulable"
+			}) != isCordoned {
+				return errors.New("it is unchanged")
+			}
+			return nil
+		})
+	}
+}
+
+// recreate deletes the selected pods, and waits until the operator's stand-in has created new ones that are as expected.
+func (c *cluster) recreate(pods []object, isSelected, isExpected func(object) bool) {
+	pods = slices.DeleteFunc(slices.Clone(pods), func(pod object) bool { return !isSelected(pod) })
+	for _, pod := range pods {
+		c.delete(pod)
+	}
+	c.await("the scheduler has decided about the new pods", func() (err error) {
+		for _, old := range pods {
+			pod := c.get("Pod", old.namespace(), old.name())
+			if pod.text("metadata", "uid") == old.text("metadata", "uid") || !isExpected(pod) {
+				err = errors.Join(err, fmt.Errorf("%s: %v", old.id(), pod.condition("PodScheduled")))
+			}
+		}
+		return err
+	})
+}
+
+func (c *cluster) delete(o object) {
+	check(must(c.resource(o)).Delete(c.ctx, o.name(), metav1.DeleteOptions{}))
+}
