@@ -127,7 +127,7 @@ impl Cluster {
                 "resourceAttributes": { "verb": verb, "group": group, "resource": resource, "subresource": subresource, "namespace": scope },
             } })
         };
-        let reviews = json!({ "apiVersion": "v1", "kind": "List", "items": Vec::from_iter(ATTACKS.iter().map(review)) });
+        let reviews = json!({ "apiVersion": "v1", "kind": "List", "items": ATTACKS.iter().map(review).collect::<Vec<_>>() });
         let answers = self
             .admin
             .send(
@@ -186,7 +186,8 @@ fn access_rules(objects: &[Json]) -> Vec<Json> {
         let Some(aggregation) = role.remove("aggregationRule") else {
             continue;
         };
-        let parts = objects.iter().filter(|part| {
+        let roles = objects.iter().filter(|part| part["kind"] == "ClusterRole");
+        let parts = roles.filter(|part| {
             list(&aggregation["clusterRoleSelectors"]).any(|selector| {
                 let mut labels = selector["matchLabels"].as_object().unwrap().iter();
                 labels.all(|(key, value)| part["metadata"]["labels"][key] == *value)
@@ -198,7 +199,7 @@ fn access_rules(objects: &[Json]) -> Vec<Json> {
     let namespaces = rules
         .iter()
         .filter_map(|rule| rule["metadata"]["namespace"].as_str());
-    let namespaces = BTreeSet::from_iter(namespaces).into_iter();
+    let namespaces = namespaces.collect::<BTreeSet<_>>().into_iter();
     let namespaces = namespaces.map(
         |name| json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } }),
     );
@@ -295,7 +296,7 @@ fn a_database_pod_changes_only_its_annotations(cluster: &Cluster) {
     let pod = json!({ "apiVersion": "v1", "kind": "Pod", "metadata": metadata });
     server
         .send(
-            "apply --server-side --force-conflicts --validate=false",
+            "apply --server-side --force-conflicts --validate=false --field-manager=monitor",
             &pod,
         )
         .unwrap();
@@ -341,12 +342,12 @@ fn the_operator_is_woken(cluster: &Cluster) {
     let definition =
         schemas().join("crd-manifests/apps.foundationdb.org/foundationdbclusters.yaml");
     admin.run_on("apply --server-side -f", &definition).unwrap();
-    let database = json!({
-        "apiVersion": "apps.foundationdb.org/v1beta2", "kind": "FoundationDBCluster",
-        "metadata": { "name": "inferadb-fdb" }, "spec": { "version": "7.3.79" },
-    });
+    let mut objects = built_objects().iter();
+    let database =
+        objects.find(|built| built.cluster == "prod-nyc1" && built.kind() == "FoundationDBCluster");
+    let database = &database.unwrap().object;
     wait_until("the kind is served", || {
-        admin.send("create --validate=false", &database).map(drop)
+        admin.send("create --validate=false", database).map(drop)
     });
 
     let release = yaml("flux/infrastructure/base/configs/foundationdb-operator/helmrelease.yaml");

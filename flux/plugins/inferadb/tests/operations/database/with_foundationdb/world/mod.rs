@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use stand_in::Fault;
 
-use crate::database::cluster::Backend;
+use crate::database::cluster::{Backend, PODS};
 use crate::database::fork::{Fork, REGIONS, recording};
 use crate::workspace::{Run, Workspace};
 pub(super) use region::{Layout, Region, printed};
