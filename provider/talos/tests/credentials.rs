@@ -184,6 +184,15 @@ fn bundles_can_be_serialized_and_have_unique_fingerprints() {
     assert_eq!(deserialized.fingerprint(), BUNDLE.fingerprint());
     assert_ne!(other.fingerprint(), BUNDLE.fingerprint());
     assert_eq!(other.fingerprint().len(), 16);
+
+    // Otherwise, a copy with one changed secret would pass for the cluster's.
+    let [own, other] = [&*BUNDLE, &other].map(|it| serde_json::to_value(it).unwrap());
+    for (field, value) in other.as_object().unwrap() {
+        let mut changed = own.clone();
+        changed[field] = value.clone();
+        let changed: SecretsBundle = serde_json::from_value(changed).unwrap();
+        assert_ne!(changed.fingerprint(), BUNDLE.fingerprint(), "{field}");
+    }
 }
 
 #[test]

@@ -69,6 +69,23 @@ async fn refuses_what_a_trial_would_miss(cluster: &Running) {
     });
     let plan = cluster.plan().await.fails();
     plan.says(&["`new`", "10250", "50000"]);
+    cluster.configure(|it| {
+        it.workers = 2;
+        it.extra = patches(&[BLOCK]);
+    });
+    cluster.plan().await.fails().says(&["10250", "50000"]);
+
+    // A control-plane node may have to forward the calls to a new node.
+    let only_admin = ALLOW
+        .replace("1-65535", "50000")
+        .replace("127.0.0.0/8", "203.0.113.7/32");
+    cluster.configure(|it| {
+        it.extra = format!(
+            "worker_pool {{\nname = \"new\"\ncount = 1\nmachine_type = \"small\"\n{}\n}}",
+            patches(&[&only_admin])
+        );
+    });
+    cluster.plan().await.fails().says(&["`new`", "50000"]);
 }
 
 #[acceptance]

@@ -58,9 +58,9 @@ async fn a_resource_without_its_anchor_is_not_created_again(world: &World, works
             .unwrap()
     };
 
-    world
-        .digitalocean()
-        .delete_bucket(find("internal-bucket").id());
+    for bucket in objects.values().filter(|it| it.kind == "internal-bucket") {
+        world.digitalocean().delete_bucket(bucket.id());
+    }
     workspace
         .plan()
         .await

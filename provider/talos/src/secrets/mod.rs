@@ -226,14 +226,25 @@ impl SecretsBundle {
         Ok(bundle)
     }
 
-    /// Returns 16 hexadecimal digits that identify the secrets. They depend only on certificates
-    /// and an RSA key, which nobody can guess, so they can be public.
+    /// Returns 16 hexadecimal digits that identify the secrets. They are a digest that includes
+    /// an RSA key, which nobody can guess, so they can be public. The key of each CA belongs to its
+    /// certificate.
     pub fn fingerprint(&self) -> String {
         let mut hash = Sha256::new();
         for pair in [&self.os, &self.kubernetes, &self.etcd, &self.aggregator] {
             hash.update(pair.crt.as_bytes());
         }
-        hash.update(self.service_account_key.trim().as_bytes());
+        for text in [
+            self.service_account_key.trim(),
+            &self.cluster_id,
+            &self.cluster_secret,
+            &self.bootstrap_token,
+            &self.secretbox_key,
+            &self.trustd_token,
+        ] {
+            hash.update(text.as_bytes());
+            hash.update(b"\n");
+        }
         fingerprint(&hash.finalize())
     }
 

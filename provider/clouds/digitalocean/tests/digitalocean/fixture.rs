@@ -61,7 +61,7 @@ pub(crate) fn assert_complete(sandbox: &Sandbox) {
     kinds.sort();
     assert_eq!(
         kinds.join(" "),
-        "bucket bucket domain-record droplet firewall image load-balancer load-balancer ssh-key \
+        "bucket bucket bucket domain-record droplet firewall image load-balancer load-balancer ssh-key \
          vpc"
     );
 }

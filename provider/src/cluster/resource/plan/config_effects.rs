@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use planner::{Plan, Step};
 use talos::config::{Change, Edit};
 use tf_provider::{Diagnostic, PlanContext, path};
 
@@ -66,18 +67,34 @@ fn lost_paths<'t>(spec: &Spec, transition: &'t Transition) -> Vec<&'t String> {
     lost.map(|change| &change.path).collect()
 }
 
-/// Refuses a firewall that would pass its trial although it breaks the cluster.
+/// Refuses a firewall that breaks the cluster, unless it fails its trial. A new machine boots with
+/// the firewall, and has no trial.
 pub(super) fn check_firewalls(
     cx: &PlanContext<ProviderData>,
     prior: &ClusterModel,
     changes: &ConfigChanges,
+    steps: &Plan,
 ) -> Result<(), Diagnostic> {
-    let fails_trial = |it: &Transition| it.is_reached_directly && closes_talos_api(&it.next);
+    let creates = steps
+        .steps
+        .iter()
+        .any(|it| matches!(it.step, Step::Create { .. }));
+    let fails_trial =
+        |it: &Transition| !creates && it.is_reached_directly && closes_talos_api(&it.next);
     changes
         .0
         .iter()
         .filter(|it| !it.running.has_network_of(&it.next) && !fails_trial(it))
-        .try_for_each(|it| check_ports(cx, Some(prior), prior, &it.node, &it.next))
+        .try_for_each(|it| {
+            check_ports(
+                cx,
+                Some(prior),
+                prior,
+                &it.node,
+                &it.next,
+                it.is_reached_directly,
+            )
+        })
 }
 
 pub(super) fn warn_about_effects(cx: &PlanContext<ProviderData>, changes: &ConfigChanges) {

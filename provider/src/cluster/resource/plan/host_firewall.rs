@@ -43,6 +43,10 @@ const SERVICES: [(&str, u16, Nodes, Nodes); 5] = [
     ("trustd", 50_001, Nodes::ControlPlane, Nodes::All),
 ];
 
+/// A control-plane node forwards the provider's calls to a node that it does not reach directly.
+const FORWARDED: (&str, u16, Nodes, Nodes) =
+    ("the Talos API", TALOS_API, Nodes::All, Nodes::ControlPlane);
+
 /// Returns whether nobody can reach a node with this config.
 pub(super) fn closes_talos_api(config: &MachineConfig) -> bool {
     !config
@@ -57,6 +61,7 @@ pub(super) fn check_ports(
     plan: &ClusterModel,
     node: &DesiredNode,
     config: &MachineConfig,
+    is_reached_directly: bool,
 ) -> Result<(), Diagnostic> {
     let planned_network = || {
         let region = parse_region_id(&plan.region_id).ok()?;
@@ -71,12 +76,13 @@ pub(super) fn check_ports(
             && (!access.admits_part_of(network)
                 || addresses(prior, *clients).any(|address| !access.admits(address)))
     };
+    let is_unreachable =
+        closes_talos_api(config) || (!is_reached_directly && is_blocked(&FORWARDED));
     let blocked: Vec<String> = SERVICES
         .into_iter()
         .filter(is_blocked)
-        .map(|(service, port, ..)| (service, port))
-        .chain(closes_talos_api(config).then_some(("the Talos API", TALOS_API)))
-        .map(|(service, port)| format!("TCP port {port}, for {service}"))
+        .chain(is_unreachable.then_some(FORWARDED))
+        .map(|(service, port, ..)| format!("TCP port {port}, for {service}"))
         .collect();
     if blocked.is_empty() {
         return Ok(());

@@ -46,7 +46,8 @@ pub(super) async fn check_configs(
                 }
                 // `config_effects` checks the pools that have nodes, if their firewall changes.
                 if prior.is_none_or(|prior| prior.node(&node.name()).is_none()) {
-                    errors.extend(check_ports(cx, prior, plan, node, &config).err());
+                    // Nobody knows yet how a new node is reached, so other nodes must reach it.
+                    errors.extend(check_ports(cx, prior, plan, node, &config, false).err());
                 }
                 conflicts.extend(super::integration::check_config(configs, node, &config).err());
                 if let Some(hostname) = config.hostname() {

@@ -86,7 +86,6 @@ pub(super) async fn plan_steps(
     let observed = &comparison.observation()?;
     let changes = &ConfigChanges::of(comparison, observed, prior)?;
     check_volumes(changes, prior, plan)?;
-    check_firewalls(cx, prior, changes)?;
     if private.is_some_and(|private| private.is_imported) {
         check_import(spec, changes)?;
     }
@@ -110,6 +109,7 @@ pub(super) async fn plan_steps(
         Err(refusal) => return refuse(cx, spec, &refusal, private, prior, plan),
     };
     check_hostnames(spec, keyring, &steps)?;
+    check_firewalls(cx, prior, changes, &steps)?;
     warn_about_generations(cx, spec, prior_spec.as_ref(), observed);
     let extensions = &spec.installation.describe_extensions();
     let mut approval = Approval::of(observed, &steps);

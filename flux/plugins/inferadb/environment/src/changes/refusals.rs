@@ -37,9 +37,8 @@ pub(crate) fn refusal(
         };
         let key = change.key();
         return Some(format!(
-            "`{key}` {problem} once {region} is deployed ({change}). Undo the change. To get the \
-             new value, {}.",
-            way.as_str()
+            "`{key}` {problem} once {region} is deployed ({change}). Undo the change. {}.",
+            way.sentence()
         ));
     }
     // The steps before Terraform change the folder of the deployed release, which only the plugin

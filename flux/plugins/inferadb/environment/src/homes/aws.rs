@@ -100,8 +100,11 @@ impl HomeApi for Aws {
         require(
             !settings.asks_for_replicas() || replica.is_some_and(is_elsewhere),
             &at("backup_replica_region"),
-            "the backups would be lost with the region. Set `backup_replica_region` to another AWS \
-             region.",
+            format!(
+                "the backups of `{}` would be lost with the region. Set its \
+                 `backup_replica_region` to another AWS region.",
+                region.name
+            ),
         )?;
         if let Some(name) = self.backup_replica(environment, settings, region) {
             require(

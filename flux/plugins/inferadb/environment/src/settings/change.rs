@@ -113,19 +113,20 @@ impl Order {
 }
 
 impl Way {
-    /// Returns the instruction.
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
+    /// Returns the instruction, without its full stop.
+    pub(crate) fn sentence(self) -> String {
+        let way = match self {
             Self::NewEnvironment => "create another environment with the new value",
             Self::NewRegion => {
                 "add a region with the new value, fail over to it, and remove the old one"
             }
             Self::NewPool => "add a pool with the new value, and remove the old one",
-            Self::Keep => "keep it",
+            Self::Keep => return "The deployed value does no harm".to_owned(),
             Self::KeepEndpoint => {
                 "keep `admin_cidrs` if the APIs have public addresses. If they have none, set \
                  `public_endpoint` to `false`"
             }
-        }
+        };
+        format!("To get the new value, {way}")
     }
 }

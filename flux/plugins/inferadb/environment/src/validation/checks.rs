@@ -189,7 +189,10 @@ fn check_region_at_home(name: &str, settings: &Settings, region: &Region) -> Che
         require(
             !settings.is_lost(place),
             &["regions", &region.name],
-            format!("its state is in `{place}`, which is in `lost_regions`. Remove the region."),
+            format!(
+                "the state of `{}` is in `{place}`, which is in `lost_regions`. Remove the region.",
+                region.name
+            ),
         )?;
     }
     home.api().check_region(name, settings, region)

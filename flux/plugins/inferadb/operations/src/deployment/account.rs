@@ -4,7 +4,7 @@ use clouds::{CloudRegion, ProviderType};
 use inferadb_environment::terraform::{account_backend, region_backend};
 use inferadb_environment::{Backend, Home, HomeFacts};
 use inferadb_terminal::error::{Error, Result};
-use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes, Zone};
+use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes, Resource, Zone};
 
 use super::Deployment;
 use crate::inventory::Cluster;
@@ -221,6 +221,24 @@ impl Deployment {
             ..DescribeAccount::default()
         };
         self.provider.ask(target, request).await
+    }
+
+    /// Returns what exists of a cluster's region on its own cloud, if that is not the home's.
+    pub(crate) async fn resources_away_from_home(
+        &self,
+        cluster: &Cluster,
+    ) -> Result<Vec<Resource>> {
+        if is_at_home(cluster) {
+            return Ok(Vec::new());
+        }
+        let request = DescribeAccount {
+            environment: Some(self.name().to_owned()),
+            ..DescribeAccount::default()
+        };
+        let provider = self.provider.for_cluster(cluster);
+        let mut resources = provider.ask(cluster.location(), request).await?.resources;
+        resources.retain(|it| it.region == cluster.region && !it.is_kept);
+        Ok(resources)
     }
 
     /// Reads the account in the home of a cluster, with the quotas and the resources of the

@@ -11,6 +11,9 @@ use crate::progress::Step;
 use crate::provider::location;
 use crate::terraform::Terraform;
 
+/// The Terraform workspace for [`Deployment::account_without`].
+const PREVIEW: &str = "preview";
+
 impl Deployment {
     /// Only warns of a failure, because a region that is down must not stop a change of the others.
     pub(crate) async fn copy_account_state(&self) -> Result<()> {
@@ -38,17 +41,12 @@ impl Deployment {
         Ok(())
     }
 
-    /// Removes the resources in `lost_regions` from the account's state. Terraform could neither
-    /// refresh nor delete them.
-    pub(super) async fn forget_lost_resources(
-        &self,
-        root: &Terraform,
-        may_change_state: bool,
-        step: &Step,
-    ) -> Result<()> {
+    /// Returns the addresses in the account's state of the resources in `lost_regions`. Terraform
+    /// can neither refresh nor delete them.
+    pub(super) async fn lost_resources(&self, root: &Terraform) -> Result<Vec<String>> {
         let lost = &self.settings().lost_regions;
         if lost.is_empty() {
-            return Ok(());
+            return Ok(Vec::new());
         }
         root.init(true).await?;
         let state = root.state().await?;
@@ -60,21 +58,33 @@ impl Deployment {
                 ),
             );
         }
-        let addresses = state.in_regions(lost);
-        if addresses.is_empty() {
-            return Ok(());
-        }
-        if !may_change_state {
-            let name = self.name();
-            return Err(
-                Error::new("the account's state still has resources in `lost_regions`").next(
-                    format!(
-                        "Review the change with `flux inferadb plan {name} --offline`, merge it, \
-                         and run `flux inferadb apply {name}`."
-                    ),
-                ),
-            );
-        }
-        root.forget(&addresses, step).await
+        Ok(state.in_regions(lost))
+    }
+
+    /// Returns the account's root module with a local copy of its state, which lacks some
+    /// resources. The real state keeps them until somebody has approved the plan.
+    pub(super) async fn account_without(
+        &self,
+        root: Terraform,
+        addresses: &[String],
+        step: &Step,
+    ) -> Result<Terraform> {
+        let state = root.state_text().await?;
+        self.workspace.copy_without_backends(root.folder()).await?;
+        let folder = self.workspace.in_copy(root.folder());
+        // The default workspace is for the state of a new account, which `apply` would upload.
+        let workspace = folder.join("terraform.tfstate.d").join(PREVIEW);
+        let file = workspace.join("terraform.tfstate");
+        let failed = |error| Error::file("write", &file, error);
+        tokio::fs::create_dir_all(&workspace)
+            .await
+            .map_err(failed)?;
+        tokio::fs::write(&file, state.expose())
+            .await
+            .map_err(failed)?;
+        let copy = root.in_copy(folder).with_variable("TF_WORKSPACE", PREVIEW);
+        copy.init(true).await?;
+        copy.forget(addresses, step).await?;
+        Ok(copy)
     }
 }

@@ -40,8 +40,7 @@ pub(crate) async fn list(
     region: Option<&str>,
 ) -> Result<BTreeMap<String, CloudRegion>> {
     let mut buckets = BTreeMap::new();
-    let home = deployment.environment.home();
-    let Some(home) = home.filter(|_| deployment.environment.profile().is_full()) else {
+    let Some(home) = deployment.environment.home() else {
         return Ok(buckets);
     };
     for place in deployment.places() {

@@ -156,11 +156,8 @@ impl Deployment {
     /// clusters' settings can still name a lost region.
     pub(crate) fn secret_store(&self) -> Result<SecretStore> {
         let mut store = SecretStore::new(&self.provider, &self.fleet, self.name())?;
-        let settings = self.settings();
-        if let (SecretStore::Cloud(store), Some(first)) =
-            (&mut store, settings.first_state_region())
-        {
-            store.leave(&settings.lost_regions, first);
+        if let SecretStore::Cloud(store) = &mut store {
+            store.follow(self.settings());
         }
         Ok(store)
     }

@@ -3,9 +3,10 @@
 //! The account creates the buckets for all states. Until a bucket exists, Terraform runs in a copy
 //! of the configuration without backends.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{Error, Result};
 
 use super::{Deployment, HomePlan};
 use crate::inventory::Cluster;
@@ -42,6 +43,35 @@ pub(crate) struct AccountPlan {
     pub(crate) planned: Planned,
     /// The state that must be moved into the bucket.
     pub(crate) local_state: Option<PathBuf>,
+    /// The addresses of resources in `lost_regions`. If there are any, the plan is that of a copy
+    /// of the state without them.
+    lost: Vec<String>,
+}
+
+impl AccountPlan {
+    /// Removes the lost resources from the real state, and returns a plan that can be applied.
+    pub(crate) async fn forget_lost(self, deployment: &Deployment) -> Result<Self> {
+        let Some(root) = deployment.account_root()?.filter(|_| !self.lost.is_empty()) else {
+            return Ok(self);
+        };
+        let step = Step::start("Removing the lost resources from the account's state");
+        root.forget(&self.lost, &step).await?;
+        step.finish(format!(
+            "Removed {} from the account's state",
+            count(self.lost.len(), "lost resource")
+        ));
+        let addresses = |account: &Self| -> BTreeSet<String> {
+            let changes = account.planned.plan.changes.iter();
+            changes.map(|change| change.address.clone()).collect()
+        };
+        let plans = Box::pin(Plans::new(deployment, true, &[], Purpose::Apply)).await?;
+        let approved = plans
+            .account
+            .filter(|it| addresses(it).is_subset(&addresses(&self)));
+        approved.ok_or_else(|| {
+            Error::new("the account has changed since the plan").next("Run the command again.")
+        })
+    }
 }
 
 pub(crate) enum RegionPlan {
@@ -124,11 +154,12 @@ impl<'a> Plans<'a> {
                 .join("terraform.tfstate");
             needs_zone = deployment.domain().is_some() && account.zone.is_none();
             is_new = !account.has_bucket || tokio::fs::try_exists(&state).await.unwrap_or(true);
-            let may_change_state = purpose == Purpose::Apply;
-            deployment
-                .forget_lost_resources(&terraform, may_change_state, &step)
-                .await?;
-            if is_new {
+            let lost = deployment.lost_resources(&terraform).await?;
+            let mut purpose = purpose;
+            if !lost.is_empty() {
+                terraform = deployment.account_without(terraform, &lost, &step).await?;
+                purpose = Purpose::Show;
+            } else if is_new {
                 terraform = without_backend(deployment, terraform).await?;
             }
             let adoption = Adoption {
@@ -139,6 +170,7 @@ impl<'a> Plans<'a> {
             plans.account = Some(AccountPlan {
                 planned: Planned::new(terraform, purpose, adoption, &step).await?,
                 local_state: is_new.then_some(state),
+                lost,
             });
         } else if includes_account {
             step.update("the account");

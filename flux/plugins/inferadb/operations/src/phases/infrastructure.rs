@@ -50,6 +50,7 @@ pub(crate) async fn apply_account(
     let Some(account) = account else {
         return Ok(());
     };
+    let account = Box::pin(account.forget_lost(deployment)).await?;
     let applied = account.planned.apply("the account", None).await;
     applied.map_err(|error| {
         error.context("cannot change the account, which needs an administrator's credentials")

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clouds::CloudRegion;
-use inferadb_environment::{Home, SECRETS_REGION, SecretCopies};
+use inferadb_environment::{Home, SECRETS_REGION, SecretCopies, Settings};
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::secrets::{
     CreateSecret, GetSecret, GetVersion, ListSecrets, PromoteSecret, PutSecret, ReplicateSecret,
@@ -71,14 +71,25 @@ impl CloudStore {
         })
     }
 
-    /// Stops using some regions. The store is then written in `successor`.
-    pub(crate) fn leave(&mut self, lost_regions: &[String], successor: &str) {
-        if lost_regions.contains(&self.region) {
-            successor.clone_into(&mut self.region);
+    /// Follows `state_regions` and `lost_regions`. Each region that can become the first one needs
+    /// copies, also if no cluster runs there.
+    pub(crate) fn follow(&mut self, settings: &Settings) {
+        let lost_regions = &settings.lost_regions;
+        if let Some(first) = settings
+            .first_state_region()
+            .filter(|_| settings.is_lost(&self.region))
+        {
+            first.clone_into(&mut self.region);
+        }
+        if self.home.facts().secret_copies == SecretCopies::Replicas {
+            self.replica_regions
+                .extend_from_slice(&settings.state_regions);
+            self.replica_regions.sort();
+            self.replica_regions.dedup();
         }
         self.replica_regions
             .retain(|region| *region != self.region && !lost_regions.contains(region));
-        self.lost_regions = lost_regions.to_vec();
+        self.lost_regions.clone_from(lost_regions);
     }
 
     /// Returns the cloud region in which the store is written.

@@ -34,7 +34,7 @@ fn a_refusal_names_the_key_and_the_way_that_works() {
         (
             "--set state_regions=[eu-west-1]",
             "state_regions",
-            "keep it",
+            "does no harm",
         ),
         (
             "--set database.volume_size=8Gi",

@@ -122,6 +122,21 @@ pub(super) async fn check_destroyed(deployment: &Deployment, steps: &[Step]) -> 
         );
         let place = cluster.home_region.as_deref().unwrap_or_default();
         let account = if deployment.settings().is_lost(place) {
+            let resources = deployment.resources_away_from_home(cluster).await;
+            let resources = resources
+                .map_err(|error| error.context(format!("cannot check {}", cluster.name)))?;
+            if let Some(resource) = resources.first() {
+                let page = deployment
+                    .settings()
+                    .release
+                    .page("docs/runbooks/lost-region.md#delete-regions-on-other-clouds");
+                return Err(Error::new(format!(
+                    "the state of `{region}` was in {place}, but `{}` still exists in {}",
+                    resource.name,
+                    cluster.location()
+                ))
+                .next(format!("Nothing was changed. Delete it first: {page}")));
+            }
             // A region that answers is not lost, whatever the file says.
             let deadline = Instant::now() + LOST_REGION_TIMEOUT;
             let Ok(account) = before(deadline, deployment.account(cluster)).await else {

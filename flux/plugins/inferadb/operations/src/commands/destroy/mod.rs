@@ -150,7 +150,10 @@ fn describe_backups(deployment: &Deployment, args: &DestroyArgs) -> &'static str
     match (deployment.environment.has_backups(), args.delete_backups) {
         (false, _) => " It has no backups.",
         (true, false) => " It keeps the backups and the secrets.",
-        (true, true) => " It also deletes all backups.",
+        (true, true) if deployment.settings().lost_regions.is_empty() => {
+            " It also deletes all backups."
+        }
+        (true, true) => " It also deletes all backups, except the replicas of lost regions.",
     }
 }
 
