@@ -55,10 +55,13 @@ fn init_derives_the_settings_that_the_tests_use() {
         draft.start_over_everywhere();
         let files = draft.environment().unwrap().generated_files().unwrap();
         let file = files.iter().find(|file| file.path == path).unwrap();
-        // The copy only serves tests of objects, which do not read this annotation.
-        let project = "    inferadb.com/gcp-project: \"example\"\n";
+        // The copy only serves tests of objects, which do not read the plugin's annotations.
+        let settings = |text: &str| -> String {
+            let lines = text.split_inclusive('\n');
+            lines.filter(|line| !line.starts_with("    inferadb.com/")).collect()
+        };
         let generated = file.content.split_once("\n\n").unwrap().1;
-        assert_eq!(generated.replace(project, ""), expected);
+        assert_eq!(settings(generated), settings(&expected));
     }
 }
 
