@@ -69,7 +69,9 @@ fn decode(key: &str, mut fields: Json) -> Object {
     let mut kind = key.rsplit('/').nth(1).unwrap();
     match kind {
         "b" => kind = "buckets",
-        "bucket" if !key.contains("backup") => kind = "internal-bucket",
+        "bucket" if !key.contains("backup") || key.contains("-backup-store-") => {
+            kind = "internal-bucket";
+        }
         "load_balancer" if fields["name"].as_str().unwrap().ends_with("api") => {
             kind = "api_balancer";
         }

@@ -58,7 +58,9 @@ fn init_derives_the_settings_that_the_tests_use() {
         // The copy only serves tests of objects, which do not read the plugin's annotations.
         let settings = |text: &str| -> String {
             let lines = text.split_inclusive('\n');
-            lines.filter(|line| !line.starts_with("    inferadb.com/")).collect()
+            lines
+                .filter(|line| !line.starts_with("    inferadb.com/"))
+                .collect()
         };
         let generated = file.content.split_once("\n\n").unwrap().1;
         assert_eq!(settings(generated), settings(&expected));

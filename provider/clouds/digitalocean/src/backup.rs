@@ -30,6 +30,7 @@ impl BackupApi for DigitalOcean {
         let current = describe(self, &anchor).await?;
         cx.observer.observe(&current);
         bucket.make_private().await?;
+        anchor.bucket(self).protect_records().await?;
         if !current.versioning {
             bucket.enable_versioning().await?;
         }
@@ -141,6 +142,7 @@ async fn describe(cloud: &DigitalOcean, anchor: &BackupAnchor) -> Result<BackupS
     let (retention, has_foreign_rule) = bucket.retention().await?;
     let mut drift = bucket.access_drift().await?;
     let is_private = drift.is_empty();
+    drift.extend(anchor.bucket(cloud).record_drift().await?);
     if has_foreign_rule {
         drift.push(format!(
             "bucket `{}` has a foreign lifecycle rule",

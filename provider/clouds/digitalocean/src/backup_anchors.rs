@@ -13,6 +13,7 @@ use crate::api::FRESH;
 use crate::client::DigitalOcean;
 use crate::naming;
 use crate::records::{Place, Record};
+use crate::spaces::Space;
 
 const KIND: ResourceKind = ResourceKind::Backup;
 const PREFIX: &str = "backup-store-";
@@ -150,6 +151,11 @@ impl BackupAnchor {
             cloud.records.delete_bucket(id, KIND).await?;
         }
         Ok(())
+    }
+
+    /// Returns the bucket with the record.
+    pub(crate) fn bucket(&self, cloud: &DigitalOcean) -> Space {
+        cloud.records.bucket(&holder(&self.scope, &self.record.id))
     }
 
     pub(crate) fn resource(&self) -> AnchorResource {

@@ -60,7 +60,7 @@ impl RegionApi for DigitalOcean {
         vpc::give_up_default(&self.api, &vpc).await?;
         let bucket = self.records.bucket(&id);
         bucket.ensure().await?;
-        tokio::try_join!(bucket.make_private(), bucket.delete_lifecycle_rules())?;
+        bucket.protect_records().await?;
         let mut record = self.records.region(&id).await?.unwrap_or_default();
         if record.tags != spec.tags {
             record.tags.clone_from(&spec.tags);
@@ -182,13 +182,7 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
     // Check who can use the bucket. It has the CA keys of all clusters, and the only record of
     // their Droplets.
     let bucket = cloud.records.bucket(&vpc.id);
-    state.drift.extend(bucket.access_drift().await?);
-    if !bucket.lifecycle_rules().await?.is_empty() {
-        state.drift.push(format!(
-            "bucket `{}` has a foreign lifecycle rule",
-            bucket.name
-        ));
-    }
+    state.drift.extend(bucket.record_drift().await?);
     let address = state.ingress.as_ref().map(|ingress| &ingress.address);
     if record.dns.len() > 1
         || record

@@ -58,6 +58,23 @@ impl Space {
             .collect())
     }
 
+    /// Reports what lets others use a bucket of records, or lets its records expire.
+    pub(crate) async fn record_drift(&self) -> Result<Vec<String>> {
+        let (mut drift, rules) = tokio::try_join!(self.access_drift(), self.lifecycle_rules())?;
+        if !rules.is_empty() {
+            drift.push(format!(
+                "bucket `{}` has a foreign lifecycle rule",
+                self.name
+            ));
+        }
+        Ok(drift)
+    }
+
+    /// Removes what [`Space::record_drift`] reports.
+    pub(crate) async fn protect_records(&self) -> Result<()> {
+        tokio::try_join!(self.make_private(), self.delete_lifecycle_rules()).map(drop)
+    }
+
     pub(crate) async fn make_private(&self) -> Result<()> {
         if self.has_foreign_acl().await? {
             self.request("spaces:PutBucketAcl", Method::PUT)

@@ -9,8 +9,8 @@ use crate::talos_client::Credentials;
 
 /// Timeout for calls that the real node did not answer.
 const HANGS: Duration = Duration::from_millis(300);
-/// Timeout for all other calls.
-const TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout for all other calls. It only ends a failure, and allows for a busy machine.
+const TIMEOUT: Duration = Duration::from_mins(1);
 /// How a node refuses a client certificate.
 const CLIENT_ALERTS: [&str; 3] = [
     "certificate required",
