@@ -117,7 +117,7 @@ fn changed(draft: &Draft, key: &Key, given: &Value) -> Result<(Draft, Environmen
         match edits
             .into_iter()
             .try_for_each(set)
-            .and_then(|()| changed.environment())
+            .and_then(|()| without_idle_keys(&mut changed, key, region))
         {
             Ok(environment) if changed.get(&key.path) != draft.get(&key.path) => {
                 return Ok((changed, environment));
@@ -127,6 +127,42 @@ fn changed(draft: &Draft, key: &Key, given: &Value) -> Result<(Draft, Environmen
         }
     }
     Err(errors.join(" "))
+}
+
+/// Removes the other keys that a change leaves without an effect, as the errors advise.
+fn without_idle_keys(
+    draft: &mut Draft,
+    key: &Key,
+    region: &str,
+) -> Result<Environment, inferadb_environment::EnvironmentError> {
+    loop {
+        let error = match draft.environment() {
+            Ok(environment) => return Ok(environment),
+            Err(error) => error,
+        };
+        let text = error.to_string();
+        let idle = text
+            .split_once("` only has an effect")
+            .and_then(|(start, _)| start.rsplit('`').next());
+        let paths = idle
+            .filter(|_| !has_no_effect(key, &text))
+            .into_iter()
+            .flat_map(|name| {
+                let in_regions = draft
+                    .get("regions")
+                    .as_object()
+                    .into_iter()
+                    .flat_map(Map::keys);
+                let in_regions = [region].into_iter().chain(in_regions.map(String::as_str));
+                in_regions
+                    .map(move |region| format!("regions.{region}.{name}"))
+                    .chain([name.to_owned()])
+            });
+        let Some(path) = paths.into_iter().find(|path| !draft.get(path).is_null()) else {
+            return Err(error);
+        };
+        draft.set(&path, Value::Null)?;
+    }
 }
 
 fn all_keys(draft: &Draft) -> Vec<Key> {

@@ -27,7 +27,10 @@ values:
 
 # The keys without another valid value, for all homes and for each.
 exceptions:
-  all: []
+  all:
+    # Another home or cloud needs other values for most keys.
+    - home
+    - regions.*.cloud
   digitalocean:
     # These exist only with the home `aws`.
     - ci.deploy
@@ -37,8 +40,6 @@ exceptions:
     - regions.*.zones
     - regions.*.worker_pools.*.autoscaling
     - regions.*.worker_pools.*.spot
-    # Another cloud needs other values for most keys of the region.
-    - regions.*.cloud
   gcp:
     # These exist only with the home `aws`.
     - ci.deploy

@@ -167,10 +167,12 @@ impl<'a> Progression<'a> {
             .await?;
         check_role(cluster).await?;
         unfinished.take_if(|_| self.args.accept_problems);
-        // Terraform relies on the preparation, which an earlier run has not seen succeed. A revert
-        // has nothing for Terraform, and must not wait for it.
+        // Terraform and a new DNS record rely on the preparation, which an earlier run has not seen
+        // succeed. A revert has neither, and must not wait for it.
         let runs_terraform = planned.as_ref().is_some_and(|it| !it.plan.is_empty());
-        if let Some(baseline) = unfinished.take_if(|it| it.is_preparation && runs_terraform) {
+        let mut keys = changes.iter().flat_map(|it| &it.keys);
+        let needs_preparation = runs_terraform || keys.any(|it| it.key() == "dns_record");
+        if let Some(baseline) = unfinished.take_if(|it| it.is_preparation && needs_preparation) {
             let branch = self.deployment().fetch_branch().await?;
             if let stopped @ Verdict::Stopped(..) = self.verify(cluster, &baseline, &branch).await {
                 return Ok(stopped);
