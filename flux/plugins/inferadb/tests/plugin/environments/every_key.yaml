@@ -1,6 +1,9 @@
 # For a key whose schema gives no other valid value: edits to try, each with the keys that must change with it. `.` is the key itself.
 values:
   release: &release [{ .: { version: 0.2.0, git: "https://git.example.com/deploy.git", commit: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa } }]
+  inferadb:
+    - { .: false, regions.fra1.worker_pools.database: null, regions.par1.worker_pools.database: null }
+    - { .: false, regions.fra1.worker_pools.database: null, regions.ams1.worker_pools.database: null }
   state_encryption: [{ .: true, ci.tool: tofu }]
   delegations: [{ .: { dev.example.com: [ns.example.net] } }]
   oidc.issuer_url: [{ .: "https://login.example.org" }]
