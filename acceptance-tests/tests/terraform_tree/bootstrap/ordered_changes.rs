@@ -251,7 +251,12 @@ impl Staging {
             "still exists",
         )
         .await;
-        self.laptop.run(destroy).await.succeeds();
+        // The stand-ins for the databases have volumes, but answer no command.
+        assert_fails(&self.laptop, destroy, "may have the newest data").await;
+        // This provider leads to the sandbox's own clusters, which have no database.
+        let provider = test_support::built("terraform-provider-inferadb");
+        let destroy = format!("INFERADB_PROVIDER={} {destroy}", provider.display());
+        self.laptop.run(&destroy).await.succeeds();
         self.kill(Kill::AtOutput("Pushed \"Apply the changes"))
             .await;
         self.apply("").await.succeeds();

@@ -51,6 +51,8 @@ pub struct Database {
     pub replication: Replication,
     /// The standbys for which it keeps all mutations.
     pub feeds: Vec<Name>,
+    /// Whether it keeps mutations for, or waits for, a standby that has not answered.
+    pub has_silent_standby: bool,
     /// Its current version.
     pub version: Version,
     /// The active region's version at the last heartbeat in this data. The data has all commits
@@ -96,8 +98,8 @@ pub enum Operation {
         /// promotion.
         may_serve: bool,
     },
-    /// The database stops keeping mutations for the region of a drill.
-    EndOfDrill,
+    /// The database stops keeping mutations for its standbys.
+    RemovingStandbys,
     /// Somebody works by hand, or with another version of the plugin.
     Manual,
 }
@@ -169,7 +171,7 @@ impl Database {
     pub(crate) fn stage(&self) -> Option<Stage> {
         match self.operation? {
             Operation::Failback(stage) | Operation::Restore { stage, .. } => Some(stage),
-            Operation::Failover { .. } | Operation::EndOfDrill | Operation::Manual => None,
+            Operation::Failover { .. } | Operation::RemovingStandbys | Operation::Manual => None,
         }
     }
 
@@ -205,7 +207,7 @@ impl Database {
     pub fn is_writer(&self) -> bool {
         let is_idle = matches!(
             self.operation,
-            None | Some(Operation::EndOfDrill | Operation::Manual)
+            None | Some(Operation::RemovingStandbys | Operation::Manual)
         );
         self.is_original() && is_idle && !self.is_locked
     }

@@ -29,7 +29,9 @@ pub enum Role {
     Active,
     /// DR agents with a route to this region.
     StandbyOf(Name),
-    /// The objects disagree, or name no region of the environment.
+    /// DR agents with a route to a region that the observer does not know.
+    StandbyOfUnknown,
+    /// The objects disagree.
     Mixed,
 }
 
@@ -57,11 +59,13 @@ pub struct Region {
     pub link: Observed<Link>,
 }
 
-/// All regions of an environment.
+/// The regions of an environment that the observer knows. An old checkout can know too few.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Observation {
     /// Includes the regions that do not answer.
     pub regions: Vec<Region>,
+    /// The further regions, which are known to have no database.
+    pub absent: Vec<Name>,
 }
 
 impl Observation {
@@ -164,6 +168,29 @@ impl Observation {
                 .into_iter()
                 .flatten()
         })
+    }
+
+    /// Returns a region that the observer does not know, and that can have the newest data.
+    ///
+    /// An epoch that a later one has replaced does not count: old copies keep the name of a region
+    /// that was removed. Neither does discarded data, or restored data, whose backup can be from
+    /// anywhere.
+    pub(crate) fn unknown_region(&self) -> Option<Name> {
+        let named = self.databases().flat_map(|it| {
+            let own = it.stamp.filter(|_| it.is_intact() && !it.is_restored);
+            let is_kept = |stamp: &Stamp| {
+                let is_own = it.stamp.is_some_and(|own| own.identity == stamp.identity);
+                !is_own || !it.is_discarded()
+            };
+            [own, it.source, it.fence]
+                .into_iter()
+                .flatten()
+                .filter(is_kept)
+        });
+        named
+            .filter(|stamp| !self.stamps().any(|other| stamp.yields_to(other)))
+            .map(|stamp| stamp.epoch.region)
+            .find(|name| self.region(*name).is_none() && !self.absent.contains(name))
     }
 
     /// Whether any region knows that a database has old data.

@@ -39,6 +39,12 @@ pub enum Stake {
     ServesBackup(Name),
     /// The region keeps part of a backup.
     StaysIncomplete(Name),
+    /// The region is deleted with data that nobody could read.
+    GivesUp(Name),
+    /// The replication to the region ends too, and it needs a new copy.
+    CutsOff(Name),
+    /// The region does not answer, and may keep mutations for a standby that no longer exists.
+    MayKeepMutations(Name),
 }
 
 /// An action in a region.
@@ -83,6 +89,8 @@ pub enum Action {
     Switch(Name),
     /// Runs `fdbdr abort`, which also unlocks. The stored operation keeps the gate closed.
     EndReplication,
+    /// The same, and this source stops keeping mutations for the region, but not for others.
+    Detach(Name),
     /// Begins the epoch with this counter, unlocks the database, and stores the outcome.
     Activate(u32),
     /// Gives the data of the active region its first counter.
@@ -117,6 +125,9 @@ pub enum Action {
     Reconnect,
     /// Sets the role, with this region as the active one.
     Pin(Name),
+    /// Lets the command delete the region. It also fails if the region that keeps the data has
+    /// changed.
+    Delete(Option<Name>),
 }
 
 impl Action {

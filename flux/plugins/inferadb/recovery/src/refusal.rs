@@ -38,8 +38,16 @@ pub enum Reason {
     Unrelated(Name),
     /// It has the newest data, but does not serve it.
     NotServing(Name),
-    /// It has the newest data, and so cannot become a standby.
+    /// It has the newest data, and so can neither become a standby nor be deleted.
     HasNewestData(Name),
+    /// It does not answer, so nothing shows that its data may be deleted.
+    MayHaveNewestData(Name),
+    /// It would serve an empty database, although another region has data.
+    WouldServeNothing(Name),
+    /// A database names this region, which the observer does not know.
+    UnknownRegion(Name),
+    /// It is the standby of a region that the observer does not know.
+    FollowsUnknownRegion(Name),
     /// The command does not say which region it means.
     NoStandbyChosen,
     /// The command there is past its irreversible step, or may be.
@@ -61,6 +69,10 @@ pub enum Advice {
     ResumeRestore(Name),
     /// Make this region answer, and run the command again.
     Repair(Name),
+    /// Update the checkout, and run the command again.
+    Pull,
+    /// Make another region the active one first.
+    FailOverFirst,
     /// Run the command again, and read its new plan.
     Review,
     /// Wait for the other person, or take the lease over.

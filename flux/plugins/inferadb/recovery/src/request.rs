@@ -31,6 +31,20 @@ pub enum Request {
     AbortRestore(Name),
     /// Makes a region independent of the standby of a drill.
     EndDrill(Name),
+    /// Makes the environment independent of a region, which is then deleted.
+    Retire {
+        /// The region.
+        region: Name,
+        /// Whether the person gives up its data if it does not answer.
+        is_lost: bool,
+    },
+    /// Gives a region a new, empty database.
+    Create {
+        /// The region.
+        region: Name,
+        /// Whether Git gives it the role `active`.
+        is_active: bool,
+    },
 }
 
 /// How a standby is unlocked.

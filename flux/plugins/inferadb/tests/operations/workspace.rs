@@ -17,6 +17,23 @@ pub(crate) const PUBLIC_NAME: &str = "api.example.com";
 
 pub(crate) const ADMIN_TOKEN: &str = "planted-admin-credential";
 
+/// A Terraform that follows files in `home`. `REGION.plan` has the pending changes, and
+/// `REGION.effect` runs during their apply.
+pub(crate) const TERRAFORM: &str = r#"#!/bin/sh -e
+root=${PWD##*/}
+case $1 in
+  version) echo Terraform v1.11.0 ;;
+  init) touch .terraform.lock.hcl ;;
+  plan) echo "$INFERADB_PROVIDER" >~/$root.provider ;;
+  show) cat ~/$root.plan 2>/dev/null || echo '{}' ;;
+  apply)
+    cd
+    [ ! -e $root.effect ] || sh -e $root.effect
+    rm $root.plan
+    echo $root >>applied ;;
+esac
+"#;
+
 pub(crate) struct Workspace {
     folder: TempDir,
 }

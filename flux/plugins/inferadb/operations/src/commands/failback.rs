@@ -77,8 +77,6 @@ pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
     };
     let standby = regions.get(standby).await?;
     let active = regions.get(data.epoch.region).await?;
-    // An outdated checkout may not know the region with the newest data.
-    roles_in_git(&fleet, active).await?;
     // A bucket that cannot be read would otherwise only fail the command after it has locked the
     // database and ended its replication.
     if proposal.has(|action| action == Action::Save) {
@@ -104,8 +102,8 @@ pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
     // active region would let Flux stop the services.
     let region = &active.cluster.region;
     let failover = format!("flux inferadb failover {} --to {region}", args.environment);
-    match roles_in_git(&fleet, active).await {
-        Ok(RolesInGit::Same(branch)) => {
+    match branch_with_roles(&fleet, active).await {
+        Ok(Some(branch)) => {
             for region in [active, standby] {
                 branch
                     .hand_over(region, args.common.timeout)
@@ -113,10 +111,10 @@ pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
                     .map_err(resumable)?;
             }
         }
-        Ok(RolesInGit::Different) => print_warning(&format!(
+        Ok(None) => print_warning(&format!(
             "Git does not name {region} as the active region. To correct that, run `{failover}`."
         )),
-        Ok(RolesInGit::Unreadable(error)) | Err(error) => print_warning(&format!(
+        Err(error) => print_warning(&format!(
             "cannot check that Git names {region} as the active region: {}. When that is fixed, \
              run `{failover}`.",
             error.problem()
@@ -142,31 +140,10 @@ impl FailbackArgs {
     }
 }
 
-/// Whether Git names the same active region as the data.
-enum RolesInGit {
-    Same(Branch),
-    Different,
-    Unreadable(Error),
-}
-
-/// Fails if the checkout is behind the branch, because it may not know all regions.
-async fn roles_in_git(fleet: &Fleet, active: &Region) -> Result<RolesInGit> {
-    let branch = match Branch::synced_by(fleet, active).await {
-        Ok(branch) => branch,
-        Err(error) => return Ok(RolesInGit::Unreadable(error)),
-    };
-    if !branch.is_active(&active.cluster).await? {
-        return Ok(RolesInGit::Different);
-    }
-    if active.cluster.is_standby() {
-        return Err(Error::new(format!(
-            "{} is active in `{}`, but not in this checkout",
-            active.name(),
-            branch.name
-        ))
-        .next("Run `git pull`."));
-    }
-    Ok(RolesInGit::Same(branch))
+/// Returns the branch that the clusters sync, if it names the same active region as the data.
+async fn branch_with_roles(fleet: &Fleet, active: &Region) -> Result<Option<Branch>> {
+    let branch = Branch::synced_by(fleet, active).await?;
+    Ok(branch.is_active(&active.cluster).await?.then_some(branch))
 }
 
 impl Report for Outcome<'_> {

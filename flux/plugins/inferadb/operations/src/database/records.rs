@@ -69,18 +69,18 @@ pub(super) fn decode<T: DeserializeOwned>(text: &str) -> Option<T> {
 }
 
 /// The scripts close the gate during any operation but this one and `manual`.
-const END_OF_DRILL: &str = "drill";
+const REMOVING_STANDBYS: &str = "drill";
 
 pub(super) fn encode_operation(operation: Operation) -> Result<String> {
     match operation {
-        Operation::EndOfDrill => Ok(END_OF_DRILL.to_owned()),
+        Operation::RemovingStandbys => Ok(REMOVING_STANDBYS.to_owned()),
         _ => encode(&operation),
     }
 }
 
 pub(super) fn decode_operation(text: &str) -> Option<Operation> {
     match text {
-        END_OF_DRILL => Some(Operation::EndOfDrill),
+        REMOVING_STANDBYS => Some(Operation::RemovingStandbys),
         "manual" => Some(Operation::Manual),
         _ => decode(text),
     }

@@ -141,6 +141,11 @@ impl State {
         })
     }
 
+    /// Returns the number of standbys and backups for which it keeps all mutations.
+    pub(crate) fn copies(&self) -> usize {
+        self.copies.lines().count()
+    }
+
     /// Whether it keeps all mutations for a standby.
     pub(crate) fn feeds(&self, standby: &Self) -> bool {
         let id = standby.replication_id.as_ref();

@@ -40,6 +40,7 @@ pub const NODE: Kind = Kind::new("v1", "Node", "nodes");
 pub const POD: Kind = Kind::new("v1", "Pod", "pods");
 pub const SECRET: Kind = Kind::new("v1", "Secret", "secrets");
 pub const SERVICE: Kind = Kind::new("v1", "Service", "services");
+pub const VOLUME: Kind = Kind::new("v1", "PersistentVolume", "persistentvolumes");
 pub const VOLUME_CLAIM: Kind = Kind::new("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
 
 pub const DAEMON_SET: Kind = Kind::new("apps/v1", "DaemonSet", "daemonsets");

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use inferadb_environment::Environment;
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{Error, Result};
 
 use super::region::Region;
 use super::wait::until;
@@ -14,15 +14,29 @@ use crate::kubernetes::kinds;
 use crate::progress::Step;
 
 impl Branch {
-    /// Fetches the branch that a running cluster syncs.
+    /// Fetches the branch that a running cluster syncs. Fails if its active region is not in the
+    /// checkout: no command has read that database, so none may take its role.
     pub(crate) async fn synced_by(fleet: &Fleet, region: &Region) -> Result<Self> {
-        Self::fetch(&fleet.root, &region.synced_branch().await?).await
+        let branch = Self::fetch(&fleet.root, &region.synced_branch().await?).await?;
+        let latest = branch.fleet().await?;
+        match latest.active(&region.cluster.environment) {
+            Ok(active) if fleet.cluster(&active.name).is_err() => Err(Error::new(format!(
+                "{} is active in `{}`, but this checkout does not have it",
+                active.name, branch.name
+            ))
+            .next("Run `git pull`, and then the command again.")),
+            _ => Ok(branch),
+        }
+    }
+
+    /// Reads the clusters of the branch.
+    pub(crate) async fn fleet(&self) -> Result<Fleet> {
+        self.files.read(|tree| Fleet::read(tree.to_owned())).await
     }
 
     /// Whether the branch makes a cluster the active one.
     pub(crate) async fn is_active(&self, cluster: &Cluster) -> Result<bool> {
-        let fleet = self.files.read(|tree| Fleet::read(tree.to_owned())).await?;
-        Ok(!fleet.cluster(&cluster.name)?.is_standby())
+        Ok(!self.fleet().await?.cluster(&cluster.name)?.is_standby())
     }
 
     /// Commits and pushes the roles, unless the branch has them.

@@ -5,6 +5,7 @@
 
 mod clients;
 mod git;
+mod lifecycle;
 mod options;
 mod proposal;
 mod refusal;
@@ -16,6 +17,7 @@ mod snapshot;
 mod steps;
 mod wait;
 
+pub(crate) use lifecycle::{Retirement, check_creation};
 pub(crate) use options::{LeaseArgs, Plan, RecoveryArgs, resumable};
 pub(crate) use proposal::{LossReport, Proposal};
 pub(crate) use region::Region;

@@ -174,7 +174,7 @@ impl Report for Proposal {
 pub(super) fn is_worth_a_line(action: Action) -> bool {
     !matches!(
         action,
-        Action::Lease | Action::Seal | Action::Lock | Action::Announce(_)
+        Action::Lease | Action::Seal | Action::Lock | Action::Announce(_) | Action::Delete(_)
     )
 }
 
@@ -205,7 +205,8 @@ pub(super) fn describe(regions: &Regions, step: Step) -> String {
             "Lock {}, wait for its last commit, and reverse the replication",
             title(source)
         ),
-        Action::EndReplication => format!("End the replication into {own}"),
+        Action::Delete(_) => format!("Check that {own} may still be deleted"),
+        Action::EndReplication | Action::Detach(_) => format!("End the replication into {own}"),
         Action::Activate(_) => format!("Unlock {own} in a new epoch"),
         Action::Establish(_) => format!("Begin the first epoch of {own}"),
         Action::Save => format!("Save the data of {own}, and verify that backup in the bucket"),
@@ -243,7 +244,23 @@ fn warning(regions: &Regions, stake: Stake) -> Option<String> {
             title(name)
         )),
         Stake::Deletes(name, _) => Some(format!(
-            "This deletes all data in {}. After that, `--abort` cannot bring it back.",
+            "This deletes all data in {}. After that, only a backup can bring it back.",
+            title(name)
+        )),
+        Stake::GivesUp(name) => Some(format!(
+            "{} does not answer. If it has newer data than the others, that is lost.",
+            title(name)
+        )),
+        Stake::CutsOff(name) => Some(format!(
+            "The replication to {} ends too. To give it a new copy, run `flux inferadb failback {} \
+             --region {name}` afterwards.",
+            title(name),
+            regions.environment
+        )),
+        Stake::MayKeepMutations(name) => Some(format!(
+            "{} does not answer, so it may keep all writes for the removed region. If \
+             `FoundationDBMutationsPilingUp` fires, follow \"Remove a lost standby\" in \
+             docs/runbooks/region-failover.md.",
             title(name)
         )),
         Stake::StaysIncomplete(_) => Some(

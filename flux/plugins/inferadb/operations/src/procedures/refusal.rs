@@ -77,7 +77,29 @@ impl Wording<'_> {
             Reason::HasNewestData(name) => {
                 format!("{} has the newest data ({})", title(name), self.stamps())
             }
-            Reason::NoStandbyChosen if self.snapshot.0.len() > 2 => {
+            Reason::MayHaveNewestData(name) => {
+                let cause = self.snapshot.problem(name).map(Error::problem);
+                return Error::new(format!(
+                    "{} may have the newest data: {}",
+                    title(name),
+                    cause.unwrap_or("it does not answer")
+                ))
+                .next("To delete it without reading it, pass `--lost`.");
+            }
+            Reason::WouldServeNothing(name) => format!(
+                "{} would be the active region with an empty database, but another one has data ({})",
+                title(name),
+                self.stamps()
+            ),
+            Reason::UnknownRegion(name) => format!(
+                "the databases name the region {name}, which this checkout does not have. It may \
+                 have the newest data"
+            ),
+            Reason::FollowsUnknownRegion(name) => format!(
+                "{} is the standby of a region that this checkout does not have",
+                title(name)
+            ),
+            Reason::NoStandbyChosen if self.snapshot.readings.len() > 2 => {
                 "several regions could become the standby".to_owned()
             }
             Reason::NoStandbyChosen => "the environment has no second region".to_owned(),
@@ -130,6 +152,12 @@ impl Wording<'_> {
                 "The command needs {}. If that is lost, follow docs/runbooks/region-failover.md.",
                 self.regions.title(*name)
             ),
+            Advice::Pull => "Run `git pull`. If that region was removed, restore its folder in \
+                             `flux/clusters` from Git's history."
+                .to_owned(),
+            Advice::FailOverFirst => {
+                "Fail over to another region first, or delete the whole environment.".to_owned()
+            }
             Advice::Review => "Run the command again, and read its new plan.".to_owned(),
             Advice::TakeOver => {
                 "Ask them. If their command no longer runs, pass `--take-over`.".to_owned()
@@ -179,6 +207,8 @@ impl Wording<'_> {
             }
             Request::AbortRestore(name) => format!("restore {} --abort", self.regions.title(*name)),
             Request::EndDrill(_) => "drill --clean-up".to_owned(),
+            Request::Retire { region, .. } => format!("destroy {environment} {region}"),
+            Request::Create { region, .. } => format!("bootstrap {environment} {region}"),
         };
         format!("flux inferadb {arguments}")
     }
@@ -199,7 +229,6 @@ impl Wording<'_> {
             .map(|it| (it.operation, it.replication))
         {
             Ok((Some(Operation::Restore { .. }), _)) => "restore of",
-            Ok((Some(Operation::EndOfDrill), _)) => "drill of",
             Ok((_, Replication::Submitted | Replication::Copying)) => "first copy to",
             _ => "failover to",
         }

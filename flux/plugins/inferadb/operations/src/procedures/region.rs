@@ -6,10 +6,11 @@ use inferadb_terminal::error::Result;
 use tokio::time::Instant;
 
 use super::wait::{Progress, while_progressing};
+use crate::database::containers::{NAMESPACE, STATUS};
 use crate::database::{BackupStatus, Backups, Changes, Database, Guard, Link, State};
 use crate::duration::before;
 use crate::inventory::Cluster;
-use crate::kubernetes::Kubernetes;
+use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::bytes;
 use crate::progress::Step;
 
@@ -41,6 +42,14 @@ impl Region {
 
     pub(crate) fn database(&self) -> Database<'_> {
         Database::of(&self.api)
+    }
+
+    /// Whether it can have a database. One that is down, or whose objects somebody has deleted,
+    /// still has its volumes.
+    pub(super) async fn has_database(&self) -> Result<bool> {
+        let is_ours = |volume: &Object| volume.text("/spec/claimRef/namespace") == Some(NAMESPACE);
+        let volumes = self.api.list(kinds::VOLUME, None).await?;
+        Ok(volumes.iter().any(is_ours) || !self.api.pods(STATUS).await?.is_empty())
     }
 
     pub(crate) fn link(&self) -> Link<'_> {

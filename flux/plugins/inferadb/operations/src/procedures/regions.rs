@@ -15,6 +15,7 @@ use super::clients;
 use super::region::Region;
 use super::snapshot::{ClusterReading, DatabaseReading, Reading, Snapshot, no_cluster};
 use crate::database::{Database, State};
+use crate::deployment::Deployment;
 use crate::duration::before;
 use crate::inventory::{self, Cluster, Fleet};
 
@@ -26,6 +27,8 @@ pub(crate) struct Regions {
     pub(super) environment: String,
     pub(super) repository: PathBuf,
     sites: BTreeMap<Name, Site>,
+    /// The further clusters of the checkout, which have no database.
+    absent: BTreeMap<Name, Site>,
     is_link_silent: Cell<bool>,
 }
 
@@ -48,11 +51,40 @@ impl Site {
 }
 
 impl Regions {
+    /// Opens the regions for a recovery. A permanent cluster that is not found counts as silent,
+    /// because the credentials can be for another account.
     pub(crate) async fn open(fleet: &Fleet, environment: &str) -> Result<Self> {
-        let clusters = fleet.environment(environment)?;
         let active = fleet.active(environment).ok();
+        // A drill's region only exists during a drill, and a new one after `apply`. If they counted
+        // as silent, commands would refuse, or warn of a writer that does not exist.
+        let is_absent = async |site: &Site| {
+            site.cluster.is_standby()
+                && active.is_some_and(|active| !active.knows(&site.cluster))
+                && (site.connect().await).is_err_and(|it| it.kind() == ErrorKind::MissingCluster)
+        };
+        Self::open_with(fleet, environment, is_absent).await
+    }
+
+    /// Opens the regions for a command that has checked the account, and creates or deletes one.
+    pub(crate) async fn of_deployment(deployment: &Deployment) -> Result<Self> {
+        let is_absent = async |site: &Site| match site.connect().await {
+            Ok(region) => region.has_database().await == Ok(false),
+            Err(error) => {
+                let place = site.cluster.home_region.as_deref().unwrap_or_default();
+                error.kind() == ErrorKind::MissingCluster || deployment.settings().is_lost(place)
+            }
+        };
+        Self::open_with(&deployment.fleet, deployment.name(), is_absent).await
+    }
+
+    async fn open_with(
+        fleet: &Fleet,
+        environment: &str,
+        is_absent: impl AsyncFn(&Site) -> bool,
+    ) -> Result<Self> {
         let mut sites = BTreeMap::new();
-        for cluster in clusters {
+        let mut absent = BTreeMap::new();
+        for cluster in fleet.environment(environment)? {
             let dns = cluster.annotation(DNS_ADDRESS).ok_or_else(|| {
                 Error::new(format!(
                     "the settings of {} have no `{DNS_ADDRESS}`",
@@ -66,22 +98,18 @@ impl Regions {
                 region: OnceCell::new(),
                 is_silent: Cell::new(false),
             };
-            // A drill's region only exists during a drill, and a new one after `apply`. If they
-            // counted as silent, commands would refuse, or warn of a writer that does not exist.
-            let is_absent = cluster.is_standby()
-                && active.is_some_and(|active| !active.knows(cluster))
-                && site
-                    .connect()
-                    .await
-                    .is_err_and(|error| error.kind() == ErrorKind::MissingCluster);
-            if !is_absent {
-                sites.insert(Self::name_of(cluster)?, site);
+            let name = Self::name_of(cluster)?;
+            if Box::pin(is_absent(&site)).await {
+                absent.insert(name, site);
+            } else {
+                sites.insert(name, site);
             }
         }
         Ok(Self {
             environment: environment.to_owned(),
             repository: fleet.root.clone(),
             sites,
+            absent,
             is_link_silent: Cell::new(false),
         })
     }
@@ -113,8 +141,7 @@ impl Regions {
 
     /// Returns the name of a region's cluster, for messages.
     pub(super) fn title(&self, name: Name) -> String {
-        self.sites
-            .get(&name)
+        (self.sites.get(&name).or(self.absent.get(&name)))
             .map_or_else(|| name.to_string(), |site| site.cluster.name.clone())
     }
 
@@ -139,20 +166,21 @@ impl Regions {
     }
 
     pub(super) async fn observe(&self, request: &Request) -> Snapshot {
-        let (target, may_switch) = match request {
+        let (target, needs_link) = match request {
             Request::Failover { to, method, .. } => (Some(*to), *method == Method::Best),
             Request::AbortFailover(to) => (Some(*to), false),
+            Request::Retire { region, .. } => (Some(*region), true),
             _ => (None, false),
         };
         let others = self.sites.iter().filter(|(name, _)| Some(**name) != target);
         let others =
             join_all(others.map(async |(name, site)| (*name, self.read(*name, site).await)));
         let (others, mut linked) =
-            tokio::join!(others, self.read_link(target.filter(|_| may_switch)));
+            tokio::join!(others, self.read_link(target.filter(|_| needs_link)));
         let mut readings = BTreeMap::from_iter(others);
         // A source whose Kubernetes API is down can still accept writes. Through the link, the
         // command can still read and lock it.
-        if !may_switch && readings.values().any(|it| it.database.is_err()) {
+        if !needs_link && readings.values().any(|it| it.database.is_err()) {
             linked = self.read_link(target).await;
         }
         // The target is read last. `Commit` must follow within ten seconds of this reading, and
@@ -169,7 +197,31 @@ impl Regions {
             }
             readings.insert(*name, own);
         }
-        Snapshot(readings)
+        if matches!(request, Request::Retire { .. }) {
+            for (name, reading) in &mut readings {
+                self.read_backup(*name, &mut reading.database).await;
+            }
+        }
+        Snapshot {
+            readings,
+            absent: self.absent.keys().copied().collect(),
+        }
+    }
+
+    /// A database lists its backup like a standby, so only this tells them apart.
+    async fn read_backup(&self, name: Name, reading: &mut Result<DatabaseReading>) {
+        let Ok(database) = reading else { return };
+        let status = async {
+            self.get(name)
+                .await?
+                .database()
+                .backup_status("default")
+                .await
+        };
+        match status.await {
+            Ok(status) => database.is_backed_up = Some(status.is_running()),
+            Err(error) => *reading = Err(error),
+        }
     }
 
     async fn read(&self, name: Name, site: &Site) -> Reading {
@@ -203,16 +255,14 @@ impl Regions {
 
     async fn read_cluster(&self, region: &Region) -> Result<ClusterReading> {
         let assignment = region.assignment().await?;
-        let active = self
-            .sites
-            .iter()
+        let active = (self.sites.iter().chain(&self.absent))
             .find(|(_, site)| site.dns == assignment.active_dns);
         let role = match (assignment.role, active) {
+            (inventory::Role::Standby, None) => Role::StandbyOfUnknown,
             // A kill can leave a role half set. Trusting the ConfigMap alone would skip the repair.
             _ if !region.is_applied(assignment.role).await? => Role::Mixed,
             (inventory::Role::Active, _) => Role::Active,
             (inventory::Role::Standby, Some((name, _))) => Role::StandbyOf(*name),
-            (inventory::Role::Standby, None) => Role::Mixed,
         };
         Ok(ClusterReading {
             role,
@@ -249,6 +299,7 @@ async fn complete(database: Database<'_>, state: State, via: Name) -> Result<Dat
     Ok(DatabaseReading {
         state,
         restore,
+        is_backed_up: None,
         via,
     })
 }

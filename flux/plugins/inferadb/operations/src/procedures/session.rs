@@ -70,6 +70,11 @@ impl<'a> Session<'a> {
         self.observer.restore_options = Some(options.to_owned());
     }
 
+    /// Fails if the rules refuse the request. This changes nothing.
+    pub(super) async fn check(&self) -> Result<()> {
+        self.decide(Run::propose).await.map(drop)
+    }
+
     /// Returns the plan. This changes nothing.
     pub(crate) async fn propose(&self) -> Result<Proposal> {
         let step = progress::Step::start(format!(
@@ -79,7 +84,11 @@ impl<'a> Session<'a> {
         self.regions.forget_silence();
         let (snapshot, observation, plan) = self.decide(Run::propose).await?;
         drop(step);
-        for problem in snapshot.0.keys().filter_map(|name| snapshot.problem(*name)) {
+        for problem in snapshot
+            .readings
+            .keys()
+            .filter_map(|name| snapshot.problem(*name))
+        {
             print_warning(problem.problem());
         }
         Ok(Box::pin(Proposal::new(self.regions, snapshot, observation, plan)).await)
@@ -114,10 +123,24 @@ impl<'a> Session<'a> {
             .map_err(|it| self.explain(&proposal.snapshot, &it))
     }
 
-    /// Takes the approved steps. Then releases the leases, also after a failure, so that colleagues
-    /// need not wait for them to expire.
+    /// Takes the approved steps.
     pub(crate) async fn execute(&mut self) -> Result<()> {
-        let result = Box::pin(self.take_steps()).await;
+        self.execute_and(async { Ok(()) }).await
+    }
+
+    /// Takes the approved steps, and does more work while it holds the leases. Then releases them,
+    /// also after a failure, so that colleagues need not wait for them to expire.
+    pub(super) async fn execute_and(
+        &mut self,
+        work: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
+        let result = match Box::pin(self.take_steps()).await {
+            Ok(()) => tokio::select! {
+                result = work => result,
+                never = Box::pin(self.renew_leases()) => match never {},
+            },
+            Err(error) => Err(error),
+        };
         for database in std::mem::take(&mut self.leases) {
             // A lease that cannot be released expires.
             let _ = self
@@ -262,8 +285,13 @@ impl<'a> Session<'a> {
     }
 
     fn with_advice(&self, step: Step, error: Error) -> Error {
-        let Request::Failover { to, .. } = self.run.request() else {
-            return error;
+        let to = match self.run.request() {
+            Request::Failover { to, .. } => to,
+            // It has no `--abort`.
+            Request::Retire { .. } => {
+                return error.next("Nothing was deleted. Correct that, and run the command again.");
+            }
+            _ => return error,
         };
         match step.action {
             Action::Lease | Action::HandOver(_) | Action::Seal if step.region != *to => error.next(
@@ -296,7 +324,7 @@ fn may_be_recovery(snapshot: &Snapshot, refusal: &Refusal) -> bool {
     let Reason::Unreadable(name) = refusal.reason else {
         return false;
     };
-    snapshot.0.get(&name).is_some_and(|reading| {
+    snapshot.readings.get(&name).is_some_and(|reading| {
         let problem = reading.database.as_ref().err();
         reading.cluster.is_ok() && problem.is_some_and(|it| it.kind() == ErrorKind::Unreachable)
     })

@@ -36,15 +36,24 @@ pub(super) struct ClusterReading {
 pub(super) struct DatabaseReading {
     pub(super) state: State,
     pub(super) restore: RestoreState,
+    /// Whether its continuous backup runs. Only the deletion of a region reads that.
+    pub(super) is_backed_up: Option<bool>,
     /// The region whose pod has read the database: its own, or a standby through the link.
     pub(super) via: Name,
 }
 
-pub(super) struct Snapshot(pub(super) BTreeMap<Name, Reading>);
+pub(super) struct Snapshot {
+    pub(super) readings: BTreeMap<Name, Reading>,
+    /// The regions that are known to have no database.
+    pub(super) absent: Vec<Name>,
+}
 
 impl Snapshot {
     pub(super) fn database(&self, region: Name) -> Result<&DatabaseReading> {
-        let reading = self.0.get(&region).ok_or_else(|| no_cluster(region))?;
+        let reading = self
+            .readings
+            .get(&region)
+            .ok_or_else(|| no_cluster(region))?;
         reading.database.as_ref().map_err(Clone::clone)
     }
 
@@ -53,14 +62,14 @@ impl Snapshot {
     }
 
     pub(super) fn states(&self) -> impl Iterator<Item = (Name, &State)> {
-        self.0
+        self.readings
             .keys()
             .filter_map(|name| Some((*name, self.state(*name).ok()?)))
     }
 
     /// Returns why something of a region is unknown.
     pub(super) fn problem(&self, region: Name) -> Option<&Error> {
-        let reading = self.0.get(&region)?;
+        let reading = self.readings.get(&region)?;
         reading
             .cluster
             .as_ref()
@@ -77,13 +86,16 @@ impl Snapshot {
             link: reading.link,
         };
         Observation {
-            regions: self.0.iter().map(region).collect(),
+            regions: self.readings.iter().map(region).collect(),
+            absent: self.absent.clone(),
         }
     }
 
     fn translate(&self, name: Name, reading: &DatabaseReading, observer: &Observer) -> Database {
         let state = &reading.state;
         let fed = self.states().filter(|(_, other)| state.feeds(other));
+        let feeds: Vec<Name> = fed.map(|(name, _)| name).collect();
+        let known_copies = feeds.len() + usize::from(reading.is_backed_up == Some(true));
         let restore = state.details.as_ref().and_then(|it| it.restore.as_ref());
         let wanted = observer.restore_options.as_ref();
         Database {
@@ -99,7 +111,9 @@ impl Snapshot {
             last_attempt: state.details.as_ref().map(|it| it.started.0),
             lease: observer.lease(state),
             replication: state.replication,
-            feeds: fed.map(|(name, _)| name).collect(),
+            has_silent_standby: state.copies() > known_copies
+                || (state.has_standby && feeds.is_empty()),
+            feeds,
             version: state.version,
             heartbeat: state.heartbeat,
             seal: state.seal,

@@ -128,6 +128,15 @@ impl Plan {
             .all(|change| change.kind != "inferadb_cluster" || change.action() == "update")
     }
 
+    /// Whether an existing cluster is deleted or replaced.
+    pub(crate) fn deletes_cluster(&self) -> bool {
+        let mut clusters = self
+            .changes
+            .iter()
+            .filter(|it| it.kind == "inferadb_cluster");
+        clusters.any(|change| matches!(change.action(), "delete" | "replace"))
+    }
+
     pub(super) fn warnings_about(&self, address: &str) -> Vec<&str> {
         self.warnings
             .iter()

@@ -22,7 +22,6 @@ impl World {
         let site = index(step.region);
         let version = self.version(site);
         let it = &mut self.sites[site];
-        it.is_up.then_some(())?;
         match step.action {
             Action::Lease => it.owner = Some(person),
             Action::Lock => it.keys.is_locked = true,
@@ -55,19 +54,7 @@ impl World {
                 self.store(site, operation);
             }
             Action::Switch(source) => self.switch(site, index(source), parts)?,
-            Action::EndReplication => {
-                it.keys.replication = Replication::None;
-                it.keys.is_locked = false;
-                it.echo = None;
-                if let Some(Operation::Failback(_)) = it.keys.operation
-                    && let Some(remote) = self.remote(site)
-                {
-                    self.sites[remote]
-                        .keys
-                        .feeds
-                        .retain(|it| *it != step.region);
-                }
-            }
+            Action::EndReplication | Action::Detach(_) => self.end_replication(site),
             Action::Activate(counter) => self.activate(site, counter, seen),
             Action::Establish(stamp) => it.keys.stamp = Some(stamp),
             Action::Begin(operation, ceiling) => {
@@ -109,7 +96,7 @@ impl World {
                 it.keys.is_locked = false;
             }
             Action::RemoveStandbys => {
-                it.keys.operation = Some(Operation::EndOfDrill);
+                it.keys.operation = Some(Operation::RemovingStandbys);
                 it.keys.feeds.clear();
                 (parts > 1).then_some(())?;
                 it.keys.operation = None;
@@ -120,8 +107,21 @@ impl World {
                 it.active = index(active);
                 it.is_pinned = true;
             }
+            Action::Delete(_) => self.delete(site),
         }
         Some(())
+    }
+
+    fn end_replication(&mut self, site: usize) {
+        let it = &mut self.sites[site];
+        it.keys.replication = Replication::None;
+        it.keys.is_locked = false;
+        it.echo = None;
+        if let Some(Operation::Failback(_)) = it.keys.operation
+            && let Some(remote) = self.remote(site)
+        {
+            self.sites[remote].keys.feeds.retain(|it| *it != name(site));
+        }
     }
 
     fn store(&mut self, site: usize, operation: Operation) {

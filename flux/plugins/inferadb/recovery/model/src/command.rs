@@ -10,7 +10,7 @@ use inferadb_recovery::{
 
 use crate::bug::Bug;
 use crate::properties::{Checked, Rule};
-use crate::world::{Content, World, index};
+use crate::world::{Content, Person, World, index, name};
 
 /// More steps than any command needs.
 const MAX_STEPS: u8 = 50;
@@ -25,10 +25,12 @@ pub enum End {
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Command {
-    pub(crate) person: u8,
+    person: Person,
     pub(crate) run: Run,
     limit: Limit,
     shown: Vec<Option<Content>>,
+    /// What the person has read in the plan.
+    stakes: Vec<Stake>,
     pending: Option<Box<Pending>>,
     steps: u8,
 }
@@ -40,6 +42,7 @@ struct Pending {
     loss: Loss,
     has_warned: bool,
     abandons: bool,
+    was_deleted: bool,
     guards: Vec<Guard>,
     time: u32,
     seen: u64,
@@ -71,7 +74,7 @@ impl Guard {
 /// Returns the site that a step reaches through the link.
 fn linked_site(action: Action) -> Option<usize> {
     match action {
-        Action::Switch(source) => Some(index(source)),
+        Action::Switch(source) | Action::Detach(source) => Some(index(source)),
         Action::Copy(stamp) => Some(index(stamp.epoch.region)),
         _ => None,
     }
@@ -91,8 +94,20 @@ pub(crate) fn is_guarded(action: Action) -> bool {
     )
 }
 
-fn observe(world: &World, person: u8, bug: Bug) -> Observation {
-    let mut observation = world.observe(person);
+/// Returns the sites that must answer for a step.
+fn needed_sites(world: &World, step: Step) -> Vec<usize> {
+    let site = index(step.region);
+    match step.action {
+        Action::Delete(source) => {
+            let own = world.sites[site].is_up.then_some(site);
+            own.into_iter().chain(source.map(index)).collect()
+        }
+        action => [site].into_iter().chain(linked_site(action)).collect(),
+    }
+}
+
+fn observe(world: &World, person: Person, request: &Request, bug: Bug) -> Observation {
+    let mut observation = world.observe(person, request);
     if let Bug::Observation(change) = bug {
         change(world, &mut observation);
     }
@@ -111,11 +126,11 @@ impl Command {
     pub(crate) fn start(
         world: &World,
         request: &Request,
-        person: u8,
+        person: Person,
         bug: Bug,
     ) -> Result<Self, Refusal> {
         let mut run = Run::new(request.clone());
-        let plan = with_bug(run.propose(&observe(world, person, bug)), bug)?;
+        let plan = with_bug(run.propose(&observe(world, person, request, bug)), bug)?;
         let limit = match plan.loss {
             Loss::None => Limit::ZERO,
             Loss::AtMost(bound) => Limit::AtMost(bound + Duration::from_mins(1)),
@@ -127,6 +142,7 @@ impl Command {
             run,
             limit,
             shown: world.sites.iter().map(|site| site.content).collect(),
+            stakes: plan.stakes,
             pending: None,
             steps: 0,
         })
@@ -144,6 +160,7 @@ impl Command {
             self.decide(world, bug)?
         };
         if end == Some(End::Done) {
+            self.create(world)?;
             self.report(world);
         }
         if end.is_some() {
@@ -155,8 +172,18 @@ impl Command {
     /// Its leases stay after a kill, but they then match no guard of a running command.
     pub(crate) fn exit(&self, world: &mut World) {
         for site in &mut world.sites {
-            site.owner.take_if(|owner| *owner == self.person);
+            site.owner.take_if(|owner| *owner == self.person.id);
         }
+    }
+
+    fn create(&self, world: &mut World) -> Checked {
+        if let Request::Create { region, is_active } = *self.run.request()
+            && world.sites[index(region)].is_deleted
+        {
+            world.check_creation(self.person, is_active)?;
+            world.create(index(region));
+        }
+        Ok(())
     }
 
     fn report(&self, world: &mut World) {
@@ -178,7 +205,7 @@ impl Command {
     fn decide(&mut self, world: &World, bug: Bug) -> Checked<Option<End>> {
         self.steps += 1;
         Rule::HasWayOut.require(self.steps < MAX_STEPS, "a command does not end")?;
-        let observation = observe(world, self.person, bug);
+        let observation = observe(world, self.person, self.run.request(), bug);
         let decision = match bug {
             Bug::BlankApproval => self.run.propose(&observation),
             _ => self.run.next(&observation),
@@ -204,12 +231,11 @@ impl Command {
             _ => false,
         };
         if activates {
-            world.check_is_alone(site)?;
+            world.check_is_alone(self.person, site)?;
         }
-        let guarded = is_guarded(step.action)
-            .then_some(site)
+        let guarded = needed_sites(world, step)
             .into_iter()
-            .chain(linked_site(step.action));
+            .filter(|_| is_guarded(step.action));
         self.pending = Some(Box::new(Pending {
             step,
             loss: plan.loss,
@@ -219,9 +245,10 @@ impl Command {
                 .any(|it| matches!(it, Stake::StaysUnlocked(_))),
             abandons: matches!(step.action, Action::Begin(..))
                 && world.sites[site].content.is_none(),
+            was_deleted: world.sites[site].is_deleted,
             guards: guarded.map(|site| Guard::of(world, site)).collect(),
             time: world.now,
-            seen: world.visible_histories(),
+            seen: world.visible_histories(self.person),
         }));
         Ok(None)
     }
@@ -239,11 +266,20 @@ impl Command {
             return Ok(None);
         }
         let is_linked = linked_site(step.action).is_none_or(|it| world.remote(site) == Some(it));
-        let is_reachable = world.sites[site].is_up && is_linked;
+        let answers = |site: usize| world.sites[site].is_up;
+        let is_reachable = match step.action {
+            // Terraform has no plan for a site that somebody has created since.
+            Action::Delete(_) => {
+                pending.guards.iter().all(|guard| answers(guard.site))
+                    && pending.was_deleted == world.sites[site].is_deleted
+            }
+            _ => answers(site) && is_linked,
+        };
         if is_reachable {
             self.check(world, &pending)?;
         }
-        let is_taken = is_reachable && world.take(step, self.person, pending.seen, parts).is_some();
+        let person = self.person.id;
+        let is_taken = is_reachable && world.take(step, person, pending.seen, parts).is_some();
         world.check_writers(bug)?;
         if !is_taken && !self.run.can_skip(step) {
             return Ok(Some(End::Failed));
@@ -261,6 +297,16 @@ impl Command {
             Action::Copy(_) | Action::Restore(_) => {
                 world.check_deletion(site, is_restore, self.shown[site])
             }
+            Action::Delete(source) => {
+                world.check_retirement(site, self.stakes.contains(&Stake::GivesUp(name(site))))?;
+                source.map_or(Ok(()), |it| world.check_is_not_fed(index(it), site))
+            }
+            Action::RemoveStandbys => match *self.run.request() {
+                Request::Retire { region, .. } => {
+                    world.check_cut_off(self.person, site, region, &self.stakes)
+                }
+                _ => Ok(()),
+            },
             Action::Commit(Operation::Failover {
                 is_switch: false, ..
             }) => check_loss(),
@@ -271,9 +317,18 @@ impl Command {
     }
 }
 
-/// Runs a command without interruption.
+/// Runs a command without interruption, in a current checkout.
 pub fn run(world: &mut World, request: &Request, bug: Bug) -> Checked<End> {
-    let mut command = match Command::start(world, request, u8::MAX, bug) {
+    run_as(world, request, world.person(u8::MAX), bug)
+}
+
+pub(crate) fn run_as(
+    world: &mut World,
+    request: &Request,
+    person: Person,
+    bug: Bug,
+) -> Checked<End> {
+    let mut command = match Command::start(world, request, person, bug) {
         Ok(command) => command,
         Err(refusal) => return Ok(End::Refused(refusal)),
     };
@@ -286,7 +341,7 @@ pub fn run(world: &mut World, request: &Request, bug: Bug) -> Checked<End> {
 
 /// Runs a command, and kills it before it takes this action.
 pub fn kill_before(world: &mut World, request: &Request, action: Action) {
-    let mut command = Command::start(world, request, u8::MAX, Bug::None).unwrap();
+    let mut command = Command::start(world, request, world.person(u8::MAX), Bug::None).unwrap();
     while command.pending().is_none_or(|step| step.action != action) {
         assert_eq!(command.advance(world, Bug::None).unwrap(), None);
     }

@@ -1,5 +1,7 @@
 //! What happens without a command.
 
+use inferadb_recovery::Request;
+
 use crate::bug::Bug;
 use crate::world::{History, Site, World, name};
 
@@ -33,11 +35,11 @@ impl World {
         };
         let mut events = vec![link, Event::ExchangeEpochs, Event::CatchUp];
         for (site, it) in self.sites.iter().enumerate() {
-            events.push(if it.is_up {
-                Event::Outage(site)
-            } else {
-                Event::Return(site)
-            });
+            if it.is_up {
+                events.push(Event::Outage(site));
+            } else if !it.is_deleted {
+                events.push(Event::Return(site));
+            }
             events.push(Event::Rebuild(site));
             if self.branch != site || self.sites.iter().any(|other| other.active != site) {
                 events.push(Event::Commit(site));
@@ -60,15 +62,7 @@ impl World {
                 self.sites[site].echo = None;
             }
             Event::Return(site) => self.sites[site].is_up = true,
-            Event::Rebuild(site) => {
-                let root = self.histories.len();
-                self.add_history(History {
-                    root,
-                    ..History::default()
-                });
-                self.sites[site] = Site::new(site, root, self.branch);
-                self.remove_standby(site);
-            }
+            Event::Rebuild(site) => self.create(site),
             Event::CutLink => self.is_cut = true,
             Event::RepairLink => self.is_cut = false,
             Event::Commit(site) => {
@@ -82,6 +76,25 @@ impl World {
             Event::CatchUp => self.catch_up(),
         }
         self.pass_time();
+    }
+
+    /// Returns what `bootstrap` asks for a site.
+    pub(crate) fn creation(&self, site: usize) -> Request {
+        Request::Create {
+            region: name(site),
+            is_active: self.branch == site,
+        }
+    }
+
+    /// Gives a site an empty database, and the role from Git.
+    pub(crate) fn create(&mut self, site: usize) {
+        let root = self.histories.len();
+        self.add_history(History {
+            root,
+            ..History::default()
+        });
+        self.sites[site] = Site::new(site, root, self.branch);
+        self.remove_standby(site);
     }
 
     fn remove_standby(&mut self, site: usize) {

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use inferadb_recovery::{Limit, Loss};
+use inferadb_recovery::{Limit, Loss, Name, Stake};
 
 use crate::bug::Bug;
-use crate::world::{Content, World};
+use crate::world::{Content, Person, World, index, name};
 
 /// The rules of `docs/operate/fencing.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,6 +15,7 @@ pub enum Rule {
     OneWriter,
     BoundsLoss,
     HasWayOut,
+    EndsReplication,
 }
 
 #[derive(Debug)]
@@ -68,6 +69,14 @@ impl World {
                 "the person has approved the deletion of other data",
             )?;
         }
+        rule.require(
+            is_restore || self.has_copy(site, own),
+            "the only live copy of the newest data is deleted",
+        )
+    }
+
+    /// Whether a backup or another running site has the same data, or data that has replaced it.
+    fn has_copy(&self, site: usize, own: Content) -> bool {
         let history = self.histories[own.history];
         let is_as_good = |other: Content| {
             let theirs = self.histories[other.history];
@@ -81,13 +90,78 @@ impl World {
         let others = self
             .all()
             .filter(|other| *other != site && self.sites[*other].is_up);
-        let has_copy = others
-            .filter_map(|other| self.sites[other].content)
-            .any(is_as_good);
+        let mut copies = others.filter_map(|other| self.sites[other].content);
+        history.is_backup || copies.any(is_as_good)
+    }
+
+    /// Checks the deletion of a whole site. A person can give up one that does not answer.
+    pub(crate) fn check_retirement(&self, site: usize, is_given_up: bool) -> Checked {
+        let rule = Rule::KeepsNewestData;
+        let it = &self.sites[site];
+        let Some(own) = it.content.filter(|it| it.writes != 0 && !is_given_up) else {
+            return Ok(());
+        };
         rule.require(
-            is_restore || history.is_backup || has_copy,
-            "the only live copy of the newest data is deleted",
+            self.has_copy(site, own),
+            "the region with the only live copy of the newest data is deleted",
+        )?;
+        let others = self.all().filter(|other| *other != site);
+        let kept = others
+            .filter_map(|other| self.sites[other].content)
+            .filter(|other| other.history == own.history)
+            .any(|other| other.writes & own.writes == own.writes);
+        rule.require(
+            kept || it.is_abandoned || it.saved == Some(own),
+            "no verified backup has the commits of the deleted region",
         )
+    }
+
+    /// Checks that the region which serves keeps no mutations for a site that is deleted.
+    pub(crate) fn check_is_not_fed(&self, source: usize, site: usize) -> Checked {
+        let is_fed = self.sites[source].keys.feeds.contains(&name(site));
+        Rule::EndsReplication.require(!is_fed, "mutations pile up for a deleted region")
+    }
+
+    /// Checks that the plan has named each other standby that `source` is about to remove.
+    pub(crate) fn check_cut_off(
+        &self,
+        person: Person,
+        source: usize,
+        retired: Name,
+        stakes: &[Stake],
+    ) -> Checked {
+        let is_named = |standby: &Name| {
+            let is_known =
+                index(*standby) < person.sites && !self.sites[index(*standby)].is_deleted;
+            *standby == retired || !is_known || stakes.contains(&Stake::CutsOff(*standby))
+        };
+        Rule::EndsReplication.require(
+            self.sites[source].keys.feeds.iter().all(is_named),
+            "another standby is removed without a warning",
+        )
+    }
+
+    /// Checks the decision to give a site a new database.
+    pub(crate) fn check_creation(&self, person: Person, is_active: bool) -> Checked {
+        let has_data = self.sites[..person.sites]
+            .iter()
+            .filter_map(|site| site.content)
+            .map(|content| self.histories[content.history])
+            .any(|history| history.root == 0 && !history.is_backup && !history.has_yielded);
+        Rule::KeepsNewestData.require(
+            !is_active || !has_data,
+            "an empty database becomes the active one, although a region has the data",
+        )
+    }
+
+    /// Whether a site is in the checkout, or a running site of the checkout refers to it.
+    fn can_learn_of(&self, person: Person, site: usize) -> bool {
+        let mut running = self.sites[..person.sites].iter().filter(|it| it.is_up);
+        site < person.sites
+            || running.any(|it| {
+                let keys = [it.keys.stamp, it.keys.fence, it.keys.source];
+                it.active == site || keys.contains(&self.sites[site].keys.stamp)
+            })
     }
 
     /// Checks a promotion. `seen` has the histories that the command could read.
@@ -116,12 +190,12 @@ impl World {
     }
 
     /// Checks the decision to let a site accept writes.
-    pub(crate) fn check_is_alone(&self, site: usize) -> Checked {
+    pub(crate) fn check_is_alone(&self, person: Person, site: usize) -> Checked {
         let has_data = |other: usize| self.sites[other].content.is_some_and(|it| it.writes != 0);
         let is_alone = self
             .writers()
             .into_iter()
-            .all(|other| other == site || !has_data(other));
+            .all(|other| other == site || !has_data(other) || !self.can_learn_of(person, other));
         Rule::OneWriter.require(
             is_alone,
             "a region is activated although it can see another writer",

@@ -12,13 +12,13 @@ use crate::command::Command;
 use crate::event::Event;
 use crate::properties::{Checked, Violation};
 use crate::way_out::{check_abort, follow};
-use crate::world::{World, name};
+use crate::world::{Person, World, name};
 
 /// How much can happen, in any order. The commands that follow advice come on top.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct Bounds {
     pub commands: u8,
-    /// Events, kills, and pauses in which another person works.
+    /// Events, kills, old checkouts, and pauses in which another person works.
     pub disturbances: u8,
 }
 
@@ -29,7 +29,8 @@ pub struct Counterexample {
 
 #[derive(Clone, Debug)]
 enum Transition {
-    Start(Request),
+    /// With the number of sites in the person's checkout.
+    Start(Request, usize),
     Advance(Option<Step>),
     /// With the number of parts of the pending step that still happen.
     Kill(u8),
@@ -49,7 +50,6 @@ struct State {
 
 struct Search {
     bug: Bug,
-    requests: Vec<Request>,
     states: HashSet<u64>,
     idle_worlds: HashSet<u64>,
     path: Vec<Transition>,
@@ -59,7 +59,6 @@ struct Search {
 pub fn check(world: &World, bounds: Bounds, bug: Bug) -> Result<usize, Counterexample> {
     let mut search = Search {
         bug,
-        requests: requests(world),
         states: HashSet::new(),
         idle_worlds: HashSet::new(),
         path: Vec::new(),
@@ -79,7 +78,20 @@ pub fn check(world: &World, bounds: Bounds, bug: Bug) -> Result<usize, Counterex
     }
 }
 
-pub(crate) fn requests(world: &World) -> Vec<Request> {
+/// Returns all commands for the first sites.
+fn requests(world: &World, sites: usize) -> Vec<Request> {
+    let mut all = recoveries(sites);
+    for (site, it) in world.sites[..sites].iter().enumerate() {
+        let region = name(site);
+        let retire = |is_lost| Request::Retire { region, is_lost };
+        all.push(retire(false));
+        all.extend((!it.is_up).then(|| retire(true)));
+        all.extend(it.is_deleted.then(|| world.creation(site)));
+    }
+    all
+}
+
+pub(crate) fn recoveries(sites: usize) -> Vec<Request> {
     let for_region = |region| {
         [
             Request::failover(region, Method::Best),
@@ -96,7 +108,7 @@ pub(crate) fn requests(world: &World) -> Vec<Request> {
             Request::AbortRestore(region),
         ]
     };
-    world.all().map(name).flat_map(for_region).collect()
+    (0..sites).map(name).flat_map(for_region).collect()
 }
 
 /// Collects the bytes of a value. Hashing them at once is several times faster.
@@ -125,7 +137,7 @@ impl Search {
         if !self.states.insert(fingerprint(state)) {
             return Ok(());
         }
-        for transition in self.transitions(state) {
+        for transition in Self::transitions(state) {
             self.path.push(transition.clone());
             if let Some(next) = self.apply(state.clone(), &transition)? {
                 self.visit(&next)?;
@@ -144,25 +156,31 @@ impl Search {
         if !self.idle_worlds.insert(fingerprint(world)) {
             return Ok(());
         }
+        let person = world.person(u8::MAX);
         let mut followed = Vec::new();
-        for request in &self.requests {
-            match Command::start(world, request, 0, self.bug) {
+        for request in &requests(world, person.sites) {
+            match Command::start(world, request, person, self.bug) {
                 Ok(_) => check_abort(world, request, self.bug)?,
                 Err(refusal) if followed.contains(&refusal) => {}
                 Err(refusal) => {
-                    follow(world.clone(), request, 0, self.bug)?;
+                    follow(world.clone(), request, person, 0, self.bug)?;
                     followed.push(refusal);
                 }
             }
         }
         for site in world.all() {
             let request = Request::failover(name(site), Method::Best);
-            follow(world.clone(), &request, site, self.bug)?;
+            follow(world.clone(), &request, person, site, self.bug)?;
         }
-        Ok(())
+        let old = Person {
+            sites: person.sites - 1,
+            ..person
+        };
+        let request = Request::failover(name(0), Method::Best);
+        follow(world.clone(), &request, old, 0, self.bug)
     }
 
-    fn transitions(&self, state: &State) -> Vec<Transition> {
+    fn transitions(state: &State) -> Vec<Transition> {
         let mut all = Vec::new();
         let can_disturb = state.left.disturbances > 0;
         if let Some(command) = &state.running {
@@ -174,7 +192,14 @@ impl Search {
         } else {
             all.extend(state.paused.is_some().then_some(Transition::Resume));
             if state.left.commands > 0 {
-                all.extend(self.requests.iter().cloned().map(Transition::Start));
+                let current = state.world.sites.len();
+                for sites in [current]
+                    .into_iter()
+                    .chain(can_disturb.then_some(current - 1))
+                {
+                    let requests = requests(&state.world, sites).into_iter();
+                    all.extend(requests.map(|request| Transition::Start(request, sites)));
+                }
             }
         }
         if can_disturb {
@@ -186,11 +211,15 @@ impl Search {
     fn apply(&self, mut state: State, transition: &Transition) -> Checked<Option<State>> {
         let world = &mut state.world;
         match transition {
-            Transition::Start(request) => {
+            Transition::Start(request, sites) => {
                 state.left.commands -= 1;
+                state.left.disturbances -= u8::from(*sites < world.sites.len());
                 world.pass_time();
-                let Ok(command) = Command::start(world, request, state.left.commands, self.bug)
-                else {
+                let person = Person {
+                    id: state.left.commands,
+                    sites: *sites,
+                };
+                let Ok(command) = Command::start(world, request, person, self.bug) else {
                     return Ok(None);
                 };
                 state.running = Some(command);

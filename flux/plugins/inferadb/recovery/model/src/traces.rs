@@ -7,7 +7,7 @@ use inferadb_recovery::{Epoch, Request};
 use crate::bug::Bug;
 use crate::command::{Command, End, is_guarded};
 use crate::event::Event;
-use crate::search::requests;
+use crate::search::recoveries;
 use crate::world::World;
 
 /// After each move, the agents catch up, clients write for a minute, and the agents catch up again.
@@ -51,7 +51,7 @@ pub fn sample(mut world: World, seed: u64, length: usize) -> Vec<(Move, Vec<Summ
             world.happen(event, Bug::None);
             Move::Event(event)
         } else {
-            let requests = requests(&world);
+            let requests = recoveries(world.sites.len());
             let before = world.clone();
             let request = requests[random(requests.len())].clone();
             let next = play(&mut world, request, 1 + random(10));
@@ -71,7 +71,7 @@ pub fn sample(mut world: World, seed: u64, length: usize) -> Vec<(Move, Vec<Summ
 
 /// Kills the command after it has taken this many kinds of guarded steps.
 fn play(world: &mut World, request: Request, kinds: usize) -> Move {
-    let Ok(mut command) = Command::start(world, &request, 0, Bug::None) else {
+    let Ok(mut command) = Command::start(world, &request, world.person(0), Bug::None) else {
         return Move::Run {
             request,
             succeeds: false,

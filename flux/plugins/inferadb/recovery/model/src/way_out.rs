@@ -4,15 +4,21 @@ use inferadb_recovery::{Action, Advice, Method, Request, way_home};
 
 use crate::actions::inner_points;
 use crate::bug::Bug;
-use crate::command::{Command, End, run};
+use crate::command::{Command, End, run, run_as};
 use crate::properties::{Checked, Rule, Violation};
-use crate::world::{World, index, name};
+use crate::world::{Person, World, index, name};
 
 const MAX_COMMANDS: usize = 10;
 
 /// Follows the advice, beginning with `first`. If a command succeeds and no region serves yet, the
 /// person asks for a failover to `goal`.
-pub(crate) fn follow(mut world: World, first: &Request, goal: usize, bug: Bug) -> Checked {
+pub(crate) fn follow(
+    mut world: World,
+    first: &Request,
+    mut person: Person,
+    goal: usize,
+    bug: Bug,
+) -> Checked {
     let mut request = first.clone();
     let mut log = Vec::new();
     let explain = |violation: Violation, log: &[(Request, Option<End>)]| {
@@ -26,7 +32,7 @@ pub(crate) fn follow(mut world: World, first: &Request, goal: usize, bug: Bug) -
     };
     for _ in 0..MAX_COMMANDS {
         log.push((request.clone(), None));
-        let end = run(&mut world, &request, bug).map_err(|it| explain(it, &log))?;
+        let end = run_as(&mut world, &request, person, bug).map_err(|it| explain(it, &log))?;
         match &end {
             End::Done if !world.writers().is_empty() => return Ok(()),
             End::Done => request = Request::failover(name(goal), Method::Best),
@@ -39,6 +45,11 @@ pub(crate) fn follow(mut world: World, first: &Request, goal: usize, bug: Bug) -
             End::Refused(refusal) => match &refusal.advice {
                 Advice::Run(advised) => request = advised.clone(),
                 Advice::ResumeRestore(region) => request = Request::Restore(*region),
+                Advice::Repair(region) if world.sites[index(*region)].is_deleted => {
+                    request = world.creation(index(*region));
+                }
+                Advice::Pull => person = world.person(person.id),
+                Advice::FailOverFirst => request = Request::failover(name(goal), Method::Best),
                 Advice::Repair(region) => world.sites[index(*region)].is_up = true,
                 Advice::Choose(regions) => request = Request::failback(regions[0]),
                 Advice::Review | Advice::TakeOver | Advice::AcceptLoss | Advice::ByHand => {}
@@ -67,11 +78,13 @@ pub(crate) fn check_abort(start: &World, request: &Request, bug: Bug) -> Checked
     let content = start.sites[writer].content;
     let history = content.map(|it| it.history);
     // A writer with old or unrelated data rightly stays locked.
-    let is_in_order = start
-        .sites
-        .iter()
-        .all(|site| site.is_up && !site.is_busy() && site.content.map(|it| it.history) == history);
-    let Some(mut command) = Command::start(start, request, 0, bug)
+    let is_in_order = start.sites.iter().all(|site| {
+        site.is_up
+            && !site.is_busy()
+            && !site.keys.is_fenced()
+            && site.content.map(|it| it.history) == history
+    });
+    let Some(mut command) = Command::start(start, request, start.person(0), bug)
         .ok()
         .filter(|_| is_in_order)
     else {
@@ -119,12 +132,15 @@ fn drill(mut world: World, script: &[Request], kills: u8) -> Checked<usize> {
     let mut count = 1;
     for number in 0..MAX_COMMANDS {
         world.pass_time();
+        let end = Request::EndDrill(name(0));
+        let seen = world.observe(world.person(0), &end);
         let next = match script.get(number) {
             Some(request) => Some(request.clone()),
-            None => way_home(&world.observe(0), name(0), name(1)).map_err(refused)?,
+            None => way_home(&seen, name(0), name(1)).map_err(refused)?,
         };
-        let request = next.clone().unwrap_or(Request::EndDrill(name(0)));
-        let mut command = Command::start(&world, &request, 0, Bug::None).map_err(refused)?;
+        let request = next.clone().unwrap_or(end);
+        let mut command =
+            Command::start(&world, &request, world.person(0), Bug::None).map_err(refused)?;
         while command.advance(&mut world, Bug::None)?.is_none() {
             let Some(step) = command.pending().filter(|_| kills > 0) else {
                 continue;

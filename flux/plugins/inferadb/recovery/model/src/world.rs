@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use inferadb_recovery::{
     Database, Epoch, Identity, Lease, Link, Name, Observation, Observed, Operation, Region,
-    Replication, RestoreState, Role, Stamp, Version,
+    Replication, Request, RestoreState, Role, Stamp, Version,
 };
 
 /// Returns the name of a site. The public name prefers the sites in this order.
@@ -52,10 +52,19 @@ pub struct Site {
     /// How many minutes its clock has been set forward since then.
     pub skew: i32,
     pub(crate) is_up: bool,
+    pub(crate) is_deleted: bool,
     /// The active site according to its settings.
     pub(crate) active: usize,
     pub(crate) is_pinned: bool,
     pub(crate) is_disconnected: bool,
+}
+
+/// Somebody with a checkout.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Person {
+    pub(crate) id: u8,
+    /// The number of sites in the checkout. An old one has only the first.
+    pub(crate) sites: usize,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -100,6 +109,7 @@ impl Site {
             lease: Lease::Available,
             replication: Replication::None,
             feeds: Vec::new(),
+            has_silent_standby: false,
             version: Version(0),
             heartbeat: None,
             seal: None,
@@ -121,6 +131,7 @@ impl Site {
             echo: None,
             skew: 0,
             is_up: true,
+            is_deleted: false,
             active,
             is_pinned: false,
             is_disconnected: false,
@@ -129,7 +140,10 @@ impl Site {
 
     /// Whether a command keeps its scripts from acting.
     pub(crate) fn is_busy(&self) -> bool {
-        !matches!(self.keys.operation, None | Some(Operation::EndOfDrill))
+        !matches!(
+            self.keys.operation,
+            None | Some(Operation::RemovingStandbys)
+        )
     }
 
     pub(crate) fn has_own_stamp(&self) -> bool {
@@ -160,6 +174,24 @@ impl World {
 
     pub(crate) fn all(&self) -> std::ops::Range<usize> {
         0..self.sites.len()
+    }
+
+    /// Returns somebody whose checkout has all sites.
+    pub(crate) fn person(&self, id: u8) -> Person {
+        Person {
+            id,
+            sites: self.sites.len(),
+        }
+    }
+
+    /// Deletes a site, and tells no other one.
+    pub fn delete(&mut self, site: usize) {
+        self.sites[site] = Site {
+            content: None,
+            is_up: false,
+            is_deleted: true,
+            ..Site::new(site, 0, self.branch)
+        };
     }
 
     /// The versions of two databases are years apart.
@@ -210,22 +242,23 @@ impl World {
         self.histories.len() - 1
     }
 
-    /// Returns a bit for each history of which a running site has the data.
-    pub(crate) fn visible_histories(&self) -> u64 {
-        let running = self.sites.iter().filter(|site| site.is_up);
+    /// Returns a bit for each history of which a running site of the checkout has the data.
+    pub(crate) fn visible_histories(&self, person: Person) -> u64 {
+        let running = self.sites[..person.sites].iter().filter(|site| site.is_up);
         running
             .filter_map(|site| site.content)
             .fold(0, |all, it| all | 1 << it.history)
     }
 
     /// Any lease counts as expired, as it can with wrong clocks or `--take-over`.
-    pub(crate) fn observe(&self, person: u8) -> Observation {
+    pub(crate) fn observe(&self, person: Person, request: &Request) -> Observation {
+        let answers = |name: &Name| index(*name) < person.sites && self.sites[index(*name)].is_up;
         let region = |site: usize| {
             let it = &self.sites[site];
             let by_version = it.echo.map(|echo| self.now - echo);
             let age = by_version.map(|age| age.max(age.saturating_add_signed(it.skew)));
             let database = Database {
-                lease: if it.owner == Some(person) {
+                lease: if it.owner == Some(person.id) {
                     Lease::Ours
                 } else {
                     Lease::Available
@@ -233,12 +266,16 @@ impl World {
                 version: self.version(site),
                 age: age.map(|minutes| Duration::from_mins(minutes.into())),
                 is_delegated: it.delegated.is_some(),
+                feeds: it.keys.feeds.iter().copied().filter(answers).collect(),
+                has_silent_standby: !it.keys.feeds.iter().all(answers),
                 ..it.keys.clone()
             };
             let role = if it.active == site {
                 Role::Active
-            } else {
+            } else if it.active < person.sites {
                 Role::StandbyOf(name(it.active))
+            } else {
+                Role::StandbyOfUnknown
             };
             let link = Link {
                 to: name(it.active),
@@ -252,8 +289,14 @@ impl World {
                 link: known_if(self.remote(site).is_some(), link),
             }
         };
+        // Only the commands that run Terraform check the account. For the others, a missing cluster
+        // can be in another one.
+        let checks_account = matches!(request, Request::Retire { .. } | Request::Create { .. });
+        let (absent, existing): (Vec<_>, Vec<_>) =
+            (0..person.sites).partition(|site| checks_account && self.sites[*site].is_deleted);
         Observation {
-            regions: self.all().map(region).collect(),
+            regions: existing.into_iter().map(region).collect(),
+            absent: absent.into_iter().map(name).collect(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The checks and steps that several commands share.
 
 use crate::database::{Database, Lease, Operation, RestoreState, Stage};
-use crate::observation::Observation;
+use crate::observation::{Observation, Role};
 use crate::plan::{Action, Plan, Stake, Step};
 use crate::refusal::{Advice, Reason, Refusal};
 use crate::request::{Method, Request};
@@ -30,6 +30,19 @@ impl<'a> Context<'a> {
             taken,
             plan: Plan::default(),
         }
+    }
+
+    /// Refuses if the regions know of one that the observer does not. That one can serve the newest
+    /// data, which any plan and any other advice would then replace.
+    pub(super) fn check_knows_regions(&self) -> Outcome {
+        let follows_unknown = |name: &Name| self.seen.role(*name) == Some(Role::StandbyOfUnknown);
+        let mut names = self.seen.regions.iter().map(|region| region.name);
+        let reason = (self.seen.unknown_region().map(Reason::UnknownRegion)).or_else(|| {
+            names
+                .find(follows_unknown)
+                .map(Reason::FollowsUnknownRegion)
+        });
+        reason.map_or(Ok(()), |reason| Err(reason.advise(Advice::Pull)))
     }
 
     /// Returns a database that the command cannot do without.
@@ -171,7 +184,8 @@ impl<'a> Context<'a> {
         // Commits that arrive after the backup, from DR agents or from clients, would be deleted
         // without being saved. Ending the replication unlocks the database, so the lock comes
         // second.
-        if database.replication.is_running() {
+        let is_detached = |step: &Step| matches!(step.action, Action::Detach(_));
+        if database.replication.is_running() && !self.plan.steps.iter().any(is_detached) {
             self.plan.add(name, Action::EndReplication);
         }
         // Part of a copy cannot be restored to a consistent state, so it is not worth a backup.
@@ -203,6 +217,27 @@ impl<'a> Context<'a> {
         let ceiling = self.seen.highest_counter(None);
         self.plan
             .add(database.name, Action::Begin(operation(stage), ceiling));
+    }
+
+    /// Begins to replace or delete the data of a region that does not serve, unless that has begun.
+    pub(super) fn begin_failback(&mut self, database: &Database) {
+        // A replication that runs after `Cleared` can have brought a complete copy. Without a new
+        // `Begin`, ending it would make that copy look incomplete, and it would not be saved.
+        let has_begun = match database.operation {
+            Some(Operation::Failback(Stage::Cleared)) => !database.replication.is_running(),
+            operation => matches!(operation, Some(Operation::Failback(_))),
+        };
+        if !has_begun {
+            self.begin(database, Operation::Failback);
+        }
+    }
+
+    /// Refuses to delete data without a stamp, because nothing shows that it is older than others.
+    pub(super) fn check_stamped(database: &Database) -> Outcome {
+        if database.is_intact() && !database.is_empty && database.stamp.is_none() {
+            return Err(Reason::Unstamped(database.name).advise(Advice::ByHand));
+        }
+        Ok(())
     }
 
     /// Removes the network policy of a restore, which would keep the clients from their database.

@@ -11,10 +11,12 @@ use crate::stamp::Name;
 /// Returns the next command that leads to `home` as the active region, from any point of a drill.
 /// None of these commands loses a commit.
 pub fn way_home(seen: &Observation, home: Name, away: Name) -> Result<Option<Request>, Refusal> {
-    let own = Context::new(seen, &[]).require(home)?;
+    let context = Context::new(seen, &[]);
+    context.check_knows_regions()?;
+    let own = context.require(home)?;
     Context::check_no_restore(own)?;
     if is_active(seen, own) {
-        let is_ending = own.operation == Some(Operation::EndOfDrill);
+        let is_ending = own.operation == Some(Operation::RemovingStandbys);
         return Ok(is_ending.then_some(Request::EndDrill(home)));
     }
     let other = seen.database(away).ok_or_else(|| unreadable(away))?;

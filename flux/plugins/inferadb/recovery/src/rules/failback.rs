@@ -22,13 +22,20 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
         standby.operation,
         None | Some(Operation::Failback(Stage::Cleared))
     );
-    let keeps_copy = has_started || (standby.follows(source) && is_idle && !rebuilds);
+    let is_cut_off = source.operation == Some(Operation::RemovingStandbys);
+    let keeps_copy =
+        has_started || (standby.follows(source) && is_idle && !rebuilds && !is_cut_off);
     if !keeps_copy {
         check_can_delete(seen, source, standby)?;
     }
     // A copy can take hours, and must not delay a failover to another standby. So the source is
     // only leased to change it, and `Copy` checks it again.
     context.lease(standby)?;
+    // An interrupted removal of all standbys would later remove the new one too.
+    if is_cut_off {
+        context.lease(source)?;
+        context.plan.add(source.name, Action::RemoveStandbys);
+    }
     let data = establish(context, source, data)?;
     context.plan.stakes.push(Stake::Follows(name, data));
     if !keeps_copy {
@@ -42,15 +49,7 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
     if !keeps_copy {
         // Without a working link, the data would be deleted and no copy could start.
         context.once(name, Action::AwaitLink(source.name));
-        // A replication that runs after `Cleared` can have brought a complete copy. Without a new
-        // `Begin`, ending it would make that copy look incomplete, and it would not be saved.
-        let has_begun = match standby.operation {
-            Some(Operation::Failback(Stage::Cleared)) => !standby.replication.is_running(),
-            operation => matches!(operation, Some(Operation::Failback(_))),
-        };
-        if !has_begun {
-            context.begin(standby, Operation::Failback);
-        }
+        context.begin_failback(standby);
         context.save(standby);
         context.plan.add(name, Action::Copy(data));
     }
@@ -63,7 +62,7 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
 
 /// Returns the region with the newest data, which must be the active one. A failback deletes the
 /// standby's data, so a wrong source would replace good data with old data.
-fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Refusal> {
+pub(super) fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Refusal> {
     let seen = context.seen;
     let Some((leader, data)) = seen.leader().and_then(|it| Some((it, it.stamp?))) else {
         return Err(no_data(seen));
@@ -85,10 +84,6 @@ fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Re
         .filter(|_| leader.is_locked)
     {
         return Err(Reason::Unfinished(target).run(Request::AbortFailover(target)));
-    }
-    // Ending a drill removes all standbys, and would remove the new one too.
-    if leader.operation == Some(Operation::EndOfDrill) {
-        return Err(Reason::Unfinished(name).run(Request::EndDrill(name)));
     }
     // Unless lock, epoch and role agree, the leader may not be the region that clients use. A
     // silent region could be that one, so advising a failover could create a second writer.
@@ -128,12 +123,9 @@ fn choose(seen: &Observation, source: &Database, wanted: Option<Name>) -> Result
 }
 
 fn check_can_delete(seen: &Observation, source: &Database, standby: &Database) -> Outcome {
+    Context::check_stamped(standby)?;
     if !standby.is_intact() || standby.is_empty {
         return Ok(());
-    }
-    // Without a stamp, nothing shows that this data is older than the source's.
-    if standby.stamp.is_none() {
-        return Err(Reason::Unstamped(standby.name).advise(Advice::ByHand));
     }
     // Standbys are copied one at a time. Otherwise, losing the source meanwhile would leave no
     // intact copy.

@@ -5,6 +5,7 @@ mod context;
 mod drill;
 mod failback;
 mod failover;
+mod lifecycle;
 mod loss;
 mod restore;
 
@@ -22,6 +23,7 @@ pub(crate) fn decide(
     taken: &[Step],
 ) -> Result<Plan, Refusal> {
     let mut context = Context::new(seen, taken);
+    context.check_knows_regions()?;
     match request {
         Request::Failover {
             to,
@@ -36,6 +38,8 @@ pub(crate) fn decide(
         Request::AbortFailback(region) => abort::failback(&mut context, *region),
         Request::AbortRestore(region) => abort::restore(&mut context, *region),
         Request::EndDrill(region) => drill::end(&mut context, *region),
+        Request::Retire { region, is_lost } => lifecycle::retire(&mut context, *region, *is_lost),
+        Request::Create { region, is_active } => lifecycle::create(&context, *region, *is_active),
     }?;
     Ok(context.plan)
 }

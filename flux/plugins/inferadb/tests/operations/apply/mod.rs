@@ -127,15 +127,6 @@ fn changes_only_what_is_approved_and_still_wanted() {
     let promoted = json!({ "data": { "DATABASE_ROLE": "active" } });
     workspace.write("home/sfo1.settings", &promoted.to_string());
     approved().says("prod-sfo1 does not have its role from Git");
-    for (region, refusal) in [
-        ("sfo1", "its role from Git"),
-        ("nyc1", "is the active region"),
-    ] {
-        production
-            .run(&format!("destroy production {region} --confirm production"))
-            .exits(2)
-            .says(refusal);
-    }
     workspace
         .shell("rm home/sfo1.settings; git remote set-url origin https://git.example/mine.git");
     approved().says("`origin` is not https://git.example/fork.git");

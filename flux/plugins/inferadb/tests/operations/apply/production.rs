@@ -10,23 +10,7 @@ use stand_in::{Fault, Services};
 use test_support::{program, repository};
 
 use crate::fake_api::{self, FakeApi, Refusal};
-use crate::workspace::{PUBLIC_NAME, Run, Workspace};
-
-/// `REGION.plan` has the pending changes, and `REGION.effect` runs during their apply.
-const TERRAFORM: &str = r#"#!/bin/sh -e
-root=${PWD##*/}
-case $1 in
-  version) echo Terraform v1.11.0 ;;
-  init) touch .terraform.lock.hcl ;;
-  plan) echo "$INFERADB_PROVIDER" >~/$root.provider ;;
-  show) cat ~/$root.plan 2>/dev/null || echo '{}' ;;
-  apply)
-    cd
-    [ ! -e $root.effect ] || sh -e $root.effect
-    rm $root.plan
-    echo $root >>applied ;;
-esac
-"#;
+use crate::workspace::{PUBLIC_NAME, Run, TERRAFORM, Workspace};
 
 /// Commits the product twice, and installs each commit.
 const INSTALL: &str = r#"

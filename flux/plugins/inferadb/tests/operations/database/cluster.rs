@@ -69,6 +69,10 @@ impl Cluster {
             let pod = pod(name, &json!({ "app.kubernetes.io/name": name }), containers);
             cluster.put(&format!("/api/v1/namespaces/{namespace}/pods/{name}"), &pod);
         }
+        cluster.put(
+            "/api/v1/persistentvolumes/storage",
+            &json!({ "spec": { "claimRef": { "namespace": "inferadb" } } }),
+        );
         cluster.fetch();
         cluster
     }

@@ -32,8 +32,10 @@ impl Fork {
             &std::fs::read_to_string(source).unwrap(),
         );
         // The recordings have these buckets.
-        let mut init =
-            format!("init {environment} --account 111111111111 --set bucket_prefix=test");
+        let mut init = format!(
+            "init {environment} --account 111111111111 --set bucket_prefix=test \
+             --git-url https://git.example/fork.git"
+        );
         if regions == 3 {
             init += " --region eu-west-2 --region-name lon1 --set regions.lon1.pod_cidr=10.130.0.0/16 \
                      --set regions.lon1.service_cidr=10.230.0.0/16 \
@@ -132,6 +134,14 @@ impl Fork {
     /// Runs a command on a terminal, until it asks.
     pub(super) fn ask(&self, arguments: &str) -> Question {
         Question::of(&self.command(arguments))
+    }
+
+    pub(super) fn protect_branch(&self) {
+        let workspace = &self.workspace;
+        workspace.write("home/hook", "#!/bin/sh\n[ $1 != refs/heads/main ]\n");
+        workspace.shell(
+            "cd home && mkdir -p fork.git/hooks && install -m 700 hook fork.git/hooks/update",
+        );
     }
 
     pub(super) fn pull(&self) {

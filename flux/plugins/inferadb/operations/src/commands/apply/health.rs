@@ -15,7 +15,7 @@ use super::baseline::{self, Baseline};
 use crate::database::Sample;
 use crate::deployment::Deployment;
 use crate::git::Branch;
-use crate::inventory::{Cluster, Fleet};
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::to_json;
 use crate::progress::{Poll, Step, wait_until};
@@ -217,11 +217,7 @@ impl<'a> Health<'a> {
     async fn smoke(&self, timeout: Duration) -> PublicName {
         let test = async {
             // The public name can have changed with a commit of this apply.
-            let branch = self.deployment.fetch_branch().await?;
-            let fleet = branch
-                .files
-                .read(|tree| Fleet::read(tree.to_owned()))
-                .await?;
+            let fleet = self.deployment.fetch_branch().await?.fleet().await?;
             let active = fleet.active(self.deployment.name())?;
             let target = Target::of(active, self.target).await?;
             let outcome = smoke::run_until_it_passes(&target, timeout).await?;

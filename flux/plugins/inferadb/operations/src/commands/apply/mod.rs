@@ -11,6 +11,7 @@ mod health;
 mod overlap;
 mod preconditions;
 mod progression;
+mod regions;
 
 use std::time::Duration;
 
@@ -25,7 +26,7 @@ use crate::inventory::Cluster;
 use crate::output::Report;
 use crate::phases::{Checked, Options, Run, checks, keys};
 use crate::preview::{self, Format, Preview, Request};
-use crate::procedures::check_role;
+use crate::procedures::{Retirement, check_role};
 use crate::{duration, prompt};
 pub(crate) use args::ApplyArgs;
 use health::Health;
@@ -87,6 +88,10 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
         check_role(cluster).await?;
     }
     preconditions::check_destroyed(deployment, &steps).await?;
+    Box::pin(regions::check_added(deployment, &steps)).await?;
+    let databases = Box::pin(regions::open(deployment, &steps)).await?;
+    let retirements = regions::retire_removed(args, deployment, databases.as_ref(), &steps);
+    let retirements = Box::pin(retirements).await?;
     let (phases, installed) = preconditions::phases(deployment, &steps, &clusters);
     let run = Run {
         options: Options {
@@ -116,7 +121,11 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     .await?;
     check_can_proceed(args, &running, &preview, &branch).await?;
     keys::confirm_viewers(&run).await?;
+    retirements.iter().for_each(Retirement::show);
     approve(args, &preview).await?;
+    for retirement in retirements.into_iter().filter(Retirement::has_changes) {
+        retirement.execute(async { Ok(()) }).await?;
+    }
     if preview.has_changes() {
         print_note("if this apply is interrupted, run it again. It resumes.");
     }

@@ -3,6 +3,7 @@
 //! It is the first `apply`: it runs all `phases`, for clusters that have nothing to protect yet.
 
 mod backup;
+mod databases;
 mod pending;
 mod stand_in;
 mod summary;
@@ -21,6 +22,7 @@ use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
 use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys};
+use crate::procedures::check_creation;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
@@ -141,6 +143,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         return Box::pin(self::run(args)).await;
     };
     let plans = Box::pin(infrastructure::plan(&run)).await?;
+    Box::pin(databases::check_plans(&deployment, &plans.regions)).await?;
     let summary = Summary::new(&run, &checked, &plans).await?;
     if args.dry_run {
         args.output.print(&summary)?;
@@ -173,6 +176,10 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
             let kubernetes = Kubernetes::connect(cluster).await?;
             if run.includes(Phase::Flux) {
+                // Flux starts the database, which can be long after the plan, or in another run.
+                if !cluster.is_standby() && checked.without_flux.contains(&cluster.name) {
+                    Box::pin(check_creation(&deployment, cluster)).await?;
+                }
                 Box::pin(flux::install(&run, cluster, &kubernetes, &checked.git)).await?;
             }
             if run.includes(Phase::Ready) {

@@ -6,12 +6,12 @@ mod region;
 use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{print_message, print_warning};
+use inferadb_terminal::output::print_message;
 
 use crate::deployment::{Deployment, dev_registry, kept_backups};
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::output::{OutputArgs, count};
-use crate::procedures::check_role;
+use crate::procedures::{LeaseArgs, Regions, Retirement};
 use crate::progress::Step;
 use crate::prompt;
 use outcome::Outcome;
@@ -23,6 +23,9 @@ use region::Deletion;
 /// are deleted too. The backups, the secrets with their master key, the state buckets and the DNS
 /// zone remain, and `bootstrap` uses them again. If the command is interrupted, run it again.
 ///
+/// It only deletes a single region while another one serves the same or newer data. It first ends
+/// the replication to that region, and saves data that only that region has.
+///
 /// Exit codes: 0 for success, 1 if something remains that should be deleted, 2 if the command
 /// fails or is cancelled, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
@@ -31,7 +34,10 @@ use region::Deletion;
   flux inferadb destroy trial
 
   # The same without a question
-  flux inferadb destroy trial --confirm trial --output json")]
+  flux inferadb destroy trial --confirm trial --output json
+
+  # Delete a standby that no longer answers
+  flux inferadb destroy production lon1 --lost")]
 pub struct DestroyArgs {
     /// Environment to delete, such as `trial`
     #[arg(value_name = "ENV")]
@@ -45,6 +51,11 @@ pub struct DestroyArgs {
     /// Also delete the backups, and their replicas in the same account
     #[arg(long)]
     delete_backups: bool,
+    /// Delete the region even if its database cannot be read, and may have newer data
+    #[arg(long, requires = "region")]
+    lost: bool,
+    #[command(flatten)]
+    lease: LeaseArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -56,8 +67,24 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let name = deployment.name();
     let region = args.region.as_deref();
     let clusters = select(&deployment, region).await?;
-    let step = Step::start(format!("Planning the deletion of {name}"));
     deployment.check_credentials(&clusters).await?;
+    let regions;
+    let retirement = match clusters[..] {
+        [cluster] if region.is_some() && cluster.has_inferadb() => {
+            // With credentials for another account, the other regions would seem not to exist.
+            deployment
+                .check_credentials(&deployment.clusters()?)
+                .await?;
+            regions = Regions::of_deployment(&deployment).await?;
+            let proposal = Retirement::propose(&regions, cluster, args.lost, args.lease).await;
+            Some(
+                proposal
+                    .map_err(|error| error.context(format!("cannot delete {}", cluster.name)))?,
+            )
+        }
+        _ => None,
+    };
+    let step = Step::start(format!("Planning the deletion of {name}"));
     let mut deletions = Vec::new();
     for cluster in &clusters {
         deletions.extend(Deletion::plan(&deployment, cluster, &step).await?);
@@ -67,7 +94,10 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
 
     let resources = at_home.count() + deletions.iter().map(Deletion::resources).sum::<usize>();
     let is_on_docker = deployment.is_on_docker();
-    if resources > 0 || (is_on_docker && dev_registry::has_leftovers(&deployment).await?) {
+    if resources > 0
+        || retirement.as_ref().is_some_and(Retirement::has_changes)
+        || (is_on_docker && dev_registry::has_leftovers(&deployment).await?)
+    {
         let names: Vec<&str> = clusters
             .iter()
             .map(|cluster| cluster.name.as_str())
@@ -84,13 +114,21 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             count(resources, "resource"),
             describe_backups(&deployment, args)
         ));
+        retirement.iter().for_each(Retirement::show);
         confirm(name, args.confirm.as_deref()).await?;
         if is_on_docker {
             dev_registry::delete(&deployment).await?;
         }
-        at_home.delete_record(&deployment).await?;
-        for deletion in deletions {
-            deletion.apply(&deployment, args.delete_backups).await?;
+        let delete = Box::pin(async {
+            at_home.delete_record(&deployment).await?;
+            for deletion in deletions {
+                deletion.apply(&deployment, args.delete_backups).await?;
+            }
+            Ok(())
+        });
+        match retirement {
+            Some(retirement) => retirement.execute(delete).await?,
+            None => delete.await?,
         }
         at_home.delete_keys_and_telemetry(&deployment).await?;
         if is_on_docker {
@@ -111,14 +149,6 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     }
     let outcome = Outcome::read(&deployment, &clusters, region, resources).await?;
     args.output.print(&outcome)?;
-    if args.region.is_some() && deployment.settings().inferadb {
-        let page = "docs/runbooks/region-failover.md#remove-a-lost-standby";
-        print_warning(&format!(
-            "the active database keeps all writes for a standby that has replicated it. End the \
-             replication: {}",
-            deployment.settings().release.page(page)
-        ));
-    }
     Ok(if outcome.is_complete() {
         Status::Success
     } else {
@@ -142,7 +172,6 @@ async fn select<'a>(deployment: &'a Deployment, region: Option<&str>) -> Result<
                 .next("Nothing was deleted. Fail over first, or delete the whole environment."),
         );
     }
-    check_role(cluster).await?;
     Ok(vec![cluster])
 }
 

@@ -55,6 +55,8 @@ impl Context<'_> {
             Action::Commit(operation) => return self.decide(operation).await,
             Action::Switch(source) => return self.switch(source).await,
             Action::EndReplication => return self.end_replication().await,
+            Action::Detach(source) => return self.detach(source).await,
+            Action::Delete(source) => return self.confirm_deletion(source).await,
             Action::Activate(counter) => return self.activate(counter).await,
             Action::Save => return self.save().await,
             Action::Copy(source) => return self.copy(source).await,
@@ -141,22 +143,40 @@ impl Context<'_> {
     }
 
     async fn end_replication(&self) -> Result<()> {
-        let guard = self.without_backup().await?;
         let next_source = self.plan.stakes.iter().find_map(|stake| match stake {
             Stake::Follows(_, stamp) => Some(stamp.epoch.region),
             _ => None,
         });
         match next_source {
             // The source must forget the old copy before it gets a new one with the same ID.
-            Some(source) => {
-                guard
-                    .linked_to(self.snapshot.state(source)?)
-                    .fdbdr(&["abort", "--cleanup"])
-                    .await
-            }
+            Some(source) => self.abort_in_both(source).await,
             // The source may be lost, and any other abort would wait for it.
-            None => guard.fdbdr(&["abort", "--dstonly"]).await,
+            None => (self.without_backup().await?.fdbdr(&["abort", "--dstonly"])).await,
         }
+    }
+
+    async fn abort_in_both(&self, source: Name) -> Result<()> {
+        let guard = self.without_backup().await?;
+        let guard = guard.linked_to(self.snapshot.state(source)?);
+        guard.fdbdr(&["abort", "--cleanup"]).await
+    }
+
+    async fn detach(&self, source: Name) -> Result<()> {
+        self.abort_in_both(source).await?;
+        // The gate would wait for this standby after each outage. Others set the key again.
+        let mut guard = self.guard_of(source).await?;
+        guard.commit(Changes::default().clear(&["standby"])).await
+    }
+
+    /// Renews the leases, which fails unless both databases answer and are as they were observed.
+    async fn confirm_deletion(&self, source: Option<Name>) -> Result<()> {
+        for name in source.into_iter().chain([self.step.region]) {
+            if let Ok(state) = self.snapshot.state(name) {
+                let renewal = Changes::default().set("renewed", state.time.0);
+                self.guard_of(name).await?.commit(renewal).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Stops the continuous backup, and returns the guard. The version is about to jump, and the
@@ -228,7 +248,7 @@ impl Context<'_> {
         // The stored operation keeps the pods from starting a new backup. The cleanup would remove
         // the log of that backup too, and leave a gap in it.
         guard
-            .commit(Changes::default().operation(Operation::EndOfDrill)?)
+            .commit(Changes::default().operation(Operation::RemovingStandbys)?)
             .await?;
         guard.stop_copies().await?;
         guard

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inferadb_recovery::{Plan, Step};
+use inferadb_recovery::{Name, Plan, Step};
 use inferadb_terminal::error::{Error, Result};
 
 use crate::database::{Changes, Details, Guard, Holder, RestorePoint, State};
@@ -40,15 +40,13 @@ impl<'a> Context<'a> {
     /// Expects the state from which the step was decided. Reading the state again here would accept
     /// changes that the rules have never seen.
     pub(super) async fn guard(&self) -> Result<Guard<'a>> {
-        let database = self
-            .regions
-            .database(self.snapshot, self.step.region)
-            .await?;
-        Ok(Guard::new(
-            database,
-            &self.step.action.name(),
-            self.state()?,
-        ))
+        self.guard_of(self.step.region).await
+    }
+
+    pub(super) async fn guard_of(&self, name: Name) -> Result<Guard<'a>> {
+        let database = self.regions.database(self.snapshot, name).await?;
+        let state = self.snapshot.state(name)?;
+        Ok(Guard::new(database, &self.step.action.name(), state))
     }
 
     pub(super) async fn commit(&self, changes: Changes) -> Result<()> {

@@ -2,7 +2,7 @@
 
 use inferadb_recovery_model::{Bounds, Bug, check, check_drill};
 
-use crate::starts::{overtaken_restore, starts};
+use crate::starts::{overtaken_restore, promoted_third_region, starts};
 
 fn holds(sites: usize, commands: u8, disturbances: u8) {
     let bounds = Bounds {
@@ -39,6 +39,19 @@ fn a_restore_that_a_promotion_has_overtaken() {
     };
     if let Err(counterexample) = check(&overtaken_restore(Bug::None), bounds, Bug::None) {
         panic!("{counterexample}");
+    }
+}
+
+#[test]
+fn a_promoted_region_that_an_old_checkout_does_not_have() {
+    let bounds = Bounds {
+        commands: 1,
+        disturbances: 1,
+    };
+    for world in promoted_third_region() {
+        if let Err(counterexample) = check(&world, bounds, Bug::None) {
+            panic!("{counterexample}");
+        }
     }
 }
 

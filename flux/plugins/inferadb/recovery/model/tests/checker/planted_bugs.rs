@@ -2,17 +2,21 @@
 
 use std::time::Duration;
 
-use inferadb_recovery::{Action, Advice, Database, Observation, Observed, Plan, Refusal};
-use inferadb_recovery_model::{Bounds, Bug, Rule, check};
+use inferadb_recovery::{
+    Action, Advice, Database, Observation, Observed, Plan, Reason, Refusal, Role, Step,
+};
+use inferadb_recovery_model::{Bounds, Bug, Rule, World, check, name};
 
-use crate::starts::{overtaken_restore, starts};
+use crate::starts::{overtaken_restore, promoted_third_region, starts};
+
+fn start(sites: usize, title: &str) -> World {
+    let mut all = starts(sites).into_iter();
+    all.find(|(own, _)| *own == title).unwrap().1
+}
 
 #[track_caller]
-fn finds(rule: Rule, start: &str, bug: Bug) {
-    let (_, world) = starts(2)
-        .into_iter()
-        .find(|(title, _)| *title == start)
-        .unwrap();
+fn finds(rule: Rule, title: &str, bug: Bug) {
+    let world = start(2, title);
     let bounds = Bounds {
         commands: 2,
         disturbances: 1,
@@ -28,7 +32,8 @@ fn skip(decision: &mut Result<Plan, Refusal>, is_skipped: fn(Action) -> bool) {
 }
 
 fn database(observation: &mut Observation, site: usize) -> Option<&mut Database> {
-    match &mut observation.regions[site].database {
+    let mut regions = observation.regions.iter_mut();
+    match &mut regions.find(|region| region.name == name(site))?.database {
         Observed::Known(database) => Some(database),
         Observed::Unknown => None,
     }
@@ -142,4 +147,126 @@ fn advice_that_goes_in_a_circle() {
 fn an_abort_that_leaves_the_lock() {
     let bug = Bug::Decision(|decision| skip(decision, |action| action == Action::TakeBack));
     finds(Rule::HasWayOut, "healthy regions", bug);
+}
+
+#[track_caller]
+fn finds_in_one_command(detail: &str, world: &World, bug: Bug) {
+    let bounds = Bounds {
+        commands: 1,
+        disturbances: 1,
+    };
+    let counterexample = check(world, bounds, bug).expect_err("the bug was not found");
+    assert!(
+        counterexample.violation.detail.starts_with(detail),
+        "{counterexample}"
+    );
+}
+
+fn is_retirement(decision: &Result<Plan, Refusal>) -> bool {
+    let mut steps = decision.iter().flat_map(|plan| &plan.steps);
+    steps.any(|step| matches!(step.action, Action::Delete(_)))
+}
+
+#[test]
+fn a_deletion_of_a_region_that_does_not_answer() {
+    let bug = Bug::Decision(|decision| {
+        if let Err(Refusal {
+            reason: Reason::MayHaveNewestData(region),
+            ..
+        }) = *decision
+        {
+            let action = Action::Delete(None);
+            *decision = Ok(Plan {
+                steps: vec![Step { region, action }],
+                ..Plan::default()
+            });
+        }
+    });
+    let world = start(2, "a lost region");
+    finds_in_one_command("the region with the only live copy", &world, bug);
+}
+
+#[test]
+fn a_deletion_that_trusts_the_roles() {
+    let bug = Bug::Decision(|decision| {
+        if let Err(Refusal {
+            reason: Reason::NotServing(region),
+            ..
+        }) = *decision
+        {
+            let action = Action::Delete(Some(name(0)));
+            *decision = Ok(Plan {
+                steps: vec![Step { region, action }],
+                ..Plan::default()
+            });
+        }
+    });
+    let world = start(2, "a reverted failover");
+    finds_in_one_command("the region with the only live copy", &world, bug);
+}
+
+#[test]
+fn a_deleted_region_whose_lost_commits_are_not_saved() {
+    let bug = Bug::Decision(|decision| {
+        if is_retirement(decision) {
+            skip(decision, |action| action == Action::Save);
+        }
+    });
+    let world = start(2, "a returned region");
+    finds_in_one_command("no verified backup has the commits", &world, bug);
+}
+
+#[test]
+fn a_replication_that_outlives_its_standby() {
+    let bug = Bug::Decision(|decision| skip(decision, |action| action == Action::RemoveStandbys));
+    finds_in_one_command("mutations pile up", &start(2, "a cut link"), bug);
+}
+
+#[test]
+fn a_deletion_that_silently_cuts_off_another_standby() {
+    let bug = Bug::Decision(|decision| {
+        for step in decision.iter_mut().flat_map(|plan| &mut plan.steps) {
+            if let Action::Detach(region) = step.action {
+                let action = Action::RemoveStandbys;
+                *step = Step { region, action };
+            }
+        }
+    });
+    let world = start(3, "healthy regions");
+    finds_in_one_command("another standby is removed", &world, bug);
+}
+
+#[test]
+fn a_new_active_region_beside_the_data() {
+    let bug = Bug::Decision(|decision| {
+        if matches!(decision, Err(it) if matches!(it.reason, Reason::WouldServeNothing(_))) {
+            *decision = Ok(Plan::default());
+        }
+    });
+    let world = start(2, "a deleted active region");
+    finds_in_one_command("an empty database becomes", &world, bug);
+}
+
+#[test]
+fn an_old_checkout_that_ignores_a_fence_of_an_unknown_region() {
+    let bug = Bug::Observation(|_, observation| {
+        if observation.regions.len() < 3 {
+            observation.absent.push(name(2));
+        }
+    });
+    let [_, fenced, _] = promoted_third_region();
+    finds_in_one_command("a region is activated although", &fenced, bug);
+}
+
+#[test]
+fn an_old_checkout_that_ignores_the_standby_of_an_unknown_region() {
+    let bug = Bug::Observation(|_, observation| {
+        for region in &mut observation.regions {
+            if region.role == Observed::Known(Role::StandbyOfUnknown) {
+                region.role = Observed::Known(Role::Mixed);
+            }
+        }
+    });
+    let [with_roles, ..] = promoted_third_region();
+    finds_in_one_command("a region is activated although", &with_roles, bug);
 }

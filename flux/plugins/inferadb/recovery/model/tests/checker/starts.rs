@@ -19,17 +19,23 @@ fn after(world: &World, event: Event) -> World {
     world
 }
 
-pub(crate) fn starts(sites: usize) -> Vec<(&'static str, World)> {
-    let new = World::new(sites);
-    let healthy = (1..sites).fold(new.clone(), |world, site| {
+fn healthy(sites: usize) -> World {
+    (1..sites).fold(World::new(sites), |world, site| {
         after_command(&world, &Request::failback(name(site)))
-    });
+    })
+}
+
+pub(crate) fn starts(sites: usize) -> Vec<(&'static str, World)> {
+    let healthy = healthy(sites);
+    let mut deleted = healthy.clone();
+    deleted.delete(0);
     let cut = after(&healthy, Event::CutLink);
     let lost = after(&cut, Event::Outage(0));
     let promoted = after_command(&lost, &Request::failover(name(1), Method::Best));
     let returned = after(&after(&promoted, Event::RepairLink), Event::Return(0));
     vec![
-        ("new regions", new),
+        ("new regions", World::new(sites)),
+        ("a deleted active region", deleted),
         (
             "a rebuilt active region",
             after(&healthy, Event::Rebuild(0)),
@@ -46,11 +52,25 @@ pub(crate) fn starts(sites: usize) -> Vec<(&'static str, World)> {
     ]
 }
 
+/// lon1 was promoted. The others have returned, and have learned of that from Git, from their
+/// gates, or not at all.
+pub(crate) fn promoted_third_region() -> [World; 3] {
+    let mut lost = healthy(3);
+    lost.happen(Event::Outage(0), Bug::None);
+    lost.happen(Event::Outage(1), Bug::None);
+    let promoted = after_command(&lost, &Request::failover(name(2), Method::Best));
+    let returned = after(&after(&promoted, Event::Return(0)), Event::Return(1));
+    [
+        after(&returned, Event::Commit(2)),
+        after(&returned, Event::ExchangeEpochs),
+        returned,
+    ]
+}
+
 /// sfo1 was lost while its pods had a restore to finish, nyc1 was promoted, and sfo1 has returned.
 /// With equal counters, sfo1 would win. `bug` is in the promotion.
 pub(crate) fn overtaken_restore(bug: Bug) -> World {
-    let healthy = after_command(&World::new(2), &Request::failback(name(1)));
-    let mut world = after_command(&healthy, &Request::failover(name(1), Method::Best));
+    let mut world = after_command(&healthy(2), &Request::failover(name(1), Method::Best));
     kill_before(&mut world, &Request::Restore(name(1)), Action::AwaitRestore);
     world.happen(Event::Outage(1), Bug::None);
     let promotion = Request::failover(name(0), Method::Best);

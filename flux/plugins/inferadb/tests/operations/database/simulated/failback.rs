@@ -18,12 +18,9 @@ fn a_new_region_gets_a_copy() {
 #[test]
 fn the_way_back_keeps_all_commits() {
     let world = World::promoted();
-    world
-        .run_without_changes(FAILBACK)
-        .exits(2)
-        .says("git pull");
-    world.fork.pull();
+    // The checkout still has the roles from before the failover.
     world.run(FAILBACK).exits(0).says("-saved");
+    assert!(!world.fork.clusters[NYC1].is_pinned());
     world.run("failover production --to nyc1 --yes").exits(0);
     assert_eq!(world.writers(), [NYC1]);
     assert_eq!(world.writes(NYC1), [0, 1, 2]);
@@ -45,7 +42,6 @@ fn a_rebuilt_region_never_replaces_the_data() {
     }
     let refusal = world.run_without_changes(FAILBACK).exits(2);
     let promotion = world.follow(&refusal, "--yes --max-loss 1h").exits(0);
-    world.fork.pull();
     world.follow(&promotion, "--yes").exits(0);
     assert_eq!(world.writers(), [SFO1]);
     assert_eq!(world.writes(NYC1), [0, 1]);
@@ -81,7 +77,6 @@ fn a_reverted_commit_does_not_change_which_data_is_right() {
         .exits(2);
     let finished = world.follow(&refusal, "--yes").exits(0);
     assert!(world.is_locked(NYC1));
-    world.fork.pull();
     world.follow(&finished, "--yes").exits(0);
     assert_eq!(world.writes(NYC1), [0, 1, 2]);
     let backups = world.databases().backups.clone();

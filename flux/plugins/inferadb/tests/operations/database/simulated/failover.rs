@@ -65,10 +65,7 @@ fn the_roles_reach_git_after_a_kill_at_any_object_of_flux() {
 #[test]
 fn a_protected_branch_does_not_delay_the_service() {
     let world = World::replicating(2);
-    let workspace = &world.fork.workspace;
-    workspace.write("hook", "#!/bin/sh\n[ $1 != refs/heads/main ]\n");
-    workspace
-        .shell("mkdir -p home/fork.git/hooks && install -m 700 hook home/fork.git/hooks/update");
+    world.fork.protect_branch();
     world
         .run(SWITCH)
         .exits(2)

@@ -7,5 +7,7 @@ mod failback;
 mod failover;
 mod google;
 mod model_traces;
+mod old_checkout;
+mod regions;
 mod restore;
 mod world;

@@ -25,7 +25,9 @@ fn arguments(request: &Request) -> String {
             format!("failback production --region {} --abort", standby.unwrap())
         }
         Request::AbortRestore(region) => format!("restore prod-{region} --abort"),
-        Request::EndDrill(_) => "drill staging --clean-up".to_owned(),
+        Request::EndDrill(_) | Request::Retire { .. } | Request::Create { .. } => {
+            panic!("no trace has {request:?}")
+        }
     };
     format!("{command} --yes")
 }

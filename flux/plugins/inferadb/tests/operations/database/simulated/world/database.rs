@@ -243,6 +243,9 @@ impl Databases {
         if !is_allowed || !own.is_replicating() || !source.feeds.contains(&site) {
             return;
         }
+        if !source.has("lock") {
+            source.set("standby", self.now);
+        }
         own.data.clone_from(&source.data);
         if own.is_stalled && own.replication == Replication::Copying {
             own.data.writes.pop_first();

@@ -153,7 +153,7 @@ impl World {
     }
 
     fn arguments(arguments: &str) -> String {
-        if arguments.starts_with("backup list") {
+        if arguments.starts_with("backup list") || arguments.starts_with("destroy") {
             return arguments.to_owned();
         }
         // Some waits of a drill have a deadline, which a busy machine must not miss.

@@ -115,13 +115,15 @@ impl Databases {
                 "The previous DR on tag `default' has been aborted. Last log version is 1."
             }
         };
+        let backup = it.backups.get("default").map(|_| "log-backup\n".to_owned());
+        let standbys = it.feeds.iter().map(|site| format!("log-id{site}\n"));
         json!({
             "keys": keys,
             "version": self.version(site).to_string(),
             "time": self.clock(site),
             "isEmpty": it.data.writes.is_empty(),
             "age": it.echo.map(|echo| self.now - echo + it.skew.max(0)),
-            "copies": it.feeds.iter().map(|site| format!("log-id{site}\n")).collect::<String>(),
+            "copies": standbys.chain(backup).collect::<String>(),
             "replication": replication,
         })
     }
