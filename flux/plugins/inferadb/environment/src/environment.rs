@@ -9,7 +9,7 @@ use serde::Deserialize as _;
 use serde_json::Value as Json;
 
 use crate::error::{EnvironmentError, Result};
-use crate::records::Records;
+use crate::records::{self, Records};
 use crate::settings::{Home, Profile, Redundancy, Region, Release, Settings};
 use crate::validation;
 use crate::yaml_edit;
@@ -32,6 +32,12 @@ impl Environment {
     /// Reads an environment of the repository in `root`.
     pub fn open(root: &Path, name: &str) -> Result<Self> {
         Self::from_tree(&Tree::from_folder(root)?, name)
+    }
+
+    /// Reads an environment as its active region runs it, and ignores its file.
+    pub fn open_deployed(root: &Path, name: &str) -> Result<Self> {
+        let tree = Tree::from_folder(root)?;
+        Self::from_text(&tree, name, &records::deployed_text(&tree, name)?)
     }
 
     /// Reads an environment from the files of a repository.

@@ -99,6 +99,15 @@ impl Records {
     }
 }
 
+/// Returns the environment's file as the active region runs it.
+pub(crate) fn deployed_text(tree: &Tree, name: &str) -> Result<String> {
+    let roles: Option<Roles> = read(tree, &roles_file(name), false)?;
+    let mut records = read_applied(tree, name, &Json::Null)?;
+    let record = roles.and_then(|roles| records.remove(&roles.active_region));
+    let missing = || EnvironmentError::Usage(format!("{name} has no deployed values"));
+    Ok(Record::new(&record.ok_or_else(missing)?.values).text())
+}
+
 /// Reads the records of all regions, with the image tags of the file's `values`.
 pub(crate) fn read_applied(
     tree: &Tree,

@@ -7,10 +7,11 @@ use inferadb_fleet::release::{ReleaseSource, description_file};
 use inferadb_fleet::repository::tree::Tree;
 use semver::Version;
 use serde::Deserialize as _;
-use serde_json::Map;
+use serde_json::{Map, Value as Json};
 
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
+use crate::records::read_applied;
 use crate::settings::Release;
 use crate::validation::check_value;
 use crate::yaml_edit;
@@ -37,6 +38,15 @@ impl Release {
         Self::in_tree(&Tree::from_folder(root)?, name)
     }
 
+    /// Returns the newest release that a region of an environment runs, whatever its file says.
+    pub fn deployed_in(root: &Path, name: &str) -> Result<Option<Self>> {
+        let records = read_applied(&Tree::from_folder(root)?, name, &Json::Null)?;
+        let releases: Vec<Json> = (records.iter())
+            .map(|(region, record)| serde_json::json!(record.release(region)))
+            .collect();
+        Ok(Self::newest(releases.iter()))
+    }
+
     pub(crate) fn in_tree(tree: &Tree, name: &str) -> Result<Option<Self>> {
         let file = file_of(name);
         if !tree.has_file(&file) {
@@ -47,13 +57,16 @@ impl Release {
             .as_object()
             .into_iter()
             .flat_map(Map::values);
-        Ok(std::iter::once(&values)
-            .chain(regions)
-            .filter_map(|owner| owner.get("release"))
+        let owners = std::iter::once(&values).chain(regions);
+        Ok(Self::newest(owners.filter_map(|it| it.get("release"))))
+    }
+
+    fn newest<'a>(values: impl Iterator<Item = &'a Json>) -> Option<Self> {
+        values
             // The name of a release becomes part of a program's path.
             .filter(|value| check_value(&["release"], value).is_ok())
             .filter_map(|value| Self::deserialize(value).ok())
-            .max_by_key(|release| Version::parse(&release.pinned()?.version).ok()))
+            .max_by_key(|release| Version::parse(&release.pinned()?.version).ok())
     }
 }
 

@@ -1,6 +1,7 @@
 //! The list of commands, and their entry point.
 
 use clap::Subcommand;
+use inferadb_environment::Release;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::{Status, output};
 
@@ -45,8 +46,14 @@ impl Command {
             Self::Bootstrap(args) => (&args.repository, &args.environment),
             Self::Plan(args) => (&args.repository, &args.environment),
             Self::Apply(args) => (&args.repository, &args.environment),
-            Self::Drill(args) => (&args.common.repository, &args.environment),
             Self::Destroy(args) => (&args.repository, &args.environment),
+            Self::Drill(args) => {
+                let (root, name) = (args.common.repository.root()?, &args.environment);
+                let release = Release::of_environment(&root, name);
+                return releases::hand_over(
+                    release.or_else(|_| Release::deployed_in(&root, name))?,
+                );
+            }
             Self::Failover(failover::FailoverArgs {
                 environment,
                 common,
@@ -57,8 +64,9 @@ impl Command {
                 common,
                 ..
             }) => {
-                // A missing release must not stop a failover.
-                if let Err(error) = releases::hand_over(&common.repository.root()?, environment) {
+                // The plugin must fit the scripts that run, but a missing release must not stop it.
+                let release = Release::deployed_in(&common.repository.root()?, environment);
+                if let Err(error) = release.map_err(Error::from).and_then(releases::hand_over) {
                     output::print_warning(&format!(
                         "{}, so this plugin continues.",
                         error.problem()
@@ -68,7 +76,7 @@ impl Command {
             }
             _ => return Ok(()),
         };
-        releases::hand_over(&repository.root()?, environment)
+        releases::hand_over(Release::of_environment(&repository.root()?, environment)?)
     }
 
     /// Returns the name of the command's transcript. A command has none if it only reads, or only

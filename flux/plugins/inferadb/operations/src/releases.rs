@@ -88,10 +88,10 @@ pub(crate) fn check_installed(root: &Path, environment: &str) -> Result<()> {
     release.map_or(Ok(()), |release| other_folder(&release).map(drop))
 }
 
-/// Replaces this process with the plugin of an environment's release, unless this is that plugin.
-pub(crate) fn hand_over(root: &Path, environment: &str) -> Result<()> {
+/// Replaces this process with the plugin of a release, unless this is that plugin.
+pub(crate) fn hand_over(release: Option<Release>) -> Result<()> {
     // The command itself reports a file that is missing or invalid.
-    let Some(release) = Release::of_environment(root, environment)? else {
+    let Some(release) = release else {
         return Ok(());
     };
     let Some(folder) = other_folder(&release)? else {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use clap::Args;
-use inferadb_environment::Environment;
+use inferadb_environment::{Environment, Release};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_message;
@@ -79,7 +79,7 @@ fn write_files(root: &Path, name: &str, to: &str, region: Option<&str>) -> Resul
     environment.release_tree(&release)?;
     write_changed(root, [environment.with_release(&release, region)?])?;
     // The other plugin runs this command again, and finds the key already set.
-    releases::hand_over(root, name)?;
+    releases::hand_over(Release::of_environment(root, name)?)?;
 
     Environment::open(root, name)?.write(root)?;
     Ok(())

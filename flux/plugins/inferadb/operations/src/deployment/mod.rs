@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 use inferadb_environment::{Environment, EnvironmentError, Region, SHARED_FILES, Settings};
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 
 use crate::git::{BRANCH, Branch, Checkout, check_origin};
 use crate::inventory::{Cluster, Fleet};
@@ -52,9 +53,32 @@ impl Deployment {
     /// Reads an environment and finds the programs. Fails unless its generated files are up to
     /// date.
     pub(crate) async fn open(root: PathBuf, name: &str) -> Result<Self> {
+        Self::open_with(root, name, open_generated).await
+    }
+
+    /// The same, but continues with the deployed values if the environment's file has a problem.
+    pub(crate) async fn open_for_recovery(root: PathBuf, name: &str) -> Result<Self> {
+        Self::open_with(root, name, |root, name| {
+            open_generated(root, name).or_else(|error| {
+                let deployed = Environment::open_deployed(root, name).map_err(|_| error.clone())?;
+                print_warning(&format!(
+                    "{}. The command continues with the deployed values.",
+                    error.problem().trim_end_matches('.')
+                ));
+                Ok(deployed)
+            })
+        })
+        .await
+    }
+
+    async fn open_with(
+        root: PathBuf,
+        name: &str,
+        read: fn(&Path, &str) -> Result<Environment>,
+    ) -> Result<Self> {
         let name = name.to_owned();
         let (fleet, environment, workspace) = blocking(move || {
-            let environment = open_generated(&root, &name)?;
+            let environment = read(&root, &name)?;
             let workspace = Workspace::lock(&root, &name)?;
             Ok((Fleet::read(root)?, environment, workspace))
         })

@@ -47,6 +47,16 @@ pub struct Fleet {
     pub root: PathBuf,
     /// The clusters, sorted by name.
     pub clusters: Vec<Cluster>,
+    /// They only fail the commands for their own environment.
+    unreadable: Vec<Unreadable>,
+}
+
+/// A cluster whose settings are invalid.
+struct Unreadable {
+    /// The name of its folder.
+    name: String,
+    text: String,
+    error: Error,
 }
 
 /// A cluster, which may not exist yet.
@@ -87,19 +97,33 @@ impl Fleet {
     /// Reads the settings of all clusters of the repository at `root`.
     pub fn read(root: PathBuf) -> Result<Self> {
         let folder = root.join(CLUSTERS);
-        let unreadable = |error| {
+        let missing = |error| {
             Error::file("read", &folder, error)
                 .next("Run the command in the repository of your deployment, or pass `--repo`.")
         };
         let mut clusters = Vec::new();
-        for entry in std::fs::read_dir(&folder).map_err(unreadable)? {
-            let folder = entry.map_err(unreadable)?.path();
-            if folder.join(SETTINGS).exists() {
-                clusters.push(Cluster::read(folder)?);
+        let mut unreadable = Vec::new();
+        for entry in std::fs::read_dir(&folder).map_err(missing)? {
+            let entry = entry.map_err(missing)?;
+            let file = entry.path().join(SETTINGS);
+            if !file.exists() {
+                continue;
+            }
+            match Cluster::read(entry.path()) {
+                Ok(cluster) => clusters.push(cluster),
+                Err(error) => unreadable.push(Unreadable {
+                    name: entry.file_name().to_string_lossy().into_owned(),
+                    text: std::fs::read_to_string(file).unwrap_or_default(),
+                    error,
+                }),
             }
         }
         clusters.sort_by(|a, b| a.name.cmp(&b.name));
-        Ok(Self { root, clusters })
+        Ok(Self {
+            root,
+            clusters,
+            unreadable,
+        })
     }
 
     /// Gives clusters their credentials from `--kubeconfig`.
@@ -123,13 +147,9 @@ impl Fleet {
             [only] => Some(only),
             _ => None,
         };
-        cluster.or_else(only_member).ok_or_else(|| {
-            unknown(
-                "cluster",
-                name,
-                self.clusters.iter().map(|cluster| &cluster.name),
-            )
-        })
+        cluster
+            .or_else(only_member)
+            .ok_or_else(|| self.unknown("cluster", name, |cluster| &cluster.name))
     }
 
     /// Returns the clusters of an environment. There is at least one.
@@ -140,13 +160,17 @@ impl Fleet {
             .filter(|cluster| cluster.environment == name)
             .collect();
         if clusters.is_empty() {
-            return Err(unknown(
-                "environment",
-                name,
-                self.clusters.iter().map(|cluster| &cluster.environment),
-            ));
+            return Err(self.unknown("environment", name, |cluster| &cluster.environment));
         }
-        Ok(clusters)
+        // Without one of its regions, a command could miss the newest data.
+        let source = format!("environments/{name}.yaml");
+        let is_member = |it: &&Unreadable| {
+            it.text.contains(&source) || clusters.iter().any(|cluster| cluster.knows(&it.name))
+        };
+        match self.unreadable.iter().find(is_member) {
+            Some(member) => Err(member.error.clone()),
+            None => Ok(clusters),
+        }
     }
 
     /// Returns the cluster of an environment in a region, which can be that of a drill.
@@ -187,24 +211,29 @@ impl Fleet {
 
     /// Returns the clusters of an environment, or all clusters.
     pub fn select(&self, environment: Option<&str>) -> Result<Vec<&Cluster>> {
-        match environment {
-            Some(name) => self.environment(name),
-            None if self.clusters.is_empty() => {
+        match (environment, self.unreadable.first()) {
+            (Some(name), _) => self.environment(name),
+            (None, Some(unreadable)) => Err(unreadable.error.clone()),
+            (None, None) if self.clusters.is_empty() => {
                 Err(Error::new(format!("`{CLUSTERS}` has no cluster"))
                     .next("Run `flux inferadb init`."))
             }
-            None => Ok(self.clusters.iter().collect()),
+            (None, None) => Ok(self.clusters.iter().collect()),
         }
     }
-}
 
-fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a String>) -> Error {
-    let known: std::collections::BTreeSet<&str> = known.map(String::as_str).collect();
-    let error = Error::new(format!("unknown {noun} `{name}`"));
-    if known.is_empty() {
-        error
-    } else {
-        error.next(format!("Available: {}.", Vec::from_iter(known).join(", ")))
+    fn unknown(&self, noun: &str, name: &str, select: fn(&Cluster) -> &str) -> Error {
+        // It may be the one that the user means.
+        if let Some(unreadable) = self.unreadable.first() {
+            return unreadable.error.clone();
+        }
+        let known: std::collections::BTreeSet<&str> = self.clusters.iter().map(select).collect();
+        let error = Error::new(format!("unknown {noun} `{name}`"));
+        if known.is_empty() {
+            error
+        } else {
+            error.next(format!("Available: {}.", Vec::from_iter(known).join(", ")))
+        }
     }
 }
 
@@ -223,8 +252,9 @@ impl Cluster {
         let path = folder.join(SETTINGS);
         let text =
             std::fs::read_to_string(&path).map_err(|error| Error::file("read", &path, error))?;
-        let ConfigMap { metadata, data } =
-            serde_saphyr::from_str(&text).map_err(|error| Error::file("read", &path, error))?;
+        let ConfigMap { metadata, data } = serde_saphyr::from_str(&text).map_err(|error| {
+            Error::file("read", &path, error).next("Restore it from Git's history.")
+        })?;
         // These values become arguments of programs and names of files.
         let name = |key: &str| {
             let is_name = |value: &&String| {
@@ -325,8 +355,8 @@ impl Cluster {
     }
 
     /// Whether it refers to a cluster as a permanent one of its environment.
-    pub(crate) fn knows(&self, other: &Self) -> bool {
-        let entry = json!({ "cluster": other.name });
+    pub(crate) fn knows(&self, name: &str) -> bool {
+        let entry = json!({ "cluster": name });
         let clusters = self
             .setting("FLEET_CLUSTERS")
             .map(serde_json::from_str::<Vec<Json>>);

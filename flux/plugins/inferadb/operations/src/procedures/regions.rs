@@ -59,7 +59,7 @@ impl Regions {
         // as silent, commands would refuse, or warn of a writer that does not exist.
         let is_absent = async |site: &Site| {
             site.cluster.is_standby()
-                && active.is_some_and(|active| !active.knows(&site.cluster))
+                && active.is_some_and(|active| !active.knows(&site.cluster.name))
                 && (site.connect().await).is_err_and(|it| it.kind() == ErrorKind::MissingCluster)
         };
         Self::open_with(fleet, environment, is_absent).await

@@ -93,7 +93,7 @@ impl<'a> Progression<'a> {
         for cluster in deployment
             .clusters()?
             .into_iter()
-            .filter(|it| active.knows(it))
+            .filter(|it| active.knows(&it.name))
         {
             let deliver = async {
                 flux::apply_store_key(deployment, &Kubernetes::connect(cluster).await?).await

@@ -66,7 +66,7 @@ struct Outcome {
 
 pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     let mut deployment =
-        Deployment::open(args.common.repository.root()?, &args.environment).await?;
+        Deployment::open_for_recovery(args.common.repository.root()?, &args.environment).await?;
     deployment.fleet = deployment.fleet.with_access(&args.common.access)?;
     let (home, away) = regions(&deployment)?;
     let infrastructure = Infrastructure::open(&deployment, away).await?;

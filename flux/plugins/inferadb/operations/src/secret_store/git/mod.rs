@@ -175,7 +175,12 @@ impl GitStore {
     /// Returns `None` before the first push.
     async fn fetch(&self) -> Result<Option<Branch>> {
         let (root, name) = (self.root.clone(), self.environment.clone());
-        let url = blocking(move || Ok(Environment::open(&root, &name)?.settings().git_url.clone()));
+        let url = blocking(move || {
+            // A typo in the file must not keep the secrets from a recovery.
+            let environment = Environment::open(&root, &name)
+                .or_else(|error| Environment::open_deployed(&root, &name).map_err(|_| error))?;
+            Ok(environment.settings().git_url.clone())
+        });
         check_origin(&self.root, &url.await?.unwrap_or_default()).await?;
         if !Branch::exists(&self.root, BRANCH).await? {
             return Ok(None);

@@ -6,6 +6,7 @@ mod drill;
 mod failback;
 mod failover;
 mod google;
+mod invalid_files;
 mod model_traces;
 mod old_checkout;
 mod regions;
