@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes the cluster files of this region and of the active one into DIRECTORY. A file that cannot be fetched keeps its content.
-# Then runs standby.sh.
+# Then runs standby.sh, in any case: the agents stop without its check.
 #
 # The coordinators' names in the remote file only resolve in the active region, so their addresses go into DIRECTORY/hosts. The
 # file itself must stay unchanged: a restarted coordinator takes the list of its peers from the first client that asks.
@@ -8,7 +8,9 @@
 set -euo pipefail
 # shellcheck source=flux/database/scripts/database.sh
 source "$(dirname "$0")/database.sh"
+scripts=$(cd "$(dirname "$0")" && pwd)
 cd "$1"
+trap '[ ! -s remote.cluster ] || bash "$scripts/standby.sh" . || exit' EXIT
 service=fdb-status.inferadb.svc.cluster.local
 
 fetch() { # HOST...
@@ -44,5 +46,3 @@ hosts=$(printf '%s\n' '127.0.0.1 localhost' "${resolved[@]}")
 # In place, because the containers mount this file as /etc/hosts.
 [ "$(<hosts)" = "$hosts" ] || echo "$hosts" >hosts
 publish remote.cluster "$content"
-
-exec bash "$(dirname "$0")/standby.sh" .

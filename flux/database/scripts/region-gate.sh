@@ -33,19 +33,29 @@ server=$(sed -n 's/^inferadb-region: *//Ip' <<<"$headers")
 
 # Both regions learn the other's epoch, whichever of them DNS prefers. The gate only carries the signed stamps.
 exchange() { "${fetch[@]}" --fail --max-filesize 1024 --header "inferadb-epoch: ${2%% *}" "$1" | tr -cd 'a-z0-9. -'; } # URL ANSWER
-other='' verdict=unknown
+is_new() { [[ $1 == *.0.* ]]; } # ANSWER
+is_established() { [[ $1 == *.* ]] && ! is_new "$1"; }
+own='' other='' verdict=unknown
 if [[ -n $server && $server != "$REGION" ]] && own=$(exchange "$EPOCH_URL" none); then
   other=$(exchange "${PUBLIC_URL%/*}/epoch" "$own") && answer=$(exchange "$EPOCH_URL" "$other") && verdict=${answer#* }
 fi
 if [ "$verdict" = newer ]; then
   record other-region
   decide closed "$server has a higher epoch"
-elif [[ $verdict == older && $other == *."$server".* ]]; then
-  # That region locks itself now. Yielding to it would leave its old data in service.
+elif [[ $other == *."$server".* ]] && { [ "$verdict" = older ] || { is_new "$other" && is_established "$own"; }; }; then
+  # That region locks itself now, or closes its gate once it sees this one. Yielding would leave its old or empty data in service.
   rm -f .other-region
 elif [[ $code == 200 && -n $server && $server != "$REGION" ]]; then
   record other-region
+  is_new "$other" || touch .other-data
   decide closed "$server serves $PUBLIC_URL"
+fi
+
+# A new database cannot verify the epoch of other data, so nothing locks it. It must not take over when that data has an outage.
+if [ -e .other-data ]; then
+  is_established "$(exchange "$EPOCH_URL" none)" ||
+    decide closed 'another region has served other data, and this database is new or does not answer'
+  rm .other-data
 fi
 
 database=available

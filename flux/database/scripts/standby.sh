@@ -32,6 +32,8 @@ is_successor() {
 }
 allow source.cluster is_source
 allow destination.cluster is_successor
+# dr-agent.sh stops the agents unless this is recent.
+publish checked "$checked"
 
 if is_busy "${own[operation]}" || is_busy "${other[operation]}"; then exit 0; fi
 if yields_to "${own[stamp]}" "${other[stamp]}" && [ -z "${other[restored]}" ]; then

@@ -358,6 +358,7 @@ fn drains_wait_unless_a_recent_status_allows_them() {
 fn the_gate_is_closed_while_another_region_serves() {
     let folder = Folder::new();
     folder.serve("database", "available");
+    folder.serve("epoch", "aaaaaaaaaaaaaaaa.1.nyc1.signature unknown");
     assert_eq!(
         folder.gate_after(0),
         "",

@@ -15,12 +15,13 @@ spec:
             incident: replication
           annotations:
             summary: ${CLUSTER_NAME} does not receive a complete copy of the active region.
-            description: The agents are down, or the replication has not finished its first copy.
+            description: The agents are down or cannot check the active region, or the replication has not finished its first copy.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/replication.md
         - alert: FoundationDBReplicationStale
+          # The agents stop soon after a cut of the link, and then report no copy.
           expr: |
-            min(fdb_heartbeat_age_seconds) > 60 and max(fdb_dr_complete_copy) == 1
+            min(fdb_heartbeat_age_seconds) > 60 and max(max_over_time(fdb_dr_complete_copy[15m])) == 1
             or max(fdb_dr_complete_copy) == 1 unless min(fdb_heartbeat_age_seconds)
           for: 5m
           labels:

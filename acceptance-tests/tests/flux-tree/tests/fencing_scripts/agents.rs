@@ -44,6 +44,49 @@ fn agents_only_run_for_the_database_that_they_began_with() {
     }
 }
 
+/// `check` runs a round of `cluster-files.sh` while the active region's DNS server does not answer.
+/// Each `sleep` of `dr-agent.sh` prints whether the agent runs, and takes the next step.
+const AGENT: &str = r#"
+export ACTIVE_REGION_DNS=192.0.2.10
+dig() { return 9; }
+dr_agent() { exec cat "$work/idle"; }
+check() { pod sfo1 cluster-files "$work/sfo1" >&2 || true; }
+sleep() {
+  if kill -0 "${agent:-}" 2>/dev/null; then printf 'runs ' >&3; else printf 'stopped ' >&3; fi
+  read -r step <&4 || exit 0
+  eval "$step"
+}
+export -f dig dr_agent check pod sleep
+mkfifo idle
+cp nyc1/local.cluster sfo1/remote.cluster
+agent() {
+  printf '%s\n' "$@" >steps
+  bash "$scripts/dr-agent.sh" "$work/sfo1/source.cluster" "$work/sfo1/local.cluster" 3>&1 4<steps >&2
+}
+"#;
+
+#[test]
+fn an_agent_only_runs_while_its_source_is_checked() {
+    for (steps, expected) in [
+        (
+            "'second=25; check' 'second=50; check' second=70",
+            "runs runs runs",
+        ),
+        ("'cp replaced nyc1/keys; check'", "stopped"),
+        // The checks hang, or their container is gone.
+        ("second=29 second=31 check", "runs stopped runs"),
+        (
+            "'touch nyc1/down; second=20; check' 'second=40; check'",
+            "runs stopped",
+        ),
+    ] {
+        let regions = Regions::new("stamp=A.1.nyc1 copy=1", STANDBY);
+        regions.add("replaced", "region=nyc1 stamp=A.2.lon1");
+        let states = regions.run(&format!("{AGENT} agent check {steps}"));
+        assert_eq!(states, format!("stopped runs {expected}"), "{steps}");
+    }
+}
+
 #[test]
 fn the_link_locks_the_database_with_old_data() {
     for (case, active, standby, expected) in [

@@ -106,6 +106,49 @@ fn the_lower_epoch_yields_whichever_region_dns_prefers() {
     }
 }
 
+/// Runs rounds of both regions at these seconds, and returns the open gates after the last one.
+fn open_after(regions: &Regions, seconds: &str) -> Vec<&'static str> {
+    regions.run(&format!(
+        "for second in {seconds}; do round sfo1 nyc1; done"
+    ));
+    let is_open = |region: &&str| regions.read(&format!("{region}/state")) == "open";
+    ["nyc1", "sfo1"].into_iter().filter(is_open).collect()
+}
+
+#[test]
+fn a_new_database_that_has_seen_the_data_never_takes_the_traffic() {
+    // The gate can start before its database does.
+    for start in ["round nyc1", "echo unavailable >nyc1/database; gate nyc1"] {
+        let regions = Regions::new("stamp=B.0.nyc1 secret=other", "stamp=A.102.sfo1");
+        regions.run(&format!("round sfo1; {start}; touch sfo1/down"));
+        assert_eq!(open_after(&regions, "20 60 1000"), [""; 0]);
+        regions.run("rm sfo1/down");
+        assert_eq!(open_after(&regions, "1020"), ["sfo1"]);
+
+        // A restore raises its counter.
+        regions.add("nyc1/keys", "stamp=A.103.nyc1");
+        regions.run("touch sfo1/down");
+        assert_eq!(open_after(&regions, "1040 1080 1200"), ["nyc1"]);
+    }
+}
+
+#[test]
+fn the_data_does_not_yield_to_a_new_database_that_was_first() {
+    let regions = Regions::new("stamp=B.0.nyc1 secret=other", "stamp=A.102.sfo1");
+    regions.run("round nyc1");
+    assert_eq!(open_after(&regions, "0"), ["nyc1", "sfo1"]);
+    regions.run("public=sfo1; round nyc1");
+    assert_eq!(open_after(&regions, "1000"), ["sfo1"]);
+}
+
+#[test]
+fn of_two_new_databases_the_one_that_serves_wins() {
+    let regions = Regions::new("stamp=B.0.nyc1 secret=other", "stamp=A.0.sfo1");
+    assert_eq!(open_after(&regions, "0"), ["sfo1"]);
+    regions.run("touch sfo1/down");
+    assert_eq!(open_after(&regions, "20 60 100"), ["nyc1"]);
+}
+
 #[test]
 fn only_a_copy_of_the_data_can_lock_a_region() {
     let regions = Regions::new("stamp=A.2.nyc1", "");

@@ -44,13 +44,14 @@ lost zone:
   panels:
     region/Ready nodes by zone: "== 0"
     nodes/etcd members with a leader: "== 2"
-cut link between regions: # the standby keeps reporting a complete copy
+cut link between regions: # the standby's agents stop after half a minute
   duration: 45m
   active:
     - fdb_dr_lag_seconds = absent at 2m
     - fdb_system_keys_bytes = 1e7..1.2e10 for 46m
   standby:
     - fdb_heartbeat_age_seconds = 1..2760 for 46m
+    - fdb_dr_complete_copy = 0 at 1m
   page: FoundationDBReplicationStale
   warnings: [FoundationDBReplicationLost] # it joins the same incident
   within: 9m

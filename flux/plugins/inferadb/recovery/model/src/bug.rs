@@ -17,4 +17,6 @@ pub enum Bug {
     BlankApproval,
     /// The region that answers the public name wins.
     GateIgnoresEpochs,
+    /// The gate of a new database forgets that other data has served.
+    GateForgets,
 }

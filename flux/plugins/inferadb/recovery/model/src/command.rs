@@ -160,7 +160,7 @@ impl Command {
             self.decide(world, bug)?
         };
         if end == Some(End::Done) {
-            self.create(world)?;
+            self.create(world, bug)?;
             self.report(world);
         }
         if end.is_some() {
@@ -176,12 +176,12 @@ impl Command {
         }
     }
 
-    fn create(&self, world: &mut World) -> Checked {
+    fn create(&self, world: &mut World, bug: Bug) -> Checked {
         if let Request::Create { region, is_active } = *self.run.request()
             && world.sites[index(region)].is_deleted
         {
             world.check_creation(self.person, is_active)?;
-            world.create(index(region));
+            world.create(index(region), bug);
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! What happens without a command.
 
-use inferadb_recovery::Request;
+use inferadb_recovery::{Request, Stamp};
 
 use crate::bug::Bug;
 use crate::world::{History, Site, World, name};
@@ -62,7 +62,7 @@ impl World {
                 self.sites[site].echo = None;
             }
             Event::Return(site) => self.sites[site].is_up = true,
-            Event::Rebuild(site) => self.create(site),
+            Event::Rebuild(site) => self.create(site, bug),
             Event::CutLink => self.is_cut = true,
             Event::RepairLink => self.is_cut = false,
             Event::Commit(site) => {
@@ -87,14 +87,29 @@ impl World {
     }
 
     /// Gives a site an empty database, and the role from Git.
-    pub(crate) fn create(&mut self, site: usize) {
+    pub(crate) fn create(&mut self, site: usize, bug: Bug) {
         let root = self.histories.len();
+        let mut serving = self.writers().into_iter().filter(|other| *other != site);
+        let is_latecomer =
+            serving.any(|it| self.sites[it].keys.stamp.is_some_and(Stamp::is_established));
         self.add_history(History {
             root,
+            is_latecomer,
             ..History::default()
         });
         self.sites[site] = Site::new(site, root, self.branch);
+        self.sites[site].has_seen_data = is_latecomer && !matches!(bug, Bug::GateForgets);
         self.remove_standby(site);
+    }
+
+    /// What a person does who wants to serve a new database after all.
+    pub(crate) fn restart_gates(&mut self) {
+        self.sites
+            .iter_mut()
+            .for_each(|it| it.has_seen_data = false);
+        self.histories
+            .iter_mut()
+            .for_each(|it| it.is_latecomer = false);
     }
 
     fn remove_standby(&mut self, site: usize) {

@@ -6,7 +6,8 @@ use crate::bug::Bug;
 use crate::world::{Content, History, World, name};
 
 impl World {
-    /// `standby.sh` only runs the agents for the original of the data that they began to copy.
+    /// `standby.sh` only runs the agents for the original of the data that they began to copy, and
+    /// only while it can check that.
     pub(crate) fn replicate(&mut self, site: usize) -> bool {
         let Some(remote) = self.remote(site) else {
             return false;

@@ -217,6 +217,10 @@ impl World {
                 !history.has_yielded,
                 "a region that has yielded accepts writes again",
             )?;
+            rule.require(
+                !history.is_latecomer,
+                "a new database serves although it has seen the data serve",
+            )?;
             rule.require(!history.is_backup, "restored data serves in its old epoch")?;
         }
         let root = |id: &usize| self.histories[*id].root;

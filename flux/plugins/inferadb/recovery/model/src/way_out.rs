@@ -35,7 +35,12 @@ pub(crate) fn follow(
         let end = run_as(&mut world, &request, person, bug).map_err(|it| explain(it, &log))?;
         match &end {
             End::Done if !world.writers().is_empty() => return Ok(()),
-            End::Done => request = Request::failover(name(goal), Method::Best),
+            End::Done => {
+                if matches!(request, Request::Failover { .. }) {
+                    world.restart_gates();
+                }
+                request = Request::failover(name(goal), Method::Best);
+            }
             End::Failed => {
                 world.is_cut = false;
                 for site in &mut world.sites {

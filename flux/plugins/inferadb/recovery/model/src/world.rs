@@ -53,6 +53,8 @@ pub struct Site {
     pub skew: i32,
     pub(crate) is_up: bool,
     pub(crate) is_deleted: bool,
+    /// Whether its gate has seen other data serve.
+    pub(crate) has_seen_data: bool,
     /// The active site according to its settings.
     pub(crate) active: usize,
     pub(crate) is_pinned: bool,
@@ -85,6 +87,8 @@ pub(crate) struct History {
     /// Whether it is a backup that has never served.
     pub(crate) is_backup: bool,
     pub(crate) has_yielded: bool,
+    /// Whether it has begun empty while the customers' data served.
+    pub(crate) is_latecomer: bool,
 }
 
 impl Site {
@@ -132,6 +136,7 @@ impl Site {
             skew: 0,
             is_up: true,
             is_deleted: false,
+            has_seen_data: false,
             active,
             is_pinned: false,
             is_disconnected: false,
@@ -212,7 +217,9 @@ impl World {
     pub(crate) fn accepts_writes(&self, site: usize) -> bool {
         let it = &self.sites[site];
         let has_clients = it.is_up && it.active == site && !it.is_disconnected;
-        has_clients && !it.keys.is_locked && !it.is_busy() && it.has_own_stamp()
+        let is_new = it.keys.stamp.is_none_or(|stamp| !stamp.is_established());
+        let is_open = !(is_new && it.has_seen_data);
+        has_clients && is_open && !it.keys.is_locked && !it.is_busy() && it.has_own_stamp()
     }
 
     pub fn writers(&self) -> Vec<usize> {

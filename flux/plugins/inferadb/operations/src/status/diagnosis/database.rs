@@ -158,7 +158,8 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
     if is_standby && !has_copy {
         status.error(
             "Replication",
-            "this standby has no complete copy, or its agents have stopped",
+            "this standby has no complete copy, or its agents have stopped, as they do without the \
+             active region. `flux inferadb failover` with `--dry-run` shows whether it can take over",
         );
     } else if is_standby && lag.is_none() {
         status.error(

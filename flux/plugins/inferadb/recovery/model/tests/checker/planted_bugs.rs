@@ -270,3 +270,18 @@ fn an_old_checkout_that_ignores_the_standby_of_an_unknown_region() {
     let [with_roles, ..] = promoted_third_region();
     finds_in_one_command("a region is activated although", &with_roles, bug);
 }
+
+#[test]
+fn a_gate_that_forgets_the_data_that_it_has_seen() {
+    let bounds = Bounds {
+        commands: 0,
+        disturbances: 2,
+    };
+    let world = start(2, "a returned region");
+    let counterexample = check(&world, bounds, Bug::GateForgets).expect_err("it was not found");
+    let detail = &counterexample.violation.detail;
+    assert!(
+        detail.starts_with("a new database serves"),
+        "{counterexample}"
+    );
+}

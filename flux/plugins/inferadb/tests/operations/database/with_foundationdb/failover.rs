@@ -109,10 +109,13 @@ fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
     assert_alerts(world, sfo1, &[]);
 
     world.is_cut.store(true, SeqCst);
-    wait_until("the copy is a minute old", || {
-        sfo1.metrics().get("fdb_heartbeat_age_seconds") > Some(&60.0)
+    let is_older = |seconds: f64| sfo1.metrics().get("fdb_heartbeat_age_seconds") > Some(&seconds);
+    wait_until("the copy falls behind", || is_older(10.0));
+    record_status("standby-without-link", sfo1);
+    wait_until("the copy is a minute old, and the agents stop", || {
+        is_older(60.0) && !sfo1.is("fdb_dr_complete_copy")
     });
-    assert_alerts(world, sfo1, &["FoundationDBReplicationStale"]);
+    assert_alerts(world, sfo1, &["FoundationDBReplicationStopped"]);
     assert_eq!(
         nyc1.gate(),
         "open",
@@ -122,7 +125,6 @@ fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
         .run("failover production --to sfo1 --dry-run")
         .exits(0)
         .stdout;
-    record_status("standby-without-link", sfo1);
     let stated = plan
         .split_once("all commits after ")
         .unwrap()

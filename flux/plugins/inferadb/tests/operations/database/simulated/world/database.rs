@@ -49,6 +49,8 @@ pub(crate) struct Database {
     pub(super) restores: BTreeMap<String, Restore>,
     /// Whether the last program has asked for the progress of a restore.
     pub(super) is_watched: bool,
+    /// Whether its gate has seen other data serve.
+    pub(super) has_seen_data: bool,
     /// Milliseconds by which its clock is ahead.
     pub(crate) skew: i64,
     pub(crate) is_bucket_broken: bool,
@@ -80,6 +82,10 @@ impl Database {
 
     pub(crate) fn stamp(&self) -> Option<Stamp> {
         self.get("stamp").parse().ok()
+    }
+
+    pub(super) fn is_established(&self) -> bool {
+        self.stamp().is_some_and(Stamp::is_established)
     }
 
     pub(super) fn is_replicating(&self) -> bool {
@@ -180,7 +186,9 @@ impl Databases {
         sites.retain(|site| {
             let cluster = &self.clusters[*site];
             let has_clients = cluster.is_active("apps") && !cluster.are_clients_disconnected();
-            has_clients && self.sites[*site].is_original() && !self.sites[*site].has("lock")
+            let it = &self.sites[*site];
+            let is_open = it.is_established() || !it.has_seen_data;
+            has_clients && is_open && it.is_original() && !it.has("lock")
         });
         sites
     }

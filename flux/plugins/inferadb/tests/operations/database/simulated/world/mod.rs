@@ -128,7 +128,12 @@ impl World {
     }
 
     pub(super) fn rebuild(&self, site: usize) {
-        self.databases().sites[site] = Database::default();
+        let mut others = self.writers().into_iter().filter(|other| *other != site);
+        let has_seen_data = others.any(|other| self.databases().sites[other].is_established());
+        self.databases().sites[site] = Database {
+            has_seen_data,
+            ..Database::default()
+        };
         self.remove_standby(site);
         self.fork.clusters[site].reset();
     }
@@ -153,7 +158,10 @@ impl World {
     }
 
     fn arguments(arguments: &str) -> String {
-        if arguments.starts_with("backup list") || arguments.starts_with("destroy") {
+        if ["backup list", "destroy", "status"]
+            .iter()
+            .any(|it| arguments.starts_with(it))
+        {
             return arguments.to_owned();
         }
         // Some waits of a drill have a deadline, which a busy machine must not miss.
