@@ -107,6 +107,26 @@ pub async fn readiness(api: &Kubernetes) -> Readiness {
     Readiness { gaps }
 }
 
+/// Returns the images of engine and control that a standby would start, for people.
+pub(crate) async fn images(api: &Kubernetes) -> Option<String> {
+    let holder = api.get(kinds::DAEMON_SET, SERVICES, IMAGES).await.ok()??;
+    let volumes = holder.items("/spec/template/spec/volumes").iter();
+    let references = volumes.filter_map(|volume| volume["image"]["reference"].as_str());
+    let names: Vec<&str> = references.filter_map(|it| it.rsplit('/').next()).collect();
+    (!names.is_empty()).then(|| names.join(", "))
+}
+
+/// Returns the services of the active region whose release in Git has not passed its canary. A
+/// standby would start that release.
+pub(crate) fn untested_releases(canaries: &[Object]) -> Vec<String> {
+    let is_untested = |canary: &&Object| {
+        canary.namespace() == SERVICES
+            && canary.text("/status/lastAppliedSpec") != canary.text("/status/lastPromotedSpec")
+    };
+    let untested = canaries.iter().filter(is_untested);
+    untested.map(|canary| canary.name().to_owned()).collect()
+}
+
 /// Looks at the Secrets themselves. Their ExternalSecrets are not ready while the store is down,
 /// which must not stop a failover.
 async fn missing_secrets(api: &Kubernetes) -> Result<Vec<String>> {

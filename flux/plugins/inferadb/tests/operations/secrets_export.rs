@@ -50,9 +50,12 @@ fn each_recipient_can_fill_an_empty_account() {
     });
     let export = format!("secrets export --env prod --file keys.age --recipient {first}");
     lost.run(&format!("{export} --recipient typo")).exits(2);
+    lost.write("provider/prod-nyc1.error", "error: No credentials");
+    lost.run("status").says("an export of the secrets");
     lost.run(&format!("{export} --recipient {second}"))
         .exits(0)
         .hides(&["planted"]);
+    lost.run("status").hides(&["would lack"]);
     lost.run(&export).exits(2).says("cannot create `keys.age`");
     assert_eq!(
         lost.shell("grep -rl planted . | grep -v provider/store || true"),

@@ -11,10 +11,12 @@ use serde::Serialize;
 
 use super::abort;
 use crate::database;
+use crate::database::containers::NAMESPACE;
 use crate::dns_record::{DnsRecord, Rewrite};
-use crate::duration::{self, short};
+use crate::duration::{self, before, short};
 use crate::git::Branch;
 use crate::inventory::{Fleet, Role};
+use crate::kubernetes::kinds;
 use crate::output::{Report, Table};
 use crate::procedures::{
     LeaseArgs, LossReport, Proposal, RecoveryArgs, Region, Regions, Session, resumable,
@@ -24,6 +26,8 @@ use crate::standby;
 
 /// How much the loss can grow while a person reads the plan.
 const READING_TIME: Duration = Duration::from_mins(2);
+/// A warning is not worth a longer outage.
+const CANARY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Make a standby the active region.
 ///
@@ -34,6 +38,8 @@ const READING_TIME: Duration = Duration::from_mins(2);
 ///
 /// With the home DigitalOcean, it also points the DNS record to the region. If it cannot, it
 /// continues, and prints the record to change.
+///
+/// If `allowed_client_cidrs` does not admit this machine, the smoke test ends after `/healthz`.
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails or the DNS record has not changed, 2 if a
 /// check or a step fails or you cancel, 3 if it cannot reach a server.
@@ -127,6 +133,8 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     let gaps = check_readiness(args, target, &proposal, to).await?;
     proposal.text.title = title(args, &proposal, to);
     proposal.text.warnings.extend(gaps);
+    let releases = Box::pin(release_warning(&regions, target, &proposal)).await;
+    proposal.text.warnings.extend(releases);
     let record = DnsRecord::of(cluster).map(|it| format!("Point {} to {to}", it.fqdn()));
     proposal.text.steps.extend(record);
     let rest = [
@@ -209,6 +217,43 @@ async fn check_readiness(
             )))
         }
     }
+}
+
+/// Says which images the standby starts, unless their canaries are known to have passed. It has
+/// none of its own that could stop a broken release.
+async fn release_warning(
+    regions: &Regions,
+    target: &Region,
+    proposal: &Proposal,
+) -> Option<String> {
+    let data = proposal.plan.stakes.iter().find_map(|stake| match stake {
+        Stake::Switches(_, data) | Stake::Promotes(_, data) => Some(data),
+        _ => None,
+    })?;
+    let old = data.epoch.region.to_string();
+    let canaries = async {
+        let region = regions.answering().find(|it| it.cluster.region == old)?;
+        let list = region.api.list(kinds::CANARY, Some(NAMESPACE));
+        before(tokio::time::Instant::now() + CANARY_TIMEOUT, list)
+            .await
+            .ok()
+    };
+    let doubt = match canaries.await.map(|it| standby::untested_releases(&it)) {
+        Some(names) if names.is_empty() => return None,
+        Some(names) => format!(
+            "The release of {} has not passed its canary",
+            names.join(" and ")
+        ),
+        None => "The command cannot check that they have passed their canaries".to_owned(),
+    };
+    Some(format!(
+        "{} starts the images in Git{}. {doubt}.",
+        target.name(),
+        standby::images(&target.api)
+            .await
+            .map(|it| format!(" ({it})"))
+            .unwrap_or_default()
+    ))
 }
 
 fn title(args: &FailoverArgs, proposal: &Proposal, to: Name) -> String {
@@ -295,7 +340,7 @@ async fn finish(
         .map_err(|error| error.context("the failover is complete, but the new backup is not"))?;
     Ok(match instruction {
         Some(_) => Status::Findings,
-        None => outcome.smoke.status(),
+        None => outcome.smoke.status_of_recovery(),
     })
 }
 

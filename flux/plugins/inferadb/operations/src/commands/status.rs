@@ -15,7 +15,9 @@ use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;
 use crate::provider::Provider;
-use crate::status::{FleetStatus, Monitor, State, compare_copies, diagnose_router_keys};
+use crate::status::{
+    FleetStatus, Monitor, State, compare_copies, diagnose_router_keys, recovery_gaps,
+};
 
 const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
@@ -24,7 +26,8 @@ const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 /// Prints one row for each cluster, its error budgets, and then its problems and firing alerts,
 /// with causes before their effects. LAG is how far the standby is behind, BACKUP the age of the
 /// latest point that can be restored, and CERTS the time until the first certificate expires. A
-/// cluster that does not answer is a row, too. The command changes nothing.
+/// cluster that does not answer is a row, too. Finally, it lists what a failover or a restore would
+/// lack today. The command changes nothing.
 ///
 /// Exit codes: 0 for success, 1 if `--exit-code` is set and a cluster is degraded, unreachable or
 /// not found, 2 if the command fails.
@@ -104,6 +107,7 @@ async fn check(
     compare_copies(&mut clusters);
     FleetStatus {
         time: format_time(OffsetDateTime::now_utc()),
+        recovery_gaps: recovery_gaps(fleet, &clusters).await,
         clusters,
     }
 }

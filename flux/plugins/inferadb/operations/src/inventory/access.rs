@@ -3,9 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use clap::Args;
 use inferadb_terminal::error::{Error, Result};
-use kube::config::{Kubeconfig, KubeconfigError, NamedContext};
+use kube::config::{AuthInfo, Kubeconfig, KubeconfigError, NamedContext};
+use time::OffsetDateTime;
+
+use crate::certificates;
 
 /// The option `--kubeconfig`.
 #[derive(Args, Clone, Debug, Default)]
@@ -71,27 +76,64 @@ impl AccessArgs {
     }
 }
 
-/// Prefers stored credentials, because a program that renews them needs the cloud.
-fn find_context(kubeconfig: &Kubeconfig, cluster: &str) -> Option<String> {
-    let runs_program = |context: &NamedContext| {
-        let name = context
-            .context
-            .as_ref()
-            .and_then(|context| context.user.as_ref());
-        let user = kubeconfig
-            .auth_infos
-            .iter()
-            .find(|user| Some(&user.name) == name);
-        user.and_then(|user| user.auth_info.as_ref())
-            .is_some_and(|user| user.exec.is_some())
+/// Whether a context for a cluster will still work at a time, without a login to the cloud. It
+/// looks at the context from `--kubeconfig`, and at the files that kubectl reads.
+pub(crate) fn has_spare_access(
+    cluster: &str,
+    given: Option<&KubeconfigContext>,
+    time: OffsetDateTime,
+) -> bool {
+    if let Some(context) = given {
+        return context.read().is_ok_and(|file| {
+            let mut named = file.contexts.iter().filter(|it| it.name == context.name);
+            named.any(|it| works_without_cloud(&file, it, time))
+        });
+    }
+    Kubeconfig::read().is_ok_and(|file| {
+        contexts_of(&file, cluster).any(|it| works_without_cloud(&file, it, time))
+    })
+}
+
+fn contexts_of<'a>(
+    kubeconfig: &'a Kubeconfig,
+    cluster: &'a str,
+) -> impl Iterator<Item = &'a NamedContext> {
+    let is_named = move |it: &&NamedContext| it.name.rsplit('@').next() == Some(cluster);
+    kubeconfig.contexts.iter().filter(is_named)
+}
+
+fn user_of<'a>(kubeconfig: &'a Kubeconfig, context: &NamedContext) -> Option<&'a AuthInfo> {
+    let name = context.context.as_ref()?.user.as_ref()?;
+    let mut users = kubeconfig.auth_infos.iter();
+    users.find(|user| user.name == *name)?.auth_info.as_ref()
+}
+
+fn works_without_cloud(
+    kubeconfig: &Kubeconfig,
+    context: &NamedContext,
+    time: OffsetDateTime,
+) -> bool {
+    let Some(user) = user_of(kubeconfig, context) else {
+        return false;
     };
-    kubeconfig
-        .contexts
-        .iter()
-        .filter(|context| context.name.rsplit('@').next() == Some(cluster))
+    if let Some(program) = &user.exec {
+        return program.args.iter().flatten().any(|it| it == "oidc-login");
+    }
+    let Some(certificate) = &user.client_certificate_data else {
+        return user.token.is_some();
+    };
+    let chain = certificates::from_pem(&STANDARD.decode(certificate).unwrap_or_default());
+    chain.first().and_then(|it| certificates::expiry(it)) > Some(time)
+}
+
+/// Prefers stored credentials that have not expired, because a program that renews them needs the cloud.
+fn find_context(kubeconfig: &Kubeconfig, cluster: &str) -> Option<String> {
+    let now = OffsetDateTime::now_utc();
+    contexts_of(kubeconfig, cluster)
         .min_by_key(|context| {
             (
-                runs_program(context),
+                !works_without_cloud(kubeconfig, context, now),
+                user_of(kubeconfig, context).is_some_and(|user| user.exec.is_some()),
                 kubeconfig.current_context.as_ref() != Some(&context.name),
             )
         })

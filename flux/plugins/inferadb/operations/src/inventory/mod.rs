@@ -14,6 +14,7 @@ use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
+pub(crate) use access::has_spare_access;
 pub use access::{AccessArgs, KubeconfigContext};
 pub use role::Role;
 

@@ -3,6 +3,7 @@
 
 pub mod catalog;
 mod cloud;
+pub(crate) mod export_record;
 mod git;
 mod sops;
 mod values;

@@ -90,7 +90,8 @@ pub(crate) async fn check(target: &Target) -> Result<()> {
         .map_or(Ok(()), Err)
 }
 
-/// Repeats the test until it passes, and returns the last result.
+/// Repeats the test until it passes, and returns the last result. Waiting does not help if the
+/// gateway refuses this machine.
 pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> Result<Outcome> {
     let step = Step::start(format!("Testing {}", target.cluster.name));
     let started = Instant::now();
@@ -98,7 +99,7 @@ pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> R
     wait_until(&step, timeout + Duration::from_mins(10), async || {
         let outcome = run(target, &step).await?;
         Ok(match outcome.failure() {
-            Some(failure) if started.elapsed() < timeout => {
+            Some(failure) if started.elapsed() < timeout && !outcome.is_refused() => {
                 Poll::Pending(failure.problem().to_owned())
             }
             _ => Poll::Done(outcome),
@@ -152,6 +153,21 @@ impl Outcome {
         }
     }
 
+    /// Returns how a recovery with this result ends. It has succeeded if the region answers, even
+    /// if the gateway admits no further request from this machine.
+    pub(crate) fn status_of_recovery(&self) -> Status {
+        if self.is_cut_short() {
+            Status::Success
+        } else {
+            self.status()
+        }
+    }
+
+    fn is_cut_short(&self) -> bool {
+        let is_region = |check: &Check| check.name == "region" && check.passed;
+        self.is_refused() && self.checks.iter().any(is_region)
+    }
+
     /// Returns whether the public name answers, but not to this machine's address.
     pub(crate) fn is_refused(&self) -> bool {
         self.checks.iter().any(|check| check.is_refused)
@@ -189,6 +205,9 @@ impl Report for Outcome {
         let verdict = match (self.passed, self.has_inferadb) {
             (true, true) => "serves InferaDB",
             (true, false) => "accepts connections",
+            (false, _) if self.is_cut_short() => {
+                "refuses this machine, so only /healthz was tested"
+            }
             (false, _) => "failed the smoke test",
         };
         format!(

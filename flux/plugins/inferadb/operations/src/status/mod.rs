@@ -9,6 +9,7 @@ mod diagnosis;
 mod model;
 mod monitoring;
 mod pending;
+mod recovery;
 mod revision;
 mod snapshot;
 mod text;
@@ -27,6 +28,7 @@ use crate::redaction::{Redactor, read_secrets};
 pub(crate) use copies::compare_copies;
 pub(crate) use credentials::{EXPIRES, diagnose_router_keys};
 pub(crate) use model::{ClusterStatus, FleetStatus, Problem, Severity, State};
+pub(crate) use recovery::recovery_gaps;
 use snapshot::Snapshot;
 
 /// Checks one cluster, as often as needed. It keeps its credentials between checks.
@@ -75,6 +77,7 @@ impl<'a> Monitor<'a> {
             Ok((api, snapshot)) => {
                 diagnosis::diagnose(cluster, &snapshot, &health, &mut status);
                 credentials::diagnose_git(cluster, &snapshot, &mut status);
+                recovery::observe(&snapshot, &mut status);
                 let has_messages = !status.problems.is_empty();
                 let read = async {
                     if has_messages {

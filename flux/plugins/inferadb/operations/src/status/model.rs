@@ -13,6 +13,15 @@ use crate::standby::Gap;
 pub(crate) struct FleetStatus {
     pub(crate) time: String,
     pub(crate) clusters: Vec<ClusterStatus>,
+    pub(crate) recovery_gaps: Vec<RecoveryGap>,
+}
+
+/// Something that a failover or a restore would lack today.
+#[derive(Serialize)]
+pub(crate) struct RecoveryGap {
+    pub(crate) environment: String,
+    /// A noun phrase, and then the next step.
+    pub(crate) lack: String,
 }
 
 #[derive(Default, Serialize)]
@@ -34,6 +43,12 @@ pub(crate) struct ClusterStatus {
     pub(crate) error_budgets: Option<BTreeMap<String, f64>>,
     /// Causes come before their effects.
     pub(crate) problems: Vec<Problem>,
+    /// The permanent clusters of its environment, according to its settings.
+    #[serde(skip)]
+    pub(crate) fleet: Vec<String>,
+    /// The services whose release in Git has not passed its canary here.
+    #[serde(skip)]
+    pub(crate) untested_releases: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]

@@ -63,6 +63,13 @@ impl Report for FleetStatus {
                 let _ = writeln!(text, "  … and {more} more, which `--output json` lists");
             }
         }
+        for gaps in (self.recovery_gaps).chunk_by(|a, b| a.environment == b.environment) {
+            let name = gaps.first().map_or("", |gap| &gap.environment);
+            let _ = writeln!(text, "\nA failover or a restore of {name} would lack:");
+            for gap in gaps {
+                let _ = writeln!(text, "  - {}", one_line(&gap.lack, MAX_CAUSE));
+            }
+        }
         text
     }
 }

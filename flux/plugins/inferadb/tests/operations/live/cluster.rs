@@ -64,6 +64,7 @@ impl Cluster {
         ];
         let mut server = ApiServer::start(folder, &options);
         workspace.add_cluster(NAME, &[]);
+        workspace.write("environments/prod.exported", "");
         let kubeconfig = workspace.add_credentials(NAME, &server.url(), &server.certificates());
         let api = runtime
             .block_on(Kubernetes::from_kubeconfig(&kubeconfig.into()))

@@ -15,7 +15,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum as _};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{print_error, print_message};
+use inferadb_terminal::output::{print_error, print_message, print_note};
 
 use crate::deployment::Deployment;
 use crate::inventory::{Cluster, RepositoryArgs};
@@ -23,6 +23,7 @@ use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
 use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys};
 use crate::procedures::check_creation;
+use crate::secret_store::export_record;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
@@ -196,6 +197,11 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     }
     args.output.print(&outcome)?;
     pending::advise(&deployment);
+    if let Some(cluster) = run.clusters.first().filter(|_| run.includes(Phase::Smoke))
+        && let Some(advice) = export_record::advice(&deployment.fleet.root, cluster).await
+    {
+        print_note(&format!("the secrets are not exported yet. {advice}."));
+    }
     for cluster in &run.clusters {
         Box::pin(backup::prove(&run, cluster)).await?;
     }

@@ -162,7 +162,7 @@ async fn report(args: &RestoreArgs, region: &Region, endpoint: &Target) -> Resul
     region.acknowledge(&state).await?;
     Ok(outcome
         .smoke
-        .map_or(Status::Success, |smoke| smoke.status()))
+        .map_or(Status::Success, |smoke| smoke.status_of_recovery()))
 }
 
 fn selection<'a>(

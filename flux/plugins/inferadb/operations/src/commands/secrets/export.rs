@@ -18,12 +18,13 @@ use crate::process::blocking;
 use crate::provider::Provider;
 use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;
-use crate::secret_store::{Properties, SecretStore, expose};
+use crate::secret_store::{Properties, SecretStore, export_record, expose};
 
 /// Write the secrets of an environment to a file that only the recipients can decrypt.
 ///
 /// Backups are useless without control's master key, so keep this file outside the cloud account. The
-/// command needs the program `age`, and never replaces a file.
+/// command needs the program `age`, and never replaces that file. It notes the time in
+/// `environments/ENV.exported`, which has no secret.
 ///
 /// Exit codes: 0 for success, 2 if the command fails, 3 if it cannot reach the store.
 #[derive(Args, Debug)]
@@ -56,6 +57,8 @@ pub(super) struct Export<Value> {
 struct Exported<'a> {
     file: &'a Path,
     keys: Vec<&'a str>,
+    /// The file in the repository that says so.
+    record: String,
 }
 
 pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
@@ -88,7 +91,9 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
         create(&file, encrypted.expose()).map_err(|error| Error::file("create", &file, error))
     })
     .await?;
+    export_record::write(&args.repository.root()?, &args.environment).await?;
     args.output.print(&Exported {
+        record: export_record::path(&args.environment),
         file: &args.file,
         keys: secrets.into_keys().collect(),
     })?;
@@ -137,9 +142,11 @@ fn create(path: &Path, text: &str) -> std::io::Result<()> {
 impl Report for Exported<'_> {
     fn text(&self) -> String {
         format!(
-            "Wrote {} to `{}`.\nCheck that you can decrypt it, and keep it outside the cloud account.\n",
+            "Wrote {} to `{}`.\nCheck that you can decrypt it, and keep it outside the cloud account.\n\
+             Then commit `{}`, which tells `status` of the export.\n",
             self.keys.join(", "),
-            self.file.display()
+            self.file.display(),
+            self.record
         )
     }
 }

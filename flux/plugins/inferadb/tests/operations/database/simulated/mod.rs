@@ -9,6 +9,7 @@ mod google;
 mod invalid_files;
 mod model_traces;
 mod old_checkout;
+mod preparation;
 mod regions;
 mod restore;
 mod world;
