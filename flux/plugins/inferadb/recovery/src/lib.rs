@@ -1,5 +1,5 @@
-//! Decides what `failover`, `failback`, `restore` and `drill` do, and whether a region may be created
-//! or deleted. It has no I/O and no clock.
+//! Decides what `failover`, `failback`, `restore` and `drill` do, and whether a region may be
+//! created or deleted. It has no I/O and no clock.
 //!
 //! A [`Run`] turns an [`Observation`] of all regions into a [`Plan`], or into a [`Refusal`] with
 //! [`Advice`]. The executor takes the first step, and observes again. Start with

@@ -126,7 +126,8 @@ fn works_without_cloud(
     chain.first().and_then(|it| certificates::expiry(it)) > Some(time)
 }
 
-/// Prefers stored credentials that have not expired, because a program that renews them needs the cloud.
+/// Prefers stored credentials that have not expired, because a program that renews them needs
+/// the cloud.
 fn find_context(kubeconfig: &Kubeconfig, cluster: &str) -> Option<String> {
     let now = OffsetDateTime::now_utc();
     contexts_of(kubeconfig, cluster)
