@@ -56,7 +56,7 @@ impl World {
             Action::Switch(source) => self.switch(site, index(source), parts)?,
             Action::EndReplication | Action::Detach(_) => self.end_replication(site),
             Action::Activate(counter) => self.activate(site, counter, seen),
-            Action::Establish(stamp) => it.keys.stamp = Some(stamp),
+            Action::Establish(stamp) => self.establish(site, stamp),
             Action::Begin(operation, ceiling) => {
                 it.keys.ceiling = ceiling;
                 it.keys.last_attempt = Some(self.now.into());
@@ -110,6 +110,14 @@ impl World {
             Action::Delete(_) => self.delete(site),
         }
         Some(())
+    }
+
+    /// With its first standby, a person has accepted the data of a new database.
+    fn establish(&mut self, site: usize, stamp: Stamp) {
+        self.sites[site].keys.stamp = Some(stamp);
+        if let Some(content) = self.sites[site].content {
+            self.histories[content.history].is_latecomer = false;
+        }
     }
 
     fn end_replication(&mut self, site: usize) {
