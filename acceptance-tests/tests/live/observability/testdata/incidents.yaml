@@ -53,7 +53,7 @@ cut link between regions: # the standby's agents stop after half a minute
     - fdb_heartbeat_age_seconds = 1..2760 for 46m
     - fdb_dr_complete_copy = 0 at 1m
   page: FoundationDBReplicationStale
-  warnings: [FoundationDBReplicationLost] # it joins the same incident
+  warnings: [FoundationDBReplicationLost, FoundationDBReplicationStopped] # they join the same incident
   within: 9m
   panels:
     foundationdb/A standby copies this database: "== 0"
