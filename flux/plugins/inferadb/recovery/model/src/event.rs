@@ -1,5 +1,7 @@
 //! What happens without a command.
 
+use inferadb_recovery::{Request, Stamp};
+
 use crate::bug::Bug;
 use crate::world::{History, Site, World, name};
 
@@ -33,11 +35,11 @@ impl World {
         };
         let mut events = vec![link, Event::ExchangeEpochs, Event::CatchUp];
         for (site, it) in self.sites.iter().enumerate() {
-            events.push(if it.is_up {
-                Event::Outage(site)
-            } else {
-                Event::Return(site)
-            });
+            if it.is_up {
+                events.push(Event::Outage(site));
+            } else if !it.is_deleted {
+                events.push(Event::Return(site));
+            }
             events.push(Event::Rebuild(site));
             if self.branch != site || self.sites.iter().any(|other| other.active != site) {
                 events.push(Event::Commit(site));
@@ -60,15 +62,7 @@ impl World {
                 self.sites[site].echo = None;
             }
             Event::Return(site) => self.sites[site].is_up = true,
-            Event::Rebuild(site) => {
-                let root = self.histories.len();
-                self.add_history(History {
-                    root,
-                    ..History::default()
-                });
-                self.sites[site] = Site::new(site, root, self.branch);
-                self.remove_standby(site);
-            }
+            Event::Rebuild(site) => self.create(site, bug),
             Event::CutLink => self.is_cut = true,
             Event::RepairLink => self.is_cut = false,
             Event::Commit(site) => {
@@ -82,6 +76,40 @@ impl World {
             Event::CatchUp => self.catch_up(),
         }
         self.pass_time();
+    }
+
+    /// Returns what `bootstrap` asks for a site.
+    pub(crate) fn creation(&self, site: usize) -> Request {
+        Request::Create {
+            region: name(site),
+            is_active: self.branch == site,
+        }
+    }
+
+    /// Gives a site an empty database, and the role from Git.
+    pub(crate) fn create(&mut self, site: usize, bug: Bug) {
+        let root = self.histories.len();
+        let mut serving = self.writers().into_iter().filter(|other| *other != site);
+        let is_latecomer =
+            serving.any(|it| self.sites[it].keys.stamp.is_some_and(Stamp::is_established));
+        self.add_history(History {
+            root,
+            is_latecomer,
+            ..History::default()
+        });
+        self.sites[site] = Site::new(site, root, self.branch);
+        self.sites[site].has_seen_data = is_latecomer && !matches!(bug, Bug::GateForgets);
+        self.remove_standby(site);
+    }
+
+    /// What a person does who wants to serve a new database after all.
+    pub(crate) fn restart_gates(&mut self) {
+        self.sites
+            .iter_mut()
+            .for_each(|it| it.has_seen_data = false);
+        self.histories
+            .iter_mut()
+            .for_each(|it| it.is_latecomer = false);
     }
 
     fn remove_standby(&mut self, site: usize) {

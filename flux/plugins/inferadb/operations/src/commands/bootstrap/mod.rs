@@ -3,6 +3,7 @@
 //! It is the first `apply`: it runs all `phases`, for clusters that have nothing to protect yet.
 
 mod backup;
+mod databases;
 mod pending;
 mod stand_in;
 mod summary;
@@ -14,13 +15,15 @@ use std::time::Duration;
 use clap::{Args, ValueEnum as _};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{print_error, print_message};
+use inferadb_terminal::output::{print_error, print_message, print_note};
 
 use crate::deployment::Deployment;
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
 use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys};
+use crate::procedures::check_creation;
+use crate::secret_store::export_record;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
@@ -141,6 +144,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         return Box::pin(self::run(args)).await;
     };
     let plans = Box::pin(infrastructure::plan(&run)).await?;
+    Box::pin(databases::check_plans(&deployment, &plans.regions)).await?;
     let summary = Summary::new(&run, &checked, &plans).await?;
     if args.dry_run {
         args.output.print(&summary)?;
@@ -173,6 +177,10 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
             let kubernetes = Kubernetes::connect(cluster).await?;
             if run.includes(Phase::Flux) {
+                // Flux starts the database, which can be long after the plan, or in another run.
+                if !cluster.is_standby() && checked.without_flux.contains(&cluster.name) {
+                    Box::pin(check_creation(&deployment, cluster)).await?;
+                }
                 Box::pin(flux::install(&run, cluster, &kubernetes, &checked.git)).await?;
             }
             if run.includes(Phase::Ready) {
@@ -189,6 +197,11 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     }
     args.output.print(&outcome)?;
     pending::advise(&deployment);
+    if let Some(cluster) = run.clusters.first().filter(|_| run.includes(Phase::Smoke))
+        && let Some(advice) = export_record::advice(&deployment.fleet.root, cluster).await
+    {
+        print_note(&format!("the secrets are not exported yet. {advice}."));
+    }
     for cluster in &run.clusters {
         Box::pin(backup::prove(&run, cluster)).await?;
     }
