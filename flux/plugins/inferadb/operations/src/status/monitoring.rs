@@ -165,6 +165,7 @@ mod tests {
         FleetStatus {
             time: String::new(),
             clusters: vec![status],
+            recovery_gaps: Vec::new(),
         }
         .text()
         .split_once("\n\n")
