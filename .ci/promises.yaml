@@ -28,7 +28,7 @@ The modules create a cluster without InferaDB:
   - the_guide_creates_a_cluster_with_own_patches
 
 It deploys other workloads:
-  - the_guide_adds_an_app_with_a_route_a_secret_and_a_policy
+  - the_guide_adds_an_app_beside_inferadb
 
 An environment pins a release, and standbys change first:
   - a_region_gets_its_release_only_after_its_terraform

@@ -7,6 +7,9 @@ profile: dev
 # Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes it. `local` uses the files of this repository.
 release: local
 
+# Optional parts of the clusters. One that is not listed is absent.
+components: [monitoring, policies, rate-limits, inferadb]
+
 # Registry and path of your images.
 image_repository: ghcr.io/inferadb
 

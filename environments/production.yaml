@@ -7,6 +7,9 @@ profile: production
 # Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes it. `local` uses the files of this repository.
 release: local
 
+# Optional parts of the clusters. One that is not listed is absent.
+components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, inferadb]
+
 # Start of the clusters' names. Defaults to the environment's name.
 cluster_prefix: prod
 
@@ -58,6 +61,9 @@ backup:
   restorable_days: 30
   snapshot_seconds: 86400
   noncurrent_days: 30
+
+# Who is told about alerts. Defaults to nobody.
+alerts: { pagerduty: true, slack: true, heartbeat: true }
 
 # Prefix of bucket names. Defaults to `idb-ACCOUNT`.
 bucket_prefix: inferadb

@@ -7,6 +7,9 @@ profile: staging
 # Release of the provider, the modules and the GitOps tree. `flux inferadb upgrade` changes it. `local` uses the files of this repository.
 release: local
 
+# Optional parts of the clusters. One that is not listed is absent.
+components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, inferadb]
+
 # Cloud that has the states, secrets, DNS zone and buckets. Choose it before `bootstrap`. Defaults to the cloud that all regions share, or else `aws`.
 home: aws
 

@@ -2,6 +2,7 @@
 # Only `flux inferadb apply` changes them, except for the image tags.
 profile: production
 release: local
+components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, inferadb]
 cluster_prefix: prod
 home: aws
 account: "210987654321"
@@ -24,6 +25,7 @@ backup:
   restorable_days: 30
   snapshot_seconds: 86400
   noncurrent_days: 30
+alerts: { pagerduty: true, slack: true, heartbeat: true }
 bucket_prefix: inferadb
 observability_retention_days: { logs: 30, traces: 7, metrics: 365 }
 deletion_protection: true

@@ -12,6 +12,7 @@ use crate::harness::world::World;
 
 const REGION: &str = "inferadb_region.nyc1";
 const PRIMARY: &str = "failover = \"PRIMARY\"\n health_check {}";
+const OTHER_CHECK: &str = "health_check {\n request_interval = 30\n }";
 const ZONE: &str =
     "route53 = boto3.client('route53')\nzone = route53.list_hosted_zones()['HostedZones'][0]['Id']";
 
@@ -64,7 +65,7 @@ async fn killed_applies_leave_nothing_in_route_53(kind: Kind) {
         imported.plan().await.unwrap().is_empty_plan();
 
         workspace
-            .write("main.tf", &dns("second", PRIMARY).hcl())
+            .write("main.tf", &dns("second", OTHER_CHECK).hcl())
             .unwrap();
         world
             .kill_provider_at(&workspace, Matcher::action("CreateHealthCheck"))

@@ -8,6 +8,7 @@ use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::configuration::dns_blocks;
 use crate::harness::imports::import;
 use crate::harness::kubernetes;
 use crate::harness::world::World;
@@ -28,9 +29,8 @@ async fn imports_all_resources_and_scales_behind_a_firewall(kind: Kind) {
     });
     let configuration = configuration.with(|it| {
         it.provider_extra = world.image_factory_setting();
-        it.region_extra =
-            "ingress_proxy_protocol = true\n tags = { Team = \"a/b\" }\n dns {\n zone = \"inferadb.com\"\n record = \"api\"\n }"
-                .to_owned();
+        it.region_extra = "ingress_proxy_protocol = true\n tags = { Team = \"a/b\" }\n".to_owned()
+            + &dns_blocks(&["*", "@", "www.shop"], "");
     });
     let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
@@ -159,7 +159,7 @@ async fn the_plan_says_what_to_use_instead(kind: Kind) {
         ),
         (
             region("dns {\n zone = \"inferadb.com\"\n failover = \"PRIMARY\"\n }"),
-            ["`dns.failover`", "Route 53"],
+            ["`dns[0].failover`", "Route 53"],
         ),
         (
             pool("disk_size = 100"),

@@ -7,6 +7,7 @@ use terraform_driver::Kind;
 use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES};
 
 use crate::harness::assertions;
+use crate::harness::configuration::dns_blocks;
 use crate::harness::imports::import;
 use crate::harness::kubernetes;
 use crate::harness::world::World;
@@ -32,8 +33,8 @@ async fn hides_user_data_and_still_imports_all_resources(kind: Kind) {
         it.extra = extra;
     });
     let configuration = configuration.with(|it| {
-        it.region_extra =
-            "ingress_proxy_protocol = true\n tags = { team = \"a\" }\n dns {\n zone = \"inferadb.com\"\n }".to_owned();
+        it.region_extra = "ingress_proxy_protocol = true\n tags = { team = \"a\" }\n".to_owned()
+            + &dns_blocks(&["*.shop", "@"], "");
     });
     let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();

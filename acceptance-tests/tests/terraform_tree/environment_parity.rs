@@ -29,7 +29,7 @@ fn values(name: &str) -> Json {
         values["deletion_protection"] = settings.deletion_protection.into();
         values["public_endpoint"] = settings.has_public_endpoint().into();
         values["single_nat_gateway"] = region.single_nat_gateway.into();
-        values["tailscale"] = settings.has_tailscale().into();
+        values["subnet_routers"] = settings.has_subnet_routers().into();
     }
     values
 }

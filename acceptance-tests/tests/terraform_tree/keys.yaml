@@ -32,8 +32,8 @@ cases:
     bucket_prefix: [acme, inferadb_fdb_backup/name]
     cluster_prefix: [stage, inferadb_cluster/name]
     deletion_protection: [true, inferadb_cluster/deletion_protection]
-    dns_record: [authz, inferadb_region/dns/record]
-    domain: [example.org, inferadb_region/dns/zone]
+    dns_record: [authz, inferadb_region/dns/0/record]
+    domain: [example.org, inferadb_region/dns/0/zone]
     drain_timeout: [30m, inferadb_cluster/drain_timeout]
     etcd_snapshots.bucket: [acme-staging-etcd, inferadb_cluster/etcd_snapshots/bucket]
     etcd_snapshots.expected_bucket_owner: ["345678901234", inferadb_cluster/etcd_snapshots/aws]
@@ -61,7 +61,7 @@ cases:
     public_endpoint: [true, inferadb_cluster/public_endpoint]
     region_timeouts: [{ create: 5h, read: 6h, update: 7h, delete: 8h }, inferadb_region/timeouts]
     tags: [{ team: search }, inferadb_region/tags]
-    tailscale: [false, aws_instance/instance_type, "[]"]
+    subnet_routers: [false, aws_instance/instance_type, "[]"]
     talos_version: [v1.14.0, inferadb_cluster/talos_version]
     timeouts: [{ create: 9h, read: 10h, update: 11h, delete: 12h }, inferadb_cluster/timeouts]
     unchecked_disruption_budgets: [[shop/*], inferadb_cluster/unchecked_disruption_budgets]
@@ -78,7 +78,7 @@ cases:
     regions.nyc1.cidr_block: [10.91.0.0/16, inferadb_region/cidr_block]
     regions.nyc1.control_plane: [{ count: 5, machine_type: m5.large, disk_size: 80, disk_type: gp2 }, inferadb_cluster/control_plane]
     regions.nyc1.disk_encryption: [true, inferadb_cluster/disk_encryption]
-    regions.nyc1.failover: [null, inferadb_region/dns/failover]
+    regions.nyc1.failover: [null, inferadb_region/dns/0/failover]
     regions.nyc1.node_generations: [{ general-0: 3 }, inferadb_cluster/node_generations]
     regions.nyc1.oidc_issuer_url: ["https://oidc.example.org", inferadb_cluster/oidc_issuer_url]
     regions.nyc1.pod_cidr: [10.92.0.0/16, inferadb_cluster/pod_cidr]
@@ -150,6 +150,7 @@ elsewhere:
   trial.rs: [allowed_client_cidrs]
   workflows.rs: [ci.runner, ci.tool]
   the plugin's tests of Flux objects:
+    - alerts
     - apps
     - backup.restorable_days
     - backup.snapshot_seconds
@@ -159,7 +160,7 @@ elsewhere:
     - image_signer
     - image_signer_issuer
     - image_tags
-    - inferadb
+    - components
     - private_registry
     - replicas
     - require_signatures

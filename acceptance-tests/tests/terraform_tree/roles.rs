@@ -252,7 +252,7 @@ pub(crate) async fn assert_backup_agents_get_a_session(
         )
         .unwrap();
         let mut bash = Command::new("bash");
-        bash.arg(repository().join("flux/homes/aws/full/database/sidecar/refresh.sh"))
+        bash.arg(repository().join("flux/homes/aws/with-full/database/sidecar/refresh.sh"))
             .envs(tree.sandbox.env())
             .env_remove("AWS_ACCESS_KEY_ID")
             .env_remove("AWS_SECRET_ACCESS_KEY")

@@ -31,9 +31,9 @@ pub(crate) fn assert_describe(root: &Path, resources: &[Json]) {
         ("PROVIDER_TYPE", &region["provider_type"]),
         ("REGION", &region["name"]),
     ];
-    if region["dns"].is_object() {
-        expected.push(("DNS_ZONE", &region["dns"]["zone"]));
-        expected.push(("DNS_RECORD", &region["dns"]["record"]));
+    if region["dns"][0].is_object() {
+        expected.push(("DNS_ZONE", &region["dns"][0]["zone"]));
+        expected.push(("DNS_RECORD", &region["dns"][0]["record"]));
     }
     expected.extend(values("aws_s3_bucket").map(|bucket| ("AWS_REGION", &bucket["region"])));
     for (key, value) in expected {

@@ -14,4 +14,14 @@ resource "inferadb_region" "nyc1" {
       request_interval  = 10
     }
   }
+
+  # inferadb.com has its own health check, so it fails over without moving the API.
+  dns {
+    zone     = "inferadb.com"
+    record   = "@"
+    failover = "PRIMARY"
+    health_check {
+      path = "/healthz/shop"
+    }
+  }
 }

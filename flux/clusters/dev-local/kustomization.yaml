@@ -5,5 +5,84 @@ kind: Kustomization
 resources:
 - cluster-settings.yaml
 - flux-system/flux-instance.yaml
+- database.yaml
+- apps.yaml
 components:
 - ../../components/cluster
+patches:
+- patch: |
+    - op: add
+      path: /spec/components/0
+      value: ../../../optional/monitoring/sources
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/policies/sources
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/inferadb/sources
+  target:
+    kind: Kustomization
+    name: sources
+- patch: |
+    - op: add
+      path: /spec/components/0
+      value: ../../../optional/monitoring/controllers
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/policies/controllers
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/rate-limits/controllers
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/inferadb/controllers
+    - op: add
+      path: /spec/components/4
+      value: ../../../optional/monitoring/with-dev/controllers
+    - op: add
+      path: /spec/components/5
+      value: ../../../optional/rate-limits/with-dev/controllers
+    - op: add
+      path: /spec/components/6
+      value: ../../../optional/inferadb/with-dev/controllers
+  target:
+    kind: Kustomization
+    name: controllers
+- patch: |
+    - op: add
+      path: /spec/components/0
+      value: ../../../optional/monitoring/configs
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/policies/configs
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/rate-limits/configs
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/inferadb/configs
+    - op: add
+      path: /spec/components/4
+      value: ../../../optional/signatures/configs
+    - op: add
+      path: /spec/components/5
+      value: ../../../optional/policies/with-monitoring/configs
+    - op: add
+      path: /spec/components/6
+      value: ../../../optional/inferadb/with-dev/configs
+    - op: add
+      path: /spec/components/7
+      value: ../../../optional/signatures/with-inferadb/configs
+  target:
+    kind: Kustomization
+    name: configs
+- patch: |
+    - op: add
+      path: /spec/components/0
+      value: ../../../optional/monitoring/operations
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/inferadb/operations
+  target:
+    kind: Kustomization
+    name: operations

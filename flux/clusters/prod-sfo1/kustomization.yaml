@@ -5,34 +5,253 @@ kind: Kustomization
 resources:
 - cluster-settings.yaml
 - flux-system/flux-instance.yaml
+- database.yaml
+- apps.yaml
 components:
 - ../../components/cluster
 patches:
 - patch: |
     - op: add
       path: /spec/components/0
-      value: ../../../homes/aws/full/controllers
+      value: ../../../optional/monitoring/sources
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/policies/sources
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/inferadb/sources
+  target:
+    kind: Kustomization
+    name: sources
+- patch: |
+    - op: add
+      path: /spec/components/0
+      value: ../../../homes/aws/controllers
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/monitoring/controllers
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/dashboards/controllers
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/logs/controllers
+    - op: add
+      path: /spec/components/4
+      value: ../../../optional/long-term-metrics/controllers
+    - op: add
+      path: /spec/components/5
+      value: ../../../optional/canaries/controllers
+    - op: add
+      path: /spec/components/6
+      value: ../../../optional/policies/controllers
+    - op: add
+      path: /spec/components/7
+      value: ../../../optional/scans/controllers
+    - op: add
+      path: /spec/components/8
+      value: ../../../optional/rate-limits/controllers
+    - op: add
+      path: /spec/components/9
+      value: ../../../optional/tailscale/controllers
+    - op: add
+      path: /spec/components/10
+      value: ../../../optional/inferadb/controllers
+    - op: add
+      path: /spec/components/11
+      value: ../../../optional/alerts/controllers
+    - op: add
+      path: /spec/components/12
+      value: ../../../optional/telemetry-buckets/controllers
+    - op: add
+      path: /spec/components/13
+      value: ../../../optional/monitoring/with-production/controllers
+    - op: add
+      path: /spec/components/14
+      value: ../../../optional/monitoring/with-full/controllers
+    - op: add
+      path: /spec/components/15
+      value: ../../../optional/policies/with-full/controllers
+    - op: add
+      path: /spec/components/16
+      value: ../../../optional/inferadb/with-production/controllers
+    - op: add
+      path: /spec/components/17
+      value: ../../../optional/inferadb/with-cloud/controllers
+    - op: add
+      path: /spec/components/18
+      value: ../../../optional/alerts/with-production/controllers
+    - op: add
+      path: /spec/components/19
+      value: ../../../optional/alerts/with-slack/controllers
+    - op: add
+      path: /spec/components/20
+      value: ../../../optional/alerts/with-pagerduty/controllers
+    - op: add
+      path: /spec/components/21
+      value: ../../../optional/alerts/with-heartbeat/controllers
+    - op: add
+      path: /spec/components/22
+      value: ../../../homes/aws/with-long-term-metrics/controllers
+    - op: add
+      path: /spec/components/23
+      value: ../../../homes/aws/with-full/controllers
+    - op: add
+      path: /spec/components/24
+      value: ../../../homes/aws/with-domain/controllers
   target:
     kind: Kustomization
     name: controllers
 - patch: |
     - op: add
       path: /spec/components/0
-      value: ../../../homes/aws/full/configs
+      value: ../../../homes/aws/configs
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/monitoring/configs
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/logs/configs
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/traces/configs
+    - op: add
+      path: /spec/components/4
+      value: ../../../optional/policies/configs
+    - op: add
+      path: /spec/components/5
+      value: ../../../optional/scans/configs
+    - op: add
+      path: /spec/components/6
+      value: ../../../optional/rate-limits/configs
+    - op: add
+      path: /spec/components/7
+      value: ../../../optional/tailscale/configs
+    - op: add
+      path: /spec/components/8
+      value: ../../../optional/inferadb/configs
+    - op: add
+      path: /spec/components/9
+      value: ../../../optional/letsencrypt-production/configs
+    - op: add
+      path: /spec/components/10
+      value: ../../../optional/signatures/configs
+    - op: add
+      path: /spec/components/11
+      value: ../../../optional/policies/with-monitoring/configs
+    - op: add
+      path: /spec/components/12
+      value: ../../../optional/policies/with-full/configs
+    - op: add
+      path: /spec/components/13
+      value: ../../../optional/inferadb/with-cloud/configs
+    - op: add
+      path: /spec/components/14
+      value: ../../../optional/alerts/with-slack/configs
+    - op: add
+      path: /spec/components/15
+      value: ../../../optional/signatures/with-inferadb/configs
+    - op: add
+      path: /spec/components/16
+      value: ../../../optional/dashboards/with-production/with-tailscale/configs
+    - op: add
+      path: /spec/components/17
+      value: ../../../homes/aws/with-full/configs
+    - op: add
+      path: /spec/components/18
+      value: ../../../homes/aws/with-domain/configs
   target:
     kind: Kustomization
     name: configs
 - patch: |
     - op: add
       path: /spec/components/0
-      value: ../../../homes/aws/full/operations
+      value: ../../../optional/monitoring/operations
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/dashboards/operations
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/logs/operations
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/traces/operations
+    - op: add
+      path: /spec/components/4
+      value: ../../../optional/long-term-metrics/operations
+    - op: add
+      path: /spec/components/5
+      value: ../../../optional/network-flows/operations
+    - op: add
+      path: /spec/components/6
+      value: ../../../optional/costs/operations
+    - op: add
+      path: /spec/components/7
+      value: ../../../optional/canaries/operations
+    - op: add
+      path: /spec/components/8
+      value: ../../../optional/tailscale/operations
+    - op: add
+      path: /spec/components/9
+      value: ../../../optional/inferadb/operations
+    - op: add
+      path: /spec/components/10
+      value: ../../../optional/alerts/operations
+    - op: add
+      path: /spec/components/11
+      value: ../../../optional/probes/operations
+    - op: add
+      path: /spec/components/12
+      value: ../../../optional/monitoring/with-cloud/operations
+    - op: add
+      path: /spec/components/13
+      value: ../../../optional/monitoring/with-full/operations
+    - op: add
+      path: /spec/components/14
+      value: ../../../optional/costs/with-dashboards/operations
+    - op: add
+      path: /spec/components/15
+      value: ../../../optional/inferadb/with-dashboards/operations
+    - op: add
+      path: /spec/components/16
+      value: ../../../optional/inferadb/with-full/operations
+    - op: add
+      path: /spec/components/17
+      value: ../../../optional/alerts/with-slack/operations
+    - op: add
+      path: /spec/components/18
+      value: ../../../optional/alerts/with-pagerduty/operations
+    - op: add
+      path: /spec/components/19
+      value: ../../../optional/alerts/with-heartbeat/operations
+    - op: add
+      path: /spec/components/20
+      value: ../../../optional/subnet-routers/with-monitoring/operations
+    - op: add
+      path: /spec/components/21
+      value: ../../../optional/dashboards/with-production/with-tailscale/operations
+    - op: add
+      path: /spec/components/22
+      value: ../../../homes/aws/with-logs/operations
+    - op: add
+      path: /spec/components/23
+      value: ../../../homes/aws/with-traces/operations
+    - op: add
+      path: /spec/components/24
+      value: ../../../homes/aws/with-long-term-metrics/operations
+    - op: add
+      path: /spec/components/25
+      value: ../../../clouds/aws/with-monitoring/operations
+    - op: add
+      path: /spec/components/26
+      value: ../../../homes/aws/with-full/with-monitoring/operations
   target:
     kind: Kustomization
     name: operations
 - patch: |
     - op: add
       path: /spec/components/-
-      value: ../../homes/aws/full/database
+      value: ../../homes/aws/with-full/database
   target:
     kind: Kustomization
     name: database

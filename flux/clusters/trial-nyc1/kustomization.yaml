@@ -5,20 +5,99 @@ kind: Kustomization
 resources:
 - cluster-settings.yaml
 - flux-system/flux-instance.yaml
+- database.yaml
+- apps.yaml
 components:
 - ../../components/cluster
 patches:
 - patch: |
     - op: add
       path: /spec/components/0
-      value: ../../../homes/aws/base/controllers
+      value: ../../../optional/monitoring/sources
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/policies/sources
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/inferadb/sources
+  target:
+    kind: Kustomization
+    name: sources
+- patch: |
+    - op: add
+      path: /spec/components/0
+      value: ../../../homes/aws/controllers
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/monitoring/controllers
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/policies/controllers
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/rate-limits/controllers
+    - op: add
+      path: /spec/components/4
+      value: ../../../optional/inferadb/controllers
+    - op: add
+      path: /spec/components/5
+      value: ../../../optional/inferadb/with-trial/controllers
+    - op: add
+      path: /spec/components/6
+      value: ../../../optional/inferadb/with-cloud/controllers
   target:
     kind: Kustomization
     name: controllers
 - patch: |
     - op: add
       path: /spec/components/0
-      value: ../../../homes/aws/base/configs
+      value: ../../../homes/aws/configs
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/monitoring/configs
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/policies/configs
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/rate-limits/configs
+    - op: add
+      path: /spec/components/4
+      value: ../../../optional/inferadb/configs
+    - op: add
+      path: /spec/components/5
+      value: ../../../optional/cluster-ca/configs
+    - op: add
+      path: /spec/components/6
+      value: ../../../optional/signatures/configs
+    - op: add
+      path: /spec/components/7
+      value: ../../../optional/policies/with-monitoring/configs
+    - op: add
+      path: /spec/components/8
+      value: ../../../optional/inferadb/with-trial/configs
+    - op: add
+      path: /spec/components/9
+      value: ../../../optional/inferadb/with-cloud/configs
+    - op: add
+      path: /spec/components/10
+      value: ../../../optional/signatures/with-inferadb/configs
   target:
     kind: Kustomization
     name: configs
+- patch: |
+    - op: add
+      path: /spec/components/0
+      value: ../../../optional/monitoring/operations
+    - op: add
+      path: /spec/components/1
+      value: ../../../optional/inferadb/operations
+    - op: add
+      path: /spec/components/2
+      value: ../../../optional/monitoring/with-cloud/operations
+    - op: add
+      path: /spec/components/3
+      value: ../../../clouds/aws/with-monitoring/operations
+  target:
+    kind: Kustomization
+    name: operations

@@ -62,7 +62,6 @@ spec:
   path: ./flux/infrastructure/PROFILE/configs
   components:
     - ../../../clouds/PROVIDER_TYPE/workloads
-    - ../../../components/registry/REGISTRY_ACCESS/configs
   dependsOn:
     - name: controllers
   interval: 1h
@@ -91,7 +90,7 @@ spec:
     - apiVersion: external-secrets.io/v1
       kind: ClusterSecretStore
       current: "true"
-    # The metrics of other regions and the namespaces of own apps must not block the database.
+    # The metrics of other regions must not block the database.
     - apiVersion: fluxcd.controlplane.io/v1
       kind: ResourceSet
       current: "true"

@@ -4,8 +4,6 @@ kind: Component
 resources:
   - sources.yaml
   - infrastructure.yaml
-  - database.yaml
-  - apps.yaml
   - operations.yaml
 # kustomize replaces these values, not Flux: Flux substitutes from the ConfigMap in the cluster, so a commit that adds a setting
 # and uses it here could never be applied.
@@ -18,10 +16,7 @@ replacements:
       - select:
           group: kustomize.toolkit.fluxcd.io
           kind: Kustomization
-        reject:
-          - name: sources
-          - name: own-apps
-          - name: secrets
+          name: controllers|configs|operations|database|apps
         fieldPaths:
           - spec.path
         options:
@@ -63,7 +58,7 @@ replacements:
       - select:
           group: kustomize.toolkit.fluxcd.io
           kind: Kustomization
-          name: controllers|configs|operations
+          name: controllers|configs
         fieldPaths:
           - spec.components.0
         options:
@@ -87,29 +82,6 @@ replacements:
         options:
           delimiter: /
           index: 3
-  - source:
-      kind: ConfigMap
-      name: cluster-settings
-      fieldPath: data.REGISTRY_ACCESS
-    targets: # …/components/registry/REGISTRY_ACCESS/…
-      - select:
-          group: kustomize.toolkit.fluxcd.io
-          kind: Kustomization
-          name: configs
-        fieldPaths:
-          - spec.components.1
-        options:
-          delimiter: /
-          index: 5
-      - select:
-          group: kustomize.toolkit.fluxcd.io
-          kind: Kustomization
-          name: apps
-        fieldPaths:
-          - spec.components.2
-        options:
-          delimiter: /
-          index: 4
   - source:
       kind: FluxInstance
       name: flux

@@ -1,4 +1,4 @@
-# Observability, and the credentials for alerts and Tailscale. Nothing depends on it, so a missing secret blocks nothing else.
+# Observability, and the credentials for alerts and Tailscale. Nothing depends on it.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -8,8 +8,7 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
   path: ./flux/infrastructure/PROFILE/operations
-  components:
-    - ../../../clouds/PROVIDER_TYPE/operations
+  components: []
   dependsOn:
     - name: configs
   interval: 1h

@@ -8,6 +8,7 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
   path: ./flux/infrastructure/base/sources
+  components: []
   interval: 1h
   retryInterval: 1m
   timeout: 5m

@@ -1,5 +1,6 @@
 title: Cost
 question: What do the nodes cost a month at list prices, and who uses them?
+folder: costs/with-dashboards/operations
 panels:
   - title: Nodes by instance type
     unit: currencyUSD

@@ -1,5 +1,6 @@
 title: Fleet
 question: Does InferaDB serve its clients, and from which region?
+folder: dashboards/operations/grafana
 panels:
   - title: Public name answers
     unit: bool

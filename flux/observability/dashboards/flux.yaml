@@ -1,5 +1,6 @@
 title: Flux
 question: Has this cluster applied the latest commit?
+folder: dashboards/operations/grafana
 panels:
   - title: Kustomizations
     type: table

@@ -1,5 +1,6 @@
 title: Nodes and etcd
 question: Do the nodes have room, and does the control plane work?
+folder: dashboards/operations/grafana
 panels:
   - title: Ready
     unit: bool

@@ -1,5 +1,6 @@
 title: Region
 question: Which part of this cluster is unhealthy?
+folder: dashboards/operations/grafana
 panels:
   - title: Ready nodes by zone
     unit: short

@@ -1,5 +1,6 @@
 title: Services and SLOs
 question: Do engine, control and dashboard meet their objectives?
+folder: inferadb/with-dashboards/operations
 panels:
   - title: Remaining error budget
     unit: percentunit

@@ -1,5 +1,7 @@
 //! Public DNS zones, and the records of regions.
 
+use std::collections::BTreeSet;
+
 use clouds_macros::async_trait;
 
 use crate::anchor::Scope;
@@ -22,38 +24,37 @@ pub trait DnsApi: Send + Sync {
 /// Manages the records of regions on other clouds.
 #[async_trait]
 pub trait ExternalDnsApi: Send + Sync {
-    /// Creates or updates an A record and its health check. Fails if a record of another owner is
-    /// in the way.
-    async fn apply_external_record(
+    /// Creates or updates A records and their health checks, and then deletes the other ones of
+    /// the region. Fails if a record of another owner is in the way.
+    async fn apply_external_records(
         &self,
-        record: &ExternalRecord,
-        spec: &DnsSpec,
+        records: &ExternalRecords,
+        specs: &[DnsSpec],
         address: &str,
         tags: &Tags,
     ) -> Result<()>;
 
-    /// Returns the record and the address that it points to, or `None`.
-    async fn read_external_record(
+    /// Returns the records, and their drift. They should point to `address`.
+    async fn read_external_records(
         &self,
-        record: &ExternalRecord,
-    ) -> Result<Option<(DnsState, String)>>;
+        records: &ExternalRecords,
+        address: Option<&str>,
+    ) -> Result<(Vec<DnsState>, Vec<String>)>;
 
-    /// Deletes the record, and all health checks of its owner. Leaves the records of others.
-    async fn delete_external_record(&self, record: &ExternalRecord) -> Result<()>;
+    /// Deletes the records and their health checks. Leaves the records of others.
+    async fn delete_external_records(&self, records: &ExternalRecords) -> Result<()>;
 }
 
-/// Identifies the record of a region on another cloud. See
+/// Identifies the records of a region on another cloud. See
 /// [`crate::Descriptor::serves_other_clouds`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ExternalRecord {
+pub struct ExternalRecords {
     /// ID of the region, which is unique among all clouds.
     pub owner: String,
     /// Environment and name of the region.
     pub scope: Scope,
-    /// [`DnsSpec::zone`].
-    pub zone: String,
-    /// [`DnsSpec::record`].
-    pub name: String,
+    /// Domains of all zones in which the region may have records.
+    pub zones: BTreeSet<String>,
 }
 
 /// A public DNS zone of the account.
@@ -89,16 +90,27 @@ impl Failover {
 pub struct DnsSpec {
     /// Domain of the zone without a trailing dot, for example `inferadb.com`.
     pub zone: String,
-    /// Name within the zone, for example `api`. Empty for the zone itself.
+    /// Name within the zone, for example `api` or `*.shop`. Empty for the zone itself.
     pub record: String,
-    /// Failover routing. `None` for a simple record.
+    /// Failover routing. `None` for a record of only one region.
     pub failover: Option<Failover>,
     /// HTTPS health check of the target.
     pub health_check: Option<HealthCheckSpec>,
 }
 
-/// HTTPS health check of a DNS record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+impl DnsSpec {
+    /// Returns the fully qualified name without a trailing dot.
+    pub fn fqdn(&self) -> String {
+        if self.record.is_empty() {
+            self.zone.clone()
+        } else {
+            format!("{}.{}", self.record, self.zone)
+        }
+    }
+}
+
+/// HTTPS health check. Records with the same settings share one.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HealthCheckSpec {
     /// Requested path, for example `/healthz`.
     pub path: String,
@@ -108,13 +120,9 @@ pub struct HealthCheckSpec {
     pub request_interval: u8,
 }
 
-/// The DNS record.
+/// An existing DNS record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DnsState {
-    /// Differences from what every record has, one sentence each. Set by reads.
-    pub drift: Vec<String>,
-    /// The cloud's ID of the zone.
-    pub zone_id: String,
     /// Fully qualified name of the record without a trailing dot.
     pub fqdn: String,
     /// Domain of the zone without a trailing dot.

@@ -53,7 +53,8 @@ pub trait HomeApi: Send + Sync {
     /// because a failover calls it.
     async fn ingress_address(&self, scope: &Scope) -> Result<Option<String>>;
 
-    /// Makes an address the only A record with a name, or deletes all.
+    /// Makes an address the only A record with a name, or deletes all. The name is relative to the
+    /// zone, such as `api` or `*.shop`, or `@` for its apex. Records of other types stay.
     async fn set_record(&self, zone: &str, name: &str, address: Option<Ipv4Addr>) -> Result<()>;
 }
 

@@ -64,7 +64,7 @@ pub use descriptor::{
 };
 pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
 pub use dns::{
-    DnsApi, DnsSpec, DnsState, DnsZone, ExternalDnsApi, ExternalRecord, Failover, HealthCheckSpec,
+    DnsApi, DnsSpec, DnsState, DnsZone, ExternalDnsApi, ExternalRecords, Failover, HealthCheckSpec,
 };
 pub use error::{Error, Result, list};
 pub use firewall::{FirewallRules, PortRange};

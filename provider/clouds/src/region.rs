@@ -1,4 +1,4 @@
-//! Regions: network, ingress load balancer and DNS record.
+//! Regions: network, ingress load balancer and DNS records.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -103,8 +103,8 @@ pub struct RegionSpec {
     pub ingress_proxy_protocol: bool,
     /// For clouds whose load balancers have these settings.
     pub ingress_sizing: BalancerSizing,
-    /// DNS record of the ingress load balancer.
-    pub dns: Option<DnsSpec>,
+    /// DNS records of the ingress load balancer, each with its own name.
+    pub dns: Vec<DnsSpec>,
     /// Host ports by load balancer port (80, 443), for clouds that publish them on a host.
     pub ports: BTreeMap<u16, u16>,
     /// The user's tags, set on every object besides the provider's own.
@@ -207,8 +207,8 @@ pub struct RegionState {
     pub nat_addresses: Vec<Ipv4Addr>,
     /// The ingress load balancer.
     pub ingress: Option<IngressState>,
-    /// The DNS record.
-    pub dns: Option<DnsState>,
+    /// The DNS records, in any order.
+    pub dns: Vec<DnsState>,
     /// The user's tags on the anchor.
     pub tags: BTreeMap<String, String>,
     /// Differences from what every region has, one sentence each, for example a missing load

@@ -5,7 +5,8 @@ use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::RegionResource;
 use super::delete::delete_unfinished_members;
-use super::external_dns::{self, ExternalDns};
+use super::dns_blocks;
+use super::external_dns::ExternalDns;
 use super::model::RegionModel;
 use super::spec::spec;
 use super::state::{applied, mismatch, region_id};
@@ -33,7 +34,7 @@ pub(super) async fn create(
     let ownership_id = OwnershipId::random();
     let anchor = match find_existing(cloud, &id, &plan).await? {
         None => {
-            check_dns_zone(cx, &id, &plan).await?;
+            check_dns_zones(cx, &id, &plan).await?;
             None
         }
         Some(existing) => adopt(cx, cloud, &id, &plan, &ownership_id, existing).await?,
@@ -44,10 +45,7 @@ pub(super) async fn create(
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let summary = format!("Cannot create region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-    let region = cloud
-        .apply_region(&external_dns::own_part(&plan, &spec), &apply)
-        .await
-        .map_err(failed)?;
+    let region = cloud.apply_region(&spec, &apply).await.map_err(failed)?;
     let anchor = &anchor.unwrap_or_else(|| new_anchor(&id, &ownership_id, &region));
     ExternalDns {
         provider: &cx.provider_data,
@@ -63,29 +61,23 @@ pub(super) async fn create(
     Ok(applied(&plan, &region, &ownership_id, READY))
 }
 
-/// Refuses a DNS zone that does not exist, before the apply creates anything.
-pub(super) async fn check_dns_zone(
+/// Refuses DNS zones that do not exist, before the apply creates anything.
+pub(super) async fn check_dns_zones(
     cx: &ApplyContext<RegionResource>,
     id: &RegionId,
     plan: &RegionModel,
 ) -> Result<(), Diagnostic> {
-    let Some(zone) = plan.dns.known().and_then(|dns| dns.zone.as_str()) else {
-        return Ok(());
-    };
-    let connection = cx
-        .provider_data
-        .connection(
-            external_dns::location(plan)
-                .as_ref()
-                .unwrap_or(&id.cloud_region),
-        )
-        .await?;
-    let dns = require(connection.cloud.dns(), "DNS zones")?;
-    let checked = dns.check_dns_zone(zone).await;
-    checked.map_err(|error| {
-        diagnostics::apply_error(&format!("Cannot use the DNS zone `{zone}`"), &error)
-            .at(path!("dns", "zone"))
-    })
+    for ((_, zone), (index, block)) in dns_blocks::zones(plan) {
+        let location = dns_blocks::location(plan, block);
+        let location = location.as_ref().unwrap_or(&id.cloud_region);
+        let connection = cx.provider_data.connection(location).await?;
+        let dns = require(connection.cloud.dns(), "DNS zones")?;
+        dns.check_dns_zone(zone).await.map_err(|error| {
+            diagnostics::apply_error(&format!("Cannot use the DNS zone `{zone}`"), &error)
+                .at(path!("dns", [index], "zone"))
+        })?;
+    }
+    Ok(())
 }
 
 /// An unfinished region that the create can adopt.
@@ -161,7 +153,7 @@ async fn adopt(
     }
     ownership::adopt(cloud, &anchor, &duplicates, ownership_id).await?;
     checkpoint(ownership_id);
-    check_dns_zone(cx, id, plan).await?;
+    check_dns_zones(cx, id, plan).await?;
     if replace {
         delete_unfinished_members(cloud, id, &anchor).await?;
         ExternalDns {

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use clouds::ResourceKind;
 use tf_provider::{DataSource, Diagnostic, Diagnostics, Model, Object, ReadContext, Value};
 
+use super::dns_blocks;
 use super::import::{describe, missing};
+use super::model::Dns;
 use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::ownership;
@@ -68,13 +70,12 @@ pub(crate) struct RegionData {
     /// Host ports of the ingress load balancer on Docker.
     #[attr(computed)]
     ports: Value<BTreeMap<String, Value<i64>>>,
-    /// Fully qualified name of the DNS record. Null if there is none.
+    /// Fully qualified name of the first record in `dns`. Null if there is none.
     #[attr(computed)]
     fqdn: Value<String>,
-    /// DNS record for the ingress load balancer: its `zone`, `record` and `failover`. Null if there
-    /// is none.
+    /// DNS records for the ingress load balancer, sorted by `zone` and `record`.
     #[attr(computed)]
-    dns: Value<DnsData>,
+    dns: Value<Vec<Value<DnsData>>>,
     /// Tags of the region's cloud resources.
     #[attr(computed)]
     tags_all: Value<BTreeMap<String, Value<String>>>,
@@ -86,6 +87,16 @@ struct DnsData {
     zone: Value<String>,
     record: Value<String>,
     failover: Value<String>,
+    fqdn: Value<String>,
+}
+
+fn dns_data(dns: Dns) -> Value<DnsData> {
+    Value::Known(DnsData {
+        fqdn: dns_blocks::name(&dns).into(),
+        zone: dns.zone,
+        record: dns.record,
+        failover: dns.failover,
+    })
 }
 
 fn region_id(id: &str) -> Result<(), String> {
@@ -149,13 +160,7 @@ impl DataSource for RegionDataSource {
             fqdn: region.fqdn,
             dns: region
                 .dns
-                .into_known()
-                .map(|dns| DnsData {
-                    zone: dns.zone,
-                    record: dns.record,
-                    failover: dns.failover,
-                })
-                .into(),
+                .map(|blocks| blocks.into_iter().map(dns_data).collect()),
             tags_all: region.tags_all,
         })
     }

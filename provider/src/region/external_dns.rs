@@ -1,16 +1,18 @@
-//! The DNS record of a region in the DNS service of another cloud.
+//! The DNS records of a region in the DNS service of another cloud.
 //!
-//! A tag of the region's anchor resource names the record before it is created, and until it is
-//! deleted. So a later run finds it after an interruption, whatever the configuration says by then.
+//! A tag of the region's anchor resource names a zone before the region has a record in it, and
+//! until it has none. So a later run finds all records after an interruption, whatever the
+//! configuration says by then.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use clouds::{
-    AnchorResource, AnchorTag, Cloud, CloudRegion, ExternalDnsApi, ExternalRecord, ProviderType,
-    RegionSpec, RegionState,
+    AnchorResource, AnchorTag, Cloud, ExternalDnsApi, ExternalRecords, RegionSpec, RegionState,
 };
-use tf_provider::{Diagnostic, path};
+use tf_provider::{Diagnostic, Value, path};
 
+use super::dns_blocks;
 use super::model::RegionModel;
 use super::state::refreshed;
 use crate::capabilities::require;
@@ -18,39 +20,10 @@ use crate::ids::RegionId;
 use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
 
-/// Has the value `CLOUD:ACCOUNT:RECORD:ZONE`.
+/// Has the value `CLOUD:ACCOUNT:ZONE,ZONE`.
 const TAG: &str = "inferadb.com/dns";
 
-/// Returns where the DNS service is called, if `dns.provider_type` names another cloud than that of
-/// the region.
-pub(super) fn location(model: &RegionModel) -> Option<CloudRegion> {
-    service(
-        model
-            .dns
-            .known()
-            .filter(|dns| dns.provider_type != model.provider_type)?
-            .provider_type
-            .as_str()?,
-    )
-}
-
-fn service(cloud: &str) -> Option<CloudRegion> {
-    let provider_type: ProviderType = cloud.parse().ok()?;
-    Some(CloudRegion {
-        provider_type,
-        provider_region: provider_type.descriptor().dns_region?.to_owned(),
-    })
-}
-
-/// Returns what the region's own cloud creates.
-pub(super) fn own_part(plan: &RegionModel, spec: &RegionSpec) -> RegionSpec {
-    RegionSpec {
-        dns: spec.dns.clone().filter(|_| location(plan).is_none()),
-        ..spec.clone()
-    }
-}
-
-/// The external record of an existing region, which need not have one.
+/// The external records of an existing region, which need not have any.
 pub(super) struct ExternalDns<'a> {
     pub(super) provider: &'a ProviderData,
     pub(super) id: &'a RegionId,
@@ -58,99 +31,99 @@ pub(super) struct ExternalDns<'a> {
 }
 
 impl ExternalDns<'_> {
-    /// Writes the planned record, and deletes a previous one with another name.
+    /// Writes the planned records, and then deletes the other ones.
     pub(super) async fn apply(
         &self,
         plan: &RegionModel,
         spec: &RegionSpec,
         region: &RegionState,
     ) -> Result<(), Diagnostic> {
-        let (Some(location), Some(dns)) = (location(plan), &spec.dns) else {
-            return self.replace_tag(None).await;
+        let blocks = dns_blocks::external(plan);
+        let before = self.anchor.tags.get(TAG);
+        // Only one cloud serves others, so all blocks name the same one.
+        let Some(location) = blocks.first().and_then(|it| dns_blocks::location(plan, it)) else {
+            self.delete().await?;
+            return self.change_tag(before, None).await;
         };
-        let summary = format!("Cannot write the DNS record of region `{}`", self.id);
+        let specs = dns_blocks::specs(&blocks)?;
+        let summary = format!("Cannot write the DNS records of region `{}`", self.id);
         let ingress = region.ingress.as_ref();
         let ingress = ingress.ok_or_else(|| {
             Diagnostic::error(&summary).detail("The ingress load balancer is missing. Apply again.")
         })?;
         let connection = self.provider.connection(&location).await?;
-        self.replace_tag(Some(
-            [
-                location.provider_type.as_str(),
-                &connection.account_id,
-                &dns.record,
-                &dns.zone,
-            ]
-            .join(":"),
-        ))
-        .await?;
-        let record = self.record(&dns.record, &dns.zone);
-        let applied = api(&*connection.cloud)?
-            .apply_external_record(&record, dns, &ingress.address, &spec.tags)
-            .await;
-        applied.map_err(|error| diagnostics::apply_error(&summary, &error).at(path!("dns")))
+        let tag = |zones: &BTreeSet<String>| {
+            let zones: Vec<&str> = zones.iter().map(String::as_str).collect();
+            let cloud = location.provider_type;
+            format!("{cloud}:{}:{}", connection.account_id, zones.join(","))
+        };
+        let planned: BTreeSet<String> = specs.iter().map(|dns| dns.zone.clone()).collect();
+        let mut records = self.records(planned.clone());
+        if let Some((_, tagged)) = self.tagged().await? {
+            records.zones.extend(tagged.zones);
+        }
+        let during = tag(&records.zones);
+        self.change_tag(before, Some(&during)).await?;
+        api(&*connection.cloud)?
+            .apply_external_records(&records, &specs, &ingress.address, &spec.tags)
+            .await
+            .map_err(|error| diagnostics::apply_error(&summary, &error).at(path!("dns")))?;
+        self.change_tag(Some(&during), Some(&tag(&planned))).await
     }
 
-    /// Deletes the record. Do that before deleting the load balancer, whose address may go to
+    /// Deletes the records. Do that before deleting the load balancer, whose address may go to
     /// another customer of the cloud.
     pub(super) async fn delete(&self) -> Result<(), Diagnostic> {
-        let Some((cloud, record)) = self.tagged().await? else {
+        let Some((cloud, records)) = self.tagged().await? else {
             return Ok(());
         };
-        let summary = format!("Cannot delete the DNS record of region `{}`", self.id);
+        let summary = format!("Cannot delete the DNS records of region `{}`", self.id);
         api(&*cloud)?
-            .delete_external_record(&record)
+            .delete_external_records(&records)
             .await
             .map_err(|error| diagnostics::delete_error(&summary, &error))
     }
 
     /// Returns the state after a refresh, from what the region's cloud has returned and from the
-    /// record.
+    /// records.
     pub(super) async fn refresh(
         &self,
         state: &RegionModel,
         mut region: RegionState,
     ) -> Result<RegionModel, Diagnostic> {
-        let mut dns_cloud = self.id.cloud_region.provider_type;
-        if let Some((cloud, record)) = self.tagged().await? {
-            let summary = format!("Cannot read the DNS record of region `{}`", self.id);
-            match api(&*cloud)?
-                .read_external_record(&record)
+        let mut external = Vec::new();
+        if let Some((cloud, records)) = self.tagged().await? {
+            let summary = format!("Cannot read the DNS records of region `{}`", self.id);
+            let address = region.ingress.as_ref().map(|it| it.address.as_str());
+            let (records, drift) = api(&*cloud)?
+                .read_external_records(&records, address)
                 .await
-                .map_err(|error| diagnostics::read_error(&summary, &error))?
-            {
-                None => region.drift.push("the DNS record is missing".to_owned()),
-                Some((dns, address)) => {
-                    if region
-                        .ingress
-                        .as_ref()
-                        .is_some_and(|ingress| ingress.address != address)
-                    {
-                        region
-                            .drift
-                            .push(format!("the DNS record points to `{address}`"));
-                    }
-                    if region.dns.replace(dns).is_some() {
-                        region
-                            .drift
-                            .push("the region has DNS records on two clouds".to_owned());
-                    }
-                    dns_cloud = cloud.cloud_region().provider_type;
-                }
-            }
+                .map_err(|error| diagnostics::read_error(&summary, &error))?;
+            region.drift.extend(drift);
+            let cloud = cloud.cloud_region().provider_type;
+            external.extend(records.into_iter().map(|record| (cloud, record)));
         }
-        let mut state = refreshed(state, &region, ownership::status(self.anchor));
-        if let Some(dns) = state.dns.known_mut() {
-            dns.provider_type = dns_cloud.as_str().into();
-        }
-        Ok(state)
+        let own_cloud = self.id.cloud_region.provider_type;
+        let existing = region.dns.iter().map(|record| (own_cloud, record));
+        let existing = existing.chain(external.iter().map(|(cloud, record)| (*cloud, record)));
+        let dns = dns_blocks::refreshed(dns_blocks::all(state), &existing.collect::<Vec<_>>());
+        let dns = Value::Known(dns);
+        Ok(RegionModel {
+            fqdn: dns_blocks::fqdn(&dns),
+            dns,
+            ..refreshed(state, &region, ownership::status(self.anchor))
+        })
     }
 
-    async fn replace_tag(&self, value: Option<String>) -> Result<(), Diagnostic> {
-        if self.anchor.tags.get(TAG) == value.as_ref() {
+    async fn change_tag(
+        &self,
+        old: Option<&String>,
+        new: Option<&String>,
+    ) -> Result<(), Diagnostic> {
+        if old == new {
             return Ok(());
         }
-        self.delete().await?;
+        let value = new.cloned();
         let cloud = self.provider.connection(&self.id.cloud_region).await?.cloud;
         let tagged = cloud
             .tag_anchor(self.anchor, &AnchorTag::Note { key: TAG, value })
@@ -160,9 +133,9 @@ impl ExternalDns<'_> {
         })
     }
 
-    /// Returns the record that the tag names. Fails for credentials of another account, in which
-    /// the record would look deleted.
-    async fn tagged(&self) -> Result<Option<(Arc<dyn Cloud>, ExternalRecord)>, Diagnostic> {
+    /// Returns the records that the tag names. Fails for credentials of another account, in which
+    /// they would look deleted.
+    async fn tagged(&self) -> Result<Option<(Arc<dyn Cloud>, ExternalRecords)>, Diagnostic> {
         let Some(tag) = self.anchor.tags.get(TAG) else {
             return Ok(None);
         };
@@ -173,16 +146,16 @@ impl ExternalDns<'_> {
             ))
             .detail("Remove it, and apply again.")
         };
-        let [cloud, account, name, zone] = tag.split(':').collect::<Vec<_>>()[..] else {
+        let [cloud, account, zones] = tag.split(':').collect::<Vec<_>>()[..] else {
             return Err(invalid());
         };
         let connection = self
             .provider
-            .connection(&service(cloud).ok_or_else(invalid)?)
+            .connection(&dns_blocks::service(cloud).ok_or_else(invalid)?)
             .await?;
         if connection.account_id != account {
             return Err(Diagnostic::error(format!(
-                "The DNS record of region `{}` belongs to another account",
+                "The DNS records of region `{}` belong to another account",
                 self.id
             ))
             .detail(format!(
@@ -190,15 +163,15 @@ impl ExternalDns<'_> {
                 connection.account_id
             )));
         }
-        Ok(Some((connection.cloud, self.record(name, zone))))
+        let zones = zones.split(',').map(str::to_owned).collect();
+        Ok(Some((connection.cloud, self.records(zones))))
     }
 
-    fn record(&self, name: &str, zone: &str) -> ExternalRecord {
-        ExternalRecord {
+    fn records(&self, zones: BTreeSet<String>) -> ExternalRecords {
+        ExternalRecords {
             owner: self.id.to_string(),
             scope: self.id.scope(),
-            zone: zone.to_owned(),
-            name: name.to_owned(),
+            zones,
         }
     }
 }

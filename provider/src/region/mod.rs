@@ -1,4 +1,4 @@
-//! `inferadb_region`: the network, ingress load balancer and DNS record of a region.
+//! `inferadb_region`: the network, ingress load balancer and DNS records of a region.
 //!
 //! | module | content |
 //! | --- | --- |
@@ -6,11 +6,12 @@
 //! | `plan` | plans, and checks of several attributes or in the cloud |
 //! | `create`, `update`, `delete`, `read`, `import` | the operations |
 //! | `data_source` | the data source of the same name |
-//! | `spec`, `state` | conversions from the model to the cloud, and back |
+//! | `spec`, `state`, `dns_blocks` | conversions from the model to the cloud, and back |
 
 mod create;
 mod data_source;
 mod delete;
+mod dns_blocks;
 mod external_dns;
 mod import;
 mod model;
@@ -52,7 +53,6 @@ impl Resource for RegionResource {
 
     fn validate(&self, config: &RegionModel, diagnostics: &mut Diagnostics) {
         plan::validate(config, diagnostics);
-        plan::check_capabilities(config, diagnostics);
     }
 
     async fn plan_create(
@@ -111,7 +111,7 @@ impl Resource for RegionResource {
         if let Some(warning) = cx
             .provider_data
             .safeguards
-            .skipped("the region and its DNS record")
+            .skipped("the region and its DNS records")
         {
             cx.warn(warning);
             return Ok(Some((state, private)));

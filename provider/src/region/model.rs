@@ -7,10 +7,10 @@ use tf_provider::{Model, Timeouts, Value};
 use super::validators;
 
 /// A region: a network with subnets in three availability zones by default, an ingress load
-/// balancer and, with a `dns` block, a DNS record.
+/// balancer and a DNS record for each `dns` block.
 ///
 /// Clusters and backup stores (`inferadb_fdb_backup`) refer to their region by `region_id`. You can
-/// replace a cluster without changing the region's ingress address or DNS name. The ingress load
+/// replace a cluster without changing the region's ingress address or DNS names. The ingress load
 /// balancer forwards ports 80 and 443 to node ports 30080 and 30443 on the workers of the cluster
 /// that has `ingress = true`.
 ///
@@ -126,7 +126,7 @@ pub(crate) struct RegionModel {
     /// DNS name or IP address of the ingress load balancer.
     #[attr(computed, stable)]
     pub(crate) ingress_address: Value<String>,
-    /// Fully qualified name of the DNS record. Null without a `dns` block.
+    /// Fully qualified name of the record in the first `dns` block. Null without one.
     #[attr(computed, stable)]
     pub(crate) fqdn: Value<String>,
     /// All tags of the region's cloud resources, including the provider's `default_tags`.
@@ -138,9 +138,10 @@ pub(crate) struct RegionModel {
     /// routes or gateways. Only supported on AWS.
     #[block(requires_replace)]
     pub(crate) network: Value<Network>,
-    /// DNS record for the ingress load balancer. Not supported on Docker.
+    /// DNS records for the ingress load balancer, each with its own name. Their order only decides
+    /// `fqdn`. An import sorts them by `zone` and `record`. Not supported on Docker.
     #[block]
-    pub(crate) dns: Value<Dns>,
+    pub(crate) dns: Value<Vec<Dns>>,
     #[block]
     pub(crate) timeouts: Value<Timeouts>,
 }
@@ -177,21 +178,26 @@ pub(crate) struct Dns {
     /// account.
     #[attr(required, validate = validators::dns_zone)]
     pub(crate) zone: Value<String>,
-    /// Name of the record in the zone, such as `api`. Leave it empty for the zone's apex.
-    #[attr(optional, default = "", validate = validators::dns_record)]
+    /// Name of the record in the zone, such as `api` or `www.shop`. `@` is the zone's apex, and `*`
+    /// and `*.shop` are wildcards.
+    #[attr(optional, default = APEX.to_owned(), validate = validators::dns_record)]
     pub(crate) record: Value<String>,
     /// Failover role of the region, `PRIMARY` or `SECONDARY`, if regions share the record. One is
     /// the primary. While it is unhealthy, DNS returns a healthy secondary region. A region is
     /// unhealthy if no worker accepts connections on node port 30443, or if `health_check` fails.
-    /// Defaults to a record without failover. Only supported in Route 53 and Cloud DNS.
+    /// If all regions are `SECONDARY`, the healthy ones share the clients. Defaults to a record
+    /// without failover. Only supported in Route 53 and Cloud DNS.
     #[attr(optional, validate = validators::failover)]
     pub(crate) failover: Value<String>,
-    /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, the
-    /// record does not use it. Only supported in Route 53 and Cloud DNS. Cloud DNS needs both, and
-    /// the same health check in all regions of a record.
+    /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, it has
+    /// no effect. Records with the same settings share one health check. Only supported in Route 53
+    /// and Cloud DNS. Cloud DNS needs both, and the same health check in all regions of a record.
     #[block]
     pub(crate) health_check: Value<HealthCheck>,
 }
+
+/// The `record` of a zone's apex. An empty one means the same.
+pub(crate) const APEX: &str = "@";
 
 pub(crate) const DEFAULT_REQUEST_INTERVAL: i64 = 10;
 

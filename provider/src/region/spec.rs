@@ -2,19 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{
-    BalancerSizing, DnsSpec, ExistingNetwork, Failover, HealthCheckSpec, NetworkSpec, RegionSpec,
-    Topology,
-};
+use clouds::{BalancerSizing, ExistingNetwork, NetworkSpec, RegionSpec, Topology};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Value, path};
 
-use super::model::{Dns, RegionModel};
+use super::dns_blocks;
+use super::model::RegionModel;
 use crate::cidr;
 use crate::ids::RegionId;
 use crate::values::{string_map, strings, unknown_at_apply};
 
-/// Returns the planned region as the `clouds` crate expects it.
+/// Returns the planned region as its cloud expects it, without DNS records on other clouds.
 pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diagnostic> {
     let network = if plan.network.is_null() {
         let cidr_block = plan
@@ -35,7 +33,7 @@ pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diag
         ingress_allowed_cidrs: allowed_cidrs(plan)?,
         ingress_proxy_protocol: plan.ingress_proxy_protocol.known() == Some(&true),
         ingress_sizing: sizing(plan)?,
-        dns: dns_spec(&plan.dns)?,
+        dns: dns_blocks::specs(&dns_blocks::own(plan))?,
         ports: ports(plan)?,
         tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
     })
@@ -124,41 +122,4 @@ fn ports(plan: &RegionModel) -> Result<BTreeMap<u16, u16>, Diagnostic> {
         .iter()
         .map(|(port, host_port)| parse(port, host_port).ok_or_else(|| unknown_at_apply("ports")))
         .collect()
-}
-
-fn dns_spec(block: &Value<Dns>) -> Result<Option<DnsSpec>, Diagnostic> {
-    let unknown = || unknown_at_apply("dns");
-    let dns = match block {
-        Value::Null => return Ok(None),
-        Value::Unknown(_) => return Err(unknown()),
-        Value::Known(dns) => dns,
-    };
-    let health_check = match &dns.health_check {
-        Value::Null => None,
-        Value::Unknown(_) => return Err(unknown()),
-        Value::Known(check) => Some(HealthCheckSpec {
-            path: check.path.as_str().ok_or_else(unknown)?.to_owned(),
-            failure_threshold: small(&check.failure_threshold).ok_or_else(unknown)?,
-            request_interval: small(&check.request_interval).ok_or_else(unknown)?,
-        }),
-    };
-    if dns.zone.is_unknown() || dns.record.is_unknown() || dns.failover.is_unknown() {
-        return Err(unknown());
-    }
-    Ok(Some(DnsSpec {
-        zone: dns.zone.require("zone")?.clone(),
-        record: dns.record.require("record")?.clone(),
-        failover: dns.failover.as_str().and_then(failover),
-        health_check,
-    }))
-}
-
-fn small(value: &Value<i64>) -> Option<u8> {
-    value.known().and_then(|value| u8::try_from(*value).ok())
-}
-
-fn failover(text: &str) -> Option<Failover> {
-    [Failover::Primary, Failover::Secondary]
-        .into_iter()
-        .find(|role| role.as_str() == text)
 }

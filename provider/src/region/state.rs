@@ -2,34 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{
-    BalancerSizing, DnsState, ExistingNetwork, OwnershipId, RegionState, Subnet, Topology,
-};
+use clouds::{BalancerSizing, ExistingNetwork, OwnershipId, RegionState, Subnet, Topology};
 use tf_provider::{Diagnostic, Value};
 
-use super::model::{Dns, HealthCheck, Network, RegionModel};
+use super::model::{Network, RegionModel};
 use super::spec::{existing_network, topology};
 use crate::cidr;
 use crate::ids::{IdError, RegionId};
 use crate::ownership::{READY, ReplacementKey};
 use crate::tags;
 use crate::values::{list_value, non_empty, same_elements, strings};
-
-/// Returns the fully qualified name of the DNS record.
-pub(super) fn fqdn(block: &Value<Dns>) -> Value<String> {
-    let dns = match block {
-        Value::Null => return Value::Null,
-        Value::Unknown(_) => return Value::unknown(),
-        Value::Known(dns) => dns,
-    };
-    let Some(zone) = dns.zone.as_str().filter(|_| !dns.record.is_unknown()) else {
-        return Value::unknown();
-    };
-    match dns.record.as_str() {
-        None | Some("") => zone.into(),
-        Some(record) => format!("{record}.{zone}").into(),
-    }
-}
 
 /// Returns the state during and after an apply: the plan, with the values that come from the cloud.
 pub(super) fn applied(
@@ -64,10 +46,10 @@ pub(super) fn applied(
     }
 }
 
-/// Returns the state after a refresh: the previous state, updated from the cloud.
+/// Returns the state after a refresh: the previous state, updated from the cloud. The caller adds
+/// the DNS records, which can be on several clouds.
 pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &str) -> RegionModel {
     let mut drift = existing.drift.clone();
-    drift.extend(existing.dns.iter().flat_map(|dns| dns.drift.clone()));
     if status == READY && existing.ingress.is_none() {
         drift.push("the ingress load balancer is missing".to_owned());
     }
@@ -102,8 +84,6 @@ pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &st
             |it| it.idle_timeout_seconds,
         ),
         ports: refreshed_ports(state, existing),
-        dns: refreshed_dns(&state.dns, existing.dns.as_ref()),
-        fqdn: existing.dns.as_ref().map(|dns| dns.fqdn.clone()).into(),
         tags_all: tags::refresh(&state.tags_all, &existing.tags),
         ..state.clone()
     }
@@ -193,39 +173,6 @@ fn refreshed_ports(
                 .collect(),
         ),
         _ => state.ports.clone(),
-    }
-}
-
-fn refreshed_dns(state: &Value<Dns>, existing: Option<&DnsState>) -> Value<Dns> {
-    let Some(existing) = existing else {
-        return Value::Null;
-    };
-    let record = existing
-        .fqdn
-        .strip_suffix(&existing.zone)
-        .unwrap_or(&existing.fqdn)
-        .trim_end_matches('.')
-        .to_owned();
-    let health_check = existing.health_check.as_ref().map(|check| HealthCheck {
-        path: check.path.as_str().into(),
-        failure_threshold: i64::from(check.failure_threshold).into(),
-        request_interval: i64::from(check.request_interval).into(),
-    });
-    let dns = Dns {
-        provider_type: state
-            .known()
-            .map_or(Value::Null, |state| state.provider_type.clone()),
-        zone: existing.zone.as_str().into(),
-        record: record.into(),
-        failover: existing
-            .failover
-            .map(|role| role.as_str().to_owned())
-            .into(),
-        health_check: health_check.into(),
-    };
-    match state.known() {
-        Some(state) if *state == dns => Value::Known(state.clone()),
-        _ => Value::Known(dns),
     }
 }
 
@@ -485,23 +432,5 @@ mod tests {
             (refreshed.single_nat_gateway, refreshed.public_ingress),
             (Value::Null, Value::Null)
         );
-    }
-
-    #[test]
-    fn the_fqdn_has_the_record_and_the_zone() {
-        let dns = |record: Value<String>| {
-            let dns = Dns {
-                provider_type: Value::Null,
-                zone: "inferadb.com".into(),
-                record,
-                failover: Value::Null,
-                health_check: Value::Null,
-            };
-            fqdn(&Value::Known(dns))
-        };
-        assert_eq!(dns("api".into()), "api.inferadb.com".into());
-        assert_eq!(dns("".into()), "inferadb.com".into());
-        assert!(dns(Value::unknown()).is_unknown());
-        assert_eq!(fqdn(&Value::Null), Value::Null);
     }
 }

@@ -1,11 +1,12 @@
 //! Updates a region in place.
 
-use clouds::{AnchorTag, OwnershipId, ResourceKind};
-use tf_provider::{ApplyContext, Diagnostics};
+use clouds::{AnchorTag, OwnershipId, RegionSpec, ResourceKind};
+use tf_provider::{ApplyContext, Diagnostic, Diagnostics};
 
 use super::RegionResource;
-use super::create::check_dns_zone;
-use super::external_dns::{self, ExternalDns};
+use super::create::check_dns_zones;
+use super::dns_blocks;
+use super::external_dns::ExternalDns;
 use super::model::RegionModel;
 use super::spec::spec;
 use super::state::{applied, region_id};
@@ -30,7 +31,7 @@ pub(super) async fn update(
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
     if plan.dns != prior.dns {
-        check_dns_zone(cx, &id, &plan).await?;
+        check_dns_zones(cx, &id, &plan).await?;
     }
 
     let summary = format!("Cannot update region `{id}`");
@@ -47,13 +48,9 @@ pub(super) async fn update(
     let anchor =
         &anchor.ok_or_else(|| ownership::missing(ResourceKind::Region, &id.to_string()))?;
     // If the update fails, the state stays as it was. The next refresh shows what has changed.
-    let region = cloud
-        .apply_region(
-            &external_dns::own_part(&plan, &spec),
-            &clouds::ApplyContext::new(&ownership_id, Some(anchor)),
-        )
-        .await
-        .map_err(failed)?;
+    let apply = clouds::ApplyContext::new(&ownership_id, Some(anchor));
+    let first = with_prior_records(prior, &plan, &spec)?;
+    let mut region = cloud.apply_region(&first, &apply).await.map_err(failed)?;
     ExternalDns {
         provider: &cx.provider_data,
         id: &id,
@@ -61,6 +58,9 @@ pub(super) async fn update(
     }
     .apply(&plan, &spec, &region)
     .await?;
+    if first != spec {
+        region = cloud.apply_region(&spec, &apply).await.map_err(failed)?;
+    }
     if !anchor.finished {
         cloud
             .tag_anchor(anchor, &AnchorTag::Finished)
@@ -68,4 +68,20 @@ pub(super) async fn update(
             .map_err(failed)?;
     }
     Ok(applied(&plan, &region, &ownership_id, READY))
+}
+
+/// Keeps the records that leave the region's own cloud, if the plan has records on another one.
+/// Those are written later, and a new record must exist before an old one is deleted.
+fn with_prior_records(
+    prior: &RegionModel,
+    plan: &RegionModel,
+    spec: &RegionSpec,
+) -> Result<RegionSpec, Diagnostic> {
+    let mut spec = spec.clone();
+    if !dns_blocks::external(plan).is_empty() {
+        let mut leaving = dns_blocks::specs(&dns_blocks::own(prior))?;
+        leaving.retain(|old| spec.dns.iter().all(|new| new.fqdn() != old.fqdn()));
+        spec.dns.extend(leaving);
+    }
+    Ok(spec)
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use clouds::{ProviderType, Topology};
 use tf_provider::Value;
 
+use super::model::APEX;
 use crate::cidr;
 use crate::ids::MAX_SCOPE_NAME;
 use crate::names::check_dns_label;
@@ -147,7 +148,7 @@ pub(super) fn dns_zone(zone: &str) -> Validation {
 }
 
 pub(super) fn dns_record(record: &str) -> Validation {
-    if record.is_empty() {
+    if ["", APEX, "*"].contains(&record) {
         return Ok(());
     }
     if record.ends_with('.') {
@@ -280,10 +281,12 @@ mod tests {
 
     #[test]
     fn refuses_invalid_dns_names() {
-        for right in ["", "api", "api.eu", "*.eu", "_probe"] {
+        for right in ["", "@", "api", "api.eu", "*", "*.eu", "_probe"] {
             assert_eq!(dns_record(right), Ok(()), "{right}");
         }
-        for wrong in ["api.", "Api", "a..b", "-a", "a b"] {
+        for wrong in [
+            "api.", "Api", "a..b", "-a", "a b", "a.*", "*a", "*.*", "*.@", "a.@",
+        ] {
             assert!(dns_record(wrong).is_err(), "{wrong}");
         }
         assert_eq!(

@@ -7,6 +7,14 @@ locals {
   issuer_bucket     = local.is_on_aws || var.oidc_issuer_url != null ? null : "inferadb-oidc-${var.account_id}-${var.environment}-${var.region}"
   oidc_issuer_url   = local.issuer_bucket == null ? var.oidc_issuer_url : "https://${local.issuer_bucket}.s3.${var.aws_region}.amazonaws.com"
   oidc_provider_arn = local.is_on_aws ? var.oidc_provider_id : module.oidc_provider[0].arn
+
+  stores = {
+    for store, days in {
+      loki   = try(var.observability_retention_days.logs, null)
+      tempo  = try(var.observability_retention_days.traces, null)
+      thanos = try(var.observability_retention_days.metrics, null)
+    } : store => { retention_days = days } if days != null
+  }
 }
 
 # A cluster on AWS creates its own.
@@ -57,7 +65,7 @@ module "node_termination_queue" {
 
 module "observability" {
   source = "../observability-storage"
-  count  = var.observability_retention_days == null ? 0 : 1
+  count  = length(local.stores) == 0 ? 0 : 1
 
   environment     = var.environment
   region          = var.region
@@ -68,9 +76,5 @@ module "observability" {
   oidc_provider_arn    = local.oidc_provider_arn
   permissions_boundary = var.permissions_boundary
 
-  stores = {
-    loki   = { retention_days = var.observability_retention_days.logs }
-    tempo  = { retention_days = var.observability_retention_days.traces }
-    thanos = { retention_days = var.observability_retention_days.metrics }
-  }
+  stores = local.stores
 }

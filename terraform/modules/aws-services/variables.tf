@@ -101,11 +101,11 @@ variable "etcd_snapshot_bucket_owner" {
 }
 
 variable "observability_retention_days" {
-  description = "Days after which the buckets delete logs, traces and metrics, or `null` for no buckets."
+  description = "Days after which the buckets delete logs, traces and metrics. Only those with a value have a bucket."
   type = object({
-    logs    = number
-    traces  = number
-    metrics = number
+    logs    = optional(number)
+    traces  = optional(number)
+    metrics = optional(number)
   })
   default = null
 }

@@ -50,10 +50,12 @@ locals {
     },
   )
 
-  retention_days = var.observability_retention_days == null ? {} : {
-    loki   = var.observability_retention_days.logs
-    tempo  = var.observability_retention_days.traces
-    thanos = var.observability_retention_days.metrics
+  retention_days = {
+    for store, days in {
+      loki   = try(var.observability_retention_days.logs, null)
+      tempo  = try(var.observability_retention_days.traces, null)
+      thanos = try(var.observability_retention_days.metrics, null)
+    } : store => days if days != null
   }
 }
 

@@ -49,11 +49,11 @@ variable "backup_bucket" {
 }
 
 variable "observability_retention_days" {
-  description = "Days for which logs, traces and metrics are kept, or `null` for no buckets. The buckets delete them 14 days later."
+  description = "Days for which logs, traces and metrics are kept. Only those with a value have a bucket, which deletes them 14 days later."
   type = object({
-    logs    = number
-    traces  = number
-    metrics = number
+    logs    = optional(number)
+    traces  = optional(number)
+    metrics = optional(number)
   })
   default = null
 }

@@ -26,7 +26,7 @@ resource "inferadb_region" "this" {
   }
 
   dynamic "dns" {
-    for_each = var.dns[*]
+    for_each = var.dns
 
     content {
       provider_type = dns.value.provider_type

@@ -54,6 +54,6 @@ output "ingress_address" {
 }
 
 output "fqdn" {
-  description = "Fully qualified name of the DNS record, or `null` without `dns`."
+  description = "Fully qualified name of the first record in `dns`, or `null` without one."
   value       = inferadb_region.this.fqdn
 }

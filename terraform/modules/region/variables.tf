@@ -133,32 +133,33 @@ variable "ports" {
 ################################################################################
 
 variable "dns" {
-  description = "DNS record for the ingress load balancer in the existing zone `zone`. `provider_type` is the cloud of the zone, and defaults to the region's. For failover between regions, give all the same record, and set `failover` to `PRIMARY` in one and `SECONDARY` in the others. The primary needs a `health_check`."
-  type = object({
+  description = "DNS records for the ingress load balancer, each in an existing zone. `record` is `@` for the apex, and can be a wildcard such as `*.shop`. `provider_type` is the cloud of the zone, and defaults to the region's. For failover between regions, give all the same record, and set `failover` to `PRIMARY` in one and `SECONDARY` in the others. The primary needs a `health_check`. Records with the same `health_check` share one."
+  type = list(object({
     provider_type = optional(string)
     zone          = string
-    record        = optional(string, "")
+    record        = optional(string, "@")
     failover      = optional(string)
     health_check = optional(object({
       path              = optional(string, "/healthz")
       failure_threshold = optional(number, 3)
       request_interval  = optional(number, 10)
     }))
-  })
-  default = null
+  }))
+  default  = []
+  nullable = false
 
   validation {
-    condition     = try(var.dns.failover, null) == null || contains(["PRIMARY", "SECONDARY"], try(coalesce(var.dns.failover, "PRIMARY"), "PRIMARY"))
-    error_message = "`dns.failover` must be `PRIMARY` or `SECONDARY`."
+    condition     = alltrue([for dns in var.dns : contains(["PRIMARY", "SECONDARY"], coalesce(dns.failover, "PRIMARY"))])
+    error_message = "`failover` must be `PRIMARY` or `SECONDARY`."
   }
 
   validation {
-    condition     = contains([10, 30], try(var.dns.health_check.request_interval, 10))
-    error_message = "`dns.health_check.request_interval` must be 10 or 30 seconds."
+    condition     = alltrue([for dns in var.dns : contains([10, 30], try(dns.health_check.request_interval, 10))])
+    error_message = "`health_check.request_interval` must be 10 or 30 seconds."
   }
 
   validation {
-    condition     = try(var.dns.failover, null) != "PRIMARY" || try(var.dns.health_check, null) != null
+    condition     = alltrue([for dns in var.dns : dns.failover != "PRIMARY" || dns.health_check != null])
     error_message = "A `PRIMARY` record needs a health check for failover. Add `health_check = {}` to use the defaults."
   }
 }

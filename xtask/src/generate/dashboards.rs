@@ -8,12 +8,14 @@ use xshell::Shell;
 use super::sources;
 
 const SOURCES: &str = "flux/observability/dashboards";
-pub(super) const GRAFANA: &str = "flux/infrastructure/base/observability/grafana";
+const OPTIONAL: &str = "flux/optional";
 
 #[derive(Deserialize)]
 struct Dashboard {
     title: String,
     question: String,
+    /// The folder below `OPTIONAL` whose `kustomization.yaml` lists it.
+    folder: String,
     panels: Vec<Panel>,
 }
 
@@ -47,7 +49,7 @@ pub(super) fn files(sh: &Shell) -> Result<Vec<(String, String)>> {
         dashboard.sort_all_objects();
         // A line for each panel keeps diffs short.
         let content = format!("{dashboard}\n").replace("{\"datasource\"", "\n{\"datasource\"");
-        files.push((format!("{GRAFANA}/dashboards/{name}.json"), content));
+        files.push((format!("{OPTIONAL}/{}/{name}.json", source.folder), content));
     }
     Ok(files)
 }

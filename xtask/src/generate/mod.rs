@@ -24,7 +24,6 @@ fn files(sh: &Shell) -> Result<Vec<(String, String)>> {
 
 #[cfg(test)]
 mod tests {
-    use super::dashboards::GRAFANA;
     use super::*;
 
     fn repository() -> Shell {
@@ -48,15 +47,15 @@ mod tests {
     fn grafana_has_exactly_the_generated_dashboards() {
         let sh = repository();
         let generated = dashboards::files(&sh).unwrap();
-        let kustomization = format!("{GRAFANA}/kustomization.yaml");
         for (path, _) in &generated {
-            let file = path.strip_prefix(&format!("{GRAFANA}/")).unwrap();
+            let (folder, file) = path.rsplit_once('/').unwrap();
+            let kustomization = format!("{folder}/kustomization.yaml");
             assert!(
                 sh.read_file(&kustomization).unwrap().contains(file),
                 "add {file} to {kustomization}"
             );
         }
-        let committed = sh.read_dir(format!("{GRAFANA}/dashboards")).unwrap();
-        assert_eq!(committed.len(), generated.len());
+        let committed = xshell::cmd!(sh, "git ls-files flux/optional/*.json").read();
+        assert_eq!(committed.unwrap().lines().count(), generated.len());
     }
 }

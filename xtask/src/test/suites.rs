@@ -97,7 +97,7 @@ pub(super) const SUITES: &[Suite] = &[
     },
     Suite {
         name: "exhaustive",
-        tier: Tier::Ci,
+        tier: Tier::All,
         description: "loops over kill points, faults and mutations",
         content: Content::RustTests,
     },

@@ -24,7 +24,7 @@ const IMAGE_TAG: &str = "spec/values/image/tag";
 const CI_INSTALLER: &str = "flux/plugins/inferadb/environment/src/ci/templates/install.sh.tmpl";
 const ACTION_INSTALLER: &str = ".github/actions/diff/install.sh";
 const WORKFLOWS: &str = ".github/**/*.yaml";
-const FDB_OPERATOR_RELEASE: &str = "flux/infrastructure/**/foundationdb-operator/helmrelease.yaml";
+const FDB_OPERATOR_RELEASE: &str = "flux/optional/**/foundationdb-operator/helmrelease.yaml";
 const TOOLS: &str = "tools.yaml";
 const CONDA_PACKAGE: &str = "Update the package of conda-forge and its checksum in tools.yaml.";
 const GENERATE: &str = "Run `make docs` to update the generated files.";
@@ -209,7 +209,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "kyverno_chart",
         &[Key(
-            "flux/infrastructure/base/sources/kyverno.yaml",
+            "flux/optional/policies/sources/kyverno.yaml",
             SOURCE_TAG,
         )],
         &["Set kyverno to the `appVersion` of the chart."],
@@ -225,17 +225,14 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "trivy_operator",
         &[Key(
-            "flux/infrastructure/**/trivy-operator/source.yaml",
+            "flux/optional/**/trivy-operator/source.yaml",
             SOURCE_TAG,
         )],
         &["Set trivy to the version in the values of the chart."],
     ),
     component(
         "flagger",
-        &[Key(
-            "flux/infrastructure/**/flagger/source.yaml",
-            SOURCE_TAG,
-        )],
+        &[Key("flux/optional/**/flagger/source.yaml", SOURCE_TAG)],
         &[go_get!(
             "tools/go-modules/charts",
             "github.com/fluxcd/flagger"
@@ -252,7 +249,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "kube_prometheus_stack",
         &[Key(
-            "flux/infrastructure/base/sources/kube-prometheus-stack.yaml",
+            "flux/optional/monitoring/sources/kube-prometheus-stack.yaml",
             SOURCE_TAG,
         )],
         &[
@@ -283,7 +280,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "tailscale_operator",
         &[
             Key(
-                "flux/infrastructure/**/tailscale-operator/helmrelease.yaml",
+                "flux/optional/**/tailscale-operator/helmrelease.yaml",
                 CHART_VERSION,
             ),
             Image("docker.io/tailscale/tailscale"),
@@ -292,26 +289,23 @@ pub(super) const COMPONENTS: &[Component] = &[
     ),
     component(
         "grafana",
-        &[Key(
-            "flux/infrastructure/**/grafana/source.yaml",
-            SOURCE_TAG,
-        )],
+        &[Key("flux/optional/**/grafana/source.yaml", SOURCE_TAG)],
         &[],
     ),
     component(
         "loki",
-        &[Key("flux/infrastructure/**/loki/source.yaml", SOURCE_TAG)],
+        &[Key("flux/optional/**/loki/source.yaml", SOURCE_TAG)],
         &[],
     ),
     component(
         "tempo",
-        &[Key("flux/infrastructure/**/tempo/source.yaml", SOURCE_TAG)],
+        &[Key("flux/optional/**/tempo/source.yaml", SOURCE_TAG)],
         &[],
     ),
     component(
         "alloy",
         &[Key(
-            "flux/infrastructure/**/alloy/helmrelease.yaml",
+            "flux/optional/**/alloy/helmrelease.yaml",
             CHART_VERSION,
         )],
         &[],
@@ -319,7 +313,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "node_exporter",
         &[Key(
-            "flux/infrastructure/**/node-exporter/source.yaml",
+            "flux/optional/**/node-exporter/source.yaml",
             SOURCE_TAG,
         )],
         &[],
@@ -327,23 +321,20 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "blackbox_exporter",
         &[Key(
-            "flux/infrastructure/**/blackbox-exporter/source.yaml",
+            "flux/optional/**/blackbox-exporter/source.yaml",
             SOURCE_TAG,
         )],
         &[],
     ),
     component(
         "pushgateway",
-        &[Key(
-            "flux/infrastructure/**/pushgateway/source.yaml",
-            SOURCE_TAG,
-        )],
+        &[Key("flux/optional/**/pushgateway/source.yaml", SOURCE_TAG)],
         &[],
     ),
     component(
         "opencost",
         &[Key(
-            "flux/infrastructure/**/opencost/helmrelease.yaml",
+            "flux/optional/**/opencost/helmrelease.yaml",
             CHART_VERSION,
         )],
         &[],
@@ -351,7 +342,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "prometheus_adapter",
         &[Key(
-            "flux/infrastructure/**/prometheus-adapter/source.yaml",
+            "flux/optional/**/prometheus-adapter/source.yaml",
             SOURCE_TAG,
         )],
         &[],
@@ -475,7 +466,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "fdb_operator",
         &[
             Key(
-                "flux/infrastructure/base/sources/fdb-operator.yaml",
+                "flux/optional/inferadb/sources/fdb-operator.yaml",
                 SOURCE_TAG,
             ),
             Key(FDB_OPERATOR_RELEASE, IMAGE_TAG),

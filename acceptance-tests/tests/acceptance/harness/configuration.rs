@@ -202,3 +202,11 @@ pub(crate) fn large_manifest(bytes: usize) -> String {
         json!({ "cluster": { "inlineManifests": [{ "name": "noise", "contents": manifest }] } });
     format!("config_patches = [jsonencode({patch})]")
 }
+
+/// Returns a `dns` block in `inferadb.com` for each record, with further settings.
+pub(crate) fn dns_blocks(records: &[&str], settings: &str) -> String {
+    let block = |record| {
+        format!("dns {{\n zone = \"inferadb.com\"\n record = \"{record}\"\n {settings}\n }}\n")
+    };
+    records.iter().map(block).collect()
+}

@@ -6,6 +6,7 @@ use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Workspace};
 
+use crate::harness::configuration::dns_blocks;
 use crate::harness::world::{self, World};
 
 /// Enables the PROXY protocol for HTTPS only.
@@ -31,7 +32,11 @@ async fn creates_and_destroys(kind: Kind) {
     }
   }
 "#
-        .to_owned();
+        .to_owned()
+            + &dns_blocks(
+                &["@", "*.shop"],
+                "health_check {\n path = \"/healthz/shop\"\n }",
+            );
     });
     // This test installs the provider with `terraform init`. All others use a development override.
     let workspace = Workspace::new(world::tool(kind), Install::Mirror, world.aws().env()).unwrap();
@@ -42,6 +47,11 @@ async fn creates_and_destroys(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
     assert_eq!(region["id"], "test/aws/us-east-1/nyc1");
+    assert_eq!(region["fqdn"], "api.inferadb.com");
+    assert_eq!(
+        world.ledger().count(&Matcher::action("CreateHealthCheck")),
+        2
+    );
     workspace.plan().await.unwrap().is_empty_plan();
     let world_now = world.inventory().await;
     assert_eq!(world_now.of("vpc").len(), 1, "{world_now:#?}");

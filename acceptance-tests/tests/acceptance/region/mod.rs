@@ -1,5 +1,6 @@
 //! `inferadb_region`.
 
+mod dns_records;
 mod existing_network;
 mod failover;
 mod lifecycle;

@@ -4,6 +4,7 @@ use acceptance_macros::acceptance;
 use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
+use crate::harness::configuration::dns_blocks;
 use crate::harness::world::World;
 
 /// Asserts that the plan fails with an error that contains all `words`, and changes nothing.
@@ -246,7 +247,7 @@ async fn refuses_nulls(kind: Kind) {
                 .region()
                 .with(|it| it.region_extra = "dns {\n zone = null\n }".to_owned())
         },
-        &["`zone` is required", "dns.zone"],
+        &["`zone` is required", "dns[0].zone"],
     )
     .await;
 }
@@ -434,22 +435,15 @@ async fn creates_nothing_without_the_dns_zone(kind: Kind) {
 }
 
 #[acceptance]
-async fn refuses_dns_records_that_include_the_zone(kind: Kind) {
-    assert_refused(
-        kind,
-        |world| {
-            world.region().with(|it| {
-                "dns {\n zone = \"inferadb.com\"\n record = \"api.inferadb.com\"\n }"
-                    .clone_into(&mut it.region_extra);
-            })
-        },
-        &[
-            "record",
-            "`api.inferadb.com.inferadb.com`",
-            "record = \"api\"",
-        ],
-    )
-    .await;
+async fn refuses_dns_records_that_include_the_zone_or_repeat_a_name(kind: Kind) {
+    let world = World::start().await;
+    let blocks = dns_blocks(&["api.inferadb.com", "@", ""], "");
+    let workspace = world.workspace(kind, &world.region().with(|it| it.region_extra = blocks));
+    let refused = workspace.plan().await.unwrap().fails();
+    refused
+        .says(&["`api.inferadb.com.inferadb.com`", "record = \"api\""])
+        .says(&["Two `dns` blocks have the name `inferadb.com`"]);
+    world.assert_unchanged_since(0);
 }
 
 #[acceptance]

@@ -18,7 +18,7 @@ use crate::oracle::answers_for;
 use crate::tree::{files, read, yaml};
 
 const COMPONENT: &str = "flux/components/fdb-backup-credentials";
-const HOME: &str = "flux/homes/aws/full/database";
+const HOME: &str = "flux/homes/aws/with-full/database";
 const LIMIT: Duration = Duration::from_mins(1);
 
 const OVERLAY: &str = "resources: [workloads.yaml]\ncomponents: [../component, ../home]\n";
@@ -76,7 +76,7 @@ fn adds_the_sidecar_to_labelled_workloads() {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
-    let mut kustomization = yaml("flux/components/cluster/apps.yaml");
+    let mut kustomization = yaml("flux/components/cluster/apps.yaml.tmpl");
     kustomization["spec"]["path"] = json!("./apps");
     kustomization["spec"]
         .as_object_mut()

@@ -243,7 +243,7 @@ fn no_app_can_take_a_namespace_of_the_platform_on_any_cloud() {
     names.insert("shop");
     let mut draft = Draft::open(repository(), "dev").unwrap().unwrap();
     names.retain(|name| {
-        draft.set("apps.namespaces", json!([name])).unwrap();
+        draft.set("apps", json!({ *name: {} })).unwrap();
         draft.environment().is_ok()
     });
     assert_eq!(names, ["shop"].into(), "extend PLATFORM_NAMESPACES");

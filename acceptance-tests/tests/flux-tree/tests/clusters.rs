@@ -38,7 +38,7 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
         patches.retain(|patch| patch["target"] != serde_json::json!({ "kind": "Deployment" }));
         instance
     };
-    // Patches add the home, and list the regions of production.
+    // Patches add the home and the components, and list the regions of production.
     let without_patches = |text: &str| {
         let mut root: Json = serde_saphyr::from_str(text).unwrap();
         let patches = root["patches"].take();
@@ -48,7 +48,7 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
                 .into_iter()
                 .flatten()
                 .map(Json::to_string)
-                .all(|patch| patch.contains("/homes/aws/") || patch.contains("thanos-fleet"))
+                .all(|patch| patch.contains("/spec/components/") || patch.contains("thanos-fleet"))
         );
         root
     };

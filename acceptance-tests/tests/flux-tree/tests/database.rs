@@ -227,7 +227,12 @@ fn manifests_use_the_listed_versions() {
     let versions = yaml("versions.yaml");
     let allowed = ["preferred", "upgrade"].map(|key| versions["foundationdb"][key].as_str());
     let mut count = 0;
-    for directory in ["flux/components", "flux/database", "flux/infrastructure"] {
+    for directory in [
+        "flux/components",
+        "flux/database",
+        "flux/infrastructure",
+        "flux/optional",
+    ] {
         for (name, text) in files(directory) {
             let tags = text.lines().filter_map(|line| {
                 line.split_once("image: docker.io/foundationdb/fdb-kubernetes-monitor:")
@@ -240,7 +245,7 @@ fn manifests_use_the_listed_versions() {
     }
     assert!(count > 0);
     assert!(allowed.contains(&yaml("flux/database/base/cluster.yaml")["spec"]["version"].as_str()));
-    let release = yaml("flux/infrastructure/base/configs/foundationdb-operator/helmrelease.yaml");
+    let release = yaml("flux/optional/inferadb/configs/foundationdb-operator/helmrelease.yaml");
     let values = &release["spec"]["values"];
     let operator = versions["fdb_operator"]["preferred"].as_str().unwrap();
     assert_eq!(values["image"]["tag"], operator);
@@ -258,7 +263,7 @@ fn manifests_use_the_listed_versions() {
         "{binaries:?}"
     );
     assert_eq!(
-        files("flux/infrastructure/base/sources")["fdb-operator.yaml"]
+        files("flux/optional/inferadb/sources")["fdb-operator.yaml"]
             .matches(&format!("tag: {operator}\n"))
             .count(),
         2

@@ -228,7 +228,7 @@ fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
         let closed = json!({"targetRefs": target("Gateway", "public"), "authorization": {"defaultAction": "Deny", "rules": [rule, probe]}});
         let open = json!({"targetRefs": target("HTTPRoute", "health-check"), "authorization": {"defaultAction": "Allow"}});
         let policies = of_kind(objects, cluster, "SecurityPolicy");
-        let actual: Vec<_> = policies
+        let mut actual: Vec<_> = policies
             .iter()
             .map(|built| (built.kustomization.as_str(), &built.object["spec"]))
             .collect();
@@ -245,6 +245,8 @@ fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
                 "{cluster}"
             );
         }
+        actual.sort_by_key(|(layer, _)| *layer);
+        expected.sort_by_key(|(layer, _)| *layer);
         assert_eq!(actual, expected, "{cluster}");
 
         let gateways: Vec<_> = of_kind(objects, cluster, "Gateway")
@@ -285,7 +287,5 @@ fn the_gateway_has_the_preferred_versions() {
         "valkey/valkey:{}\n",
         versions["valkey"]["preferred"].as_str().unwrap()
     );
-    assert!(
-        read("flux/infrastructure/base/controllers/envoy-gateway/valkey.yaml").contains(&image)
-    );
+    assert!(read("flux/optional/rate-limits/controllers/valkey.yaml").contains(&image));
 }

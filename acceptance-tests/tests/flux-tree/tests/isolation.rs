@@ -59,7 +59,7 @@ fn used_tags(environment: &str) -> BTreeSet<String> {
         text.contains("advertised_tags"),
         "the subnet routers need tags"
     );
-    let manifests = ["flux/infrastructure", "flux/database"]
+    let manifests = ["flux/infrastructure", "flux/optional", "flux/database"]
         .into_iter()
         .flat_map(files);
     text.extend(

@@ -13,7 +13,7 @@ curl() {
   esac
 }
 echo secret >"$OAUTH/client_secret"
-source flux/infrastructure/shared/operations/subnet-routers/check.sh "$OAUTH" production nyc1
+source flux/optional/subnet-routers/with-monitoring/operations/check.sh "$OAUTH" production nyc1
 "#;
 
 fn passes(answer: &Json) -> bool {

@@ -248,7 +248,7 @@ fn manifests_use_the_preferred_versions() {
             "{name}"
         );
     }
-    let flagger = &yaml("flux/infrastructure/base/controllers/flagger/source.yaml")["spec"];
+    let flagger = &yaml("flux/optional/canaries/controllers/flagger/source.yaml")["spec"];
     assert_eq!(
         [&flagger["url"], &flagger["ref"]["tag"]],
         [
@@ -262,7 +262,7 @@ fn manifests_use_the_preferred_versions() {
         "kubelet-serving-cert-approver:{}\n",
         preferred("kubelet_serving_cert_approver")
     )));
-    let snapshots = read("flux/homes/aws/full/controllers/etcd-snapshots/cronjob.yaml");
+    let snapshots = read("flux/homes/aws/with-full/controllers/etcd-snapshots/cronjob.yaml");
     assert!(snapshots.contains(&format!("talos-backup:v{}\n", preferred("talos_backup"))));
     for (directory, component) in [
         ("ebs-csi-driver", "ebs_csi_driver"),
@@ -294,13 +294,13 @@ fn manifests_use_the_preferred_versions() {
         autoscaler("helmrelease")["values"]["image"]["tag"],
         versions["cluster_autoscaler"]["preferred"]
     );
-    let webhook = read("flux/homes/aws/full/configs/pod-identity-webhook/deployment.yaml");
+    let webhook = read("flux/homes/aws/with-full/configs/pod-identity-webhook/deployment.yaml");
     assert!(webhook.contains(&format!(
         "pod-identity-webhook:v{}\n",
         preferred("pod_identity_webhook")
     )));
     assert!(
-        read("flux/homes/aws/full/database/sidecar/pod.yaml")
+        read("flux/homes/aws/with-full/database/sidecar/pod.yaml")
             .contains(&format!("aws-cli:{}\n", preferred("aws_cli")))
     );
     let tools = yaml("tools.yaml");

@@ -52,12 +52,24 @@ func prepareTree(root string, overlays ...string) {
 			content := parse(read(patch))[0]
 			component := write(filepath.Join(tree, "traffic", overlay+"-"+layer, "kustomization.yaml"),
 				encode(merged(object{"resources": []string{}}, pick(content, "apiVersion", "kind", "resources", "components"))))
-			file := filepath.Join(tree, layers[layer], "kustomization.yaml")
-			kustomization := parse(strings.Replace(read(file), "../without-canaries", "../base", 1))[0]
-			kustomization["components"] = append(kustomization.texts("components"), must(filepath.Rel(filepath.Dir(file), filepath.Dir(component))))
+			extend := func(folder string, change func(kustomization object)) {
+				file := filepath.Join(tree, folder, "kustomization.yaml")
+				kustomization := parse(strings.Replace(read(file), "../without-canaries", "../base", 1))[0]
+				change(kustomization)
+				write(file, encode(kustomization))
+			}
+			host := layers[layer]
+			if layer == "controllers" {
+				host = "optional/monitoring/with-dev/controllers" // the layer's own components come before Prometheus
+			}
+			extend(host, func(kustomization object) {
+				path := must(filepath.Rel(filepath.Join(tree, host), filepath.Dir(component)))
+				kustomization["components"] = append(kustomization.texts("components"), path)
+			})
 			// In the component, they would run before the patches of dev, which fail for a deleted object.
-			kustomization["patches"] = append(kustomization.list("patches"), content.list("patches")...)
-			write(file, encode(kustomization))
+			extend(layers[layer], func(kustomization object) {
+				kustomization["patches"] = append(kustomization.list("patches"), content.list("patches")...)
+			})
 		}
 	}
 	for _, path := range yamlFiles(tree) {

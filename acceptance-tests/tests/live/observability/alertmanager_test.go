@@ -75,10 +75,11 @@ func TestRoutes(t *testing.T) {
 	must(run(program("amtool"), "check-config", file))
 	for alert, expected := range map[string]string{
 		"alertname=Watchdog severity=none":                                             "heartbeat",
-		"alertname=NodeNotReady severity=warning":                                      "slack",
+		"alertname=NodeNotReady severity=warning":                                      "notify",
 		"alertname=GatewayDown severity=critical incident=serving role=active":         "page",
-		"alertname=GatewayDown severity=critical incident=serving role=standby":        "slack",
+		"alertname=GatewayDown severity=critical incident=serving role=standby":        "notify",
 		"alertname=PublicEndpointDown severity=critical incident=serving role=standby": "page",
+		"alertname=AppDown severity=critical incident=app-shop role=standby":           "page",
 		"severity=critical incident=disk role=standby":                                 "page",
 	} {
 		arguments := append([]string{"config", "routes", "test", "--config.file", file}, strings.Fields(alert)...)

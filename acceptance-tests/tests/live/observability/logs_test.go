@@ -26,7 +26,7 @@ const quoted = "(`[^`]*`|\"[^\"]*\")"
 // process is a model of Alloy's loki.process, which is not available as a Go module. It runs the stages of config.alloy with the
 // libraries that Alloy uses (grafana/alloy v1.18.1, internal/component/loki/process/stages), and fails on any other stage.
 func process(t *testing.T, component, line string, e entry) entry {
-	block := captures(`(?s)loki\.process "`+component+`" \{(.*?)\n\}`, read(repository, stack, "alloy/config.alloy"))[0]
+	block := captures(`(?s)loki\.process "`+component+`" \{(.*?)\n\}`, read(repository, logs, "alloy/config.alloy"))[0]
 	extracted := object{}
 	for _, stage := range regexp.MustCompile(`(?s)\n\tstage\.(\w+) \{(.*?)\n\t\}`).FindAllStringSubmatch(block, -1) {
 		settings := map[string]string{}
@@ -93,14 +93,14 @@ func TestTalosLinesGetTheirNodeLevelAndTime(t *testing.T) {
 	}, actual)
 	assert.Equal(t, "info", process(t, "talos", `{"caller":"a","v":0,"talos-level":"info","talos-service":"kubelet"}`, entry{}).labels["level"])
 
-	settings := read(repository, stack, "alloy/config.alloy")
+	settings := read(repository, logs, "alloy/config.alloy")
 	variable := field[[]object](clusters()[active]["HelmRelease alloy/alloy"], "spec", "values", "alloy", "extraEnv")[0]
 	assert.Contains(t, settings, fmt.Sprintf("external_labels = {node = sys.env(%q)}", variable["name"]))
 	assert.Equal(t, "spec.nodeName", field[string](variable, "valueFrom", "fieldRef", "fieldPath"))
 }
 
 func TestAlloyGetsThePortsAndFilesOfTalos(t *testing.T) {
-	settings, values := read(repository, stack, "alloy/config.alloy"), field[object](clusters()[active]["HelmRelease alloy/alloy"], "spec", "values")
+	settings, values := read(repository, logs, "alloy/config.alloy"), field[object](clusters()[active]["HelmRelease alloy/alloy"], "spec", "values")
 	var onNode, inPod []string
 	for _, port := range field[[]object](values, "alloy", "extraPorts") {
 		onNode, inPod = append(onNode, fmt.Sprint("127.0.0.1:", port["hostPort"])), append(inPod, fmt.Sprint("0.0.0.0:", port["targetPort"]))

@@ -80,7 +80,7 @@ func TestEveryAlertFiresAndStaysSilent(t *testing.T) {
 			if byCluster[name][alert] == nil {
 				name = standby
 			}
-			// An SLO has a rule for a fast burn and one for a slow burn.
+			// An SLO has a rule for a fast burn and one for a slow burn. Each component has its own CollectorMissing.
 			variants := byCluster[name][alert]
 			require.NotEmpty(t, variants)
 			start, length := time.Unix(0, 0).Add(warmUp), time.Duration(variants[0].For)+20*time.Minute
@@ -90,7 +90,11 @@ func TestEveryAlertFiresAndStaysSilent(t *testing.T) {
 			for _, label := range captures(`\$labels\.(\w+)`, variants[0].Annotations["summary"]) {
 				firing += fmt.Sprintf(`, %s!=""`, label)
 			}
-			fires := fmt.Sprintf(`count(count by (sloth_severity) (ALERTS{%s}))`, firing)
+			variant := "sloth_severity"
+			if alert == "CollectorMissing" {
+				variant = "job"
+			}
+			fires := fmt.Sprintf(`count(count by (%s) (ALERTS{%s}))`, variant, firing)
 			promtool(t, name, variants, apply(healthy(name), start, strings.Split(c.Fires, "; ")...), warmUp+length, fires, float64(len(variants)))
 		})
 	}
@@ -133,7 +137,7 @@ var longWindow = regexp.MustCompile(`( +)max\(slo:sli_error:ratio_rate(?:30m|2h|
 const stillBurning = "${0}${1}max(slo:sli_error:ratio_rate5m${2} > ${3}) without (sloth_window)\n${1}and\n"
 
 func TestRulesOfSLOsAreUpToDate(t *testing.T) {
-	const generated = "flux/infrastructure/base/operations/rules/slos"
+	const generated = "flux/optional/inferadb/operations/slos"
 	files := must(filepath.Glob(filepath.Join(repository, "flux/observability/slos/*.yaml")))
 	for _, file := range files {
 		output := must(run(program("sloth"), "generate", "--no-log", "--input", file))

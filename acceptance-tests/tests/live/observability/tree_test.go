@@ -22,7 +22,7 @@ import (
 const (
 	active  = "prod-nyc1"
 	standby = "prod-sfo1"
-	stack   = "flux/infrastructure/base/observability"
+	logs    = "flux/optional/logs/operations"
 )
 
 var repository = must(filepath.Abs("../../../.."))

@@ -311,7 +311,7 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
     let cluster_key = "sops -d --input-type yaml --output-type yaml secrets/staging.cluster-key";
     let earlier = laptop.run(cluster_key).await.succeeds();
     let add = format!(
-        "flux inferadb init staging --region sfo3 {} \
+        "flux inferadb init staging --with tailscale --region sfo3 {} \
          --secret-recipients $(age-keygen -y {KEY_FILE}),$(age-keygen -y ~/stranger.txt)",
         laptop.network("sfo1", 1)
     );

@@ -41,6 +41,9 @@ impl Laptop {
             "CONTROL_SMTP_USERNAME",
             "CONTROL_SMTP_PASSWORD",
             "FDB_DR_TAILSCALE_CLIENT_SECRET",
+            "TAILNET_DNS_NAME",
+            "TAILSCALE_CLIENT_ID",
+            "TAILSCALE_CLIENT_SECRET",
             "TAILSCALE_ROUTER_AUTH_KEY",
         ] {
             self.variables

@@ -21,16 +21,6 @@ const LOST: &str = "eu-west-1";
 async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     let mut laptop = Laptop::start(Kind::Terraform).await;
     laptop.provide_secrets();
-    // Otherwise, an `apply` that stores secrets offers to add these.
-    for name in [
-        "SLACK_TOKEN",
-        "PAGERDUTY_ROUTING_KEY",
-        "HEARTBEAT_URL",
-        "TAILNET_DNS_NAME",
-    ] {
-        let variable = format!("INFERADB_SECRET_{name}");
-        laptop.variables.insert(variable, "planted".to_owned());
-    }
     symlink(program("aws"), laptop.home().join("bin/aws")).unwrap();
     let resolver = Resolver::start();
     resolver.delegate(&NAME_SERVERS);
@@ -40,7 +30,7 @@ async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     );
     let first = format!(
         "--region {LOST} --region-name nyc1 --domain example.com --require-signatures=false \
-         --no-tailscale --admin-cidrs 127.0.0.0/8 --set database.redundancy=single"
+         --set subnet_routers=false --admin-cidrs 127.0.0.0/8 --set database.redundancy=single"
     );
     add_region(&laptop, 0, "nyc1", &first).await;
     let second = format!("--region us-west-2 --backup-replica-region {LOST}");
@@ -58,6 +48,7 @@ async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     laptop.hand_to_colleague().await;
 
     let commands = section(RUNBOOK, "Delete its DNS record").join(" && ");
+    let commands = commands.replace("us-east-1", LOST);
     let script = format!("export AWS_DEFAULT_REGION=us-west-2; {commands}");
     laptop.run(&script).await.succeeds();
     let mut commands = section(RUNBOOK, "Change the environment");

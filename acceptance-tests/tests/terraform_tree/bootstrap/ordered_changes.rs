@@ -217,7 +217,8 @@ impl Staging {
         let laptop = &self.laptop;
         laptop.new_age_key("~/third.txt").await;
         self.merge(&format!(
-            "--region sfo3 {} --secret-recipients $(age-keygen -y {KEY_FILE}),$(age-keygen -y ~/third.txt)",
+            "--with tailscale --region sfo3 {} \
+             --secret-recipients $(age-keygen -y {KEY_FILE}),$(age-keygen -y ~/third.txt)",
             laptop.network("sfo1", 1)
         ))
         .await;

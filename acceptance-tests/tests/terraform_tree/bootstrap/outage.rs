@@ -52,8 +52,8 @@ async fn a_third_region_and_a_repair_without_us_east_1() {
         "flux inferadb bootstrap production --push --yes --until infrastructure --resolver {}",
         resolver.address
     );
-    let first = "--region us-east-1 --domain example.org --require-signatures=false --no-tailscale \
-                 --admin-cidrs 127.0.0.0/8 --set database.redundancy=single";
+    let first = "--region us-east-1 --domain example.org --require-signatures=false \
+                 --set subnet_routers=false --admin-cidrs 127.0.0.0/8 --set database.redundancy=single";
     add_region(&laptop, 0, "nyc1", first).await;
     add_region(&laptop, 1, "sfo1", "--region us-west-2").await;
     laptop.run(&bootstrap).await.succeeds();

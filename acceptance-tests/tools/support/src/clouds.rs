@@ -96,8 +96,30 @@ pub fn copy() -> TempDir {
                 &serde_json::Value::from(value).to_string(),
             );
         }
+        move_components(&copy.path().join(format!("flux/clusters/{cluster}")), cloud);
     }
     copy
+}
+
+/// Lists the cloud's folders for the component `monitoring`, in place of those of AWS.
+fn move_components(folder: &Path, cloud: &str) {
+    let file = folder.join("kustomization.yaml");
+    let own = format!("clouds/{cloud}/with-monitoring");
+    let mut text = fs::read_to_string(&file)
+        .unwrap()
+        .replace("clouds/aws/with-monitoring", &own);
+    if repository()
+        .join(format!("flux/{own}/controllers"))
+        .exists()
+    {
+        let path = format!("../../../{own}/controllers");
+        let patch =
+            serde_json::json!([{ "op": "add", "path": "/spec/components/-", "value": path }]);
+        let target = serde_json::json!({ "kind": "Kustomization", "name": "controllers" });
+        let entry = serde_json::json!({ "target": target, "patch": patch.to_string() });
+        text.extend(["- ", &entry.to_string(), "\n"]);
+    }
+    fs::write(file, text).unwrap();
 }
 
 /// Replaces the rest of the line after `start`.

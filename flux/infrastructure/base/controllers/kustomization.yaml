@@ -7,9 +7,6 @@ resources:
   - envoy-gateway
   - external-secrets
   - flux-operator
-  - inferadb
   - metrics-server
-  - monitoring
   - network-policies
   - priority-classes
-  - kyverno

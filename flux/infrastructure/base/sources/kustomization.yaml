@@ -5,8 +5,5 @@ resources:
   - cilium.yaml
   - envoy-gateway.yaml
   - external-secrets.yaml
-  - fdb-operator.yaml
   - flux-operator.yaml
-  - kube-prometheus-stack.yaml
   - metrics-server.yaml
-  - kyverno.yaml

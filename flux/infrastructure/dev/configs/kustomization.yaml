@@ -2,8 +2,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/configs
-  - foundationdb-ca.yaml
-  - issuer.yaml
   - ../../../components/secret-store
   - ../../../components/secret-store/reader
 patches:

@@ -1,4 +1,4 @@
-# One small replica of each.
+# One small replica.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:
@@ -13,14 +13,3 @@ spec:
           requests:
             cpu: 10m
             memory: 64Mi
-    config:
-      envoyGateway:
-        provider:
-          kubernetes:
-            rateLimitDeployment:
-              replicas: 1
-              container:
-                resources:
-                  requests:
-                    cpu: 10m
-                    memory: 32Mi

@@ -2,7 +2,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/controllers
-  - quota.yaml
 patches:
   - path: registry-access.yaml
     target:
@@ -10,4 +9,3 @@ patches:
       name: flux
   - path: envoy-gateway.yaml
   - path: metrics-server.yaml
-  - path: prometheus.yaml

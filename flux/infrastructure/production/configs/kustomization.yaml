@@ -2,14 +2,5 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/configs
-  - ../../base/configs/trivy-operator
-  - issuer.yaml
-  - regions.yaml
-  - ../../shared/configs
-  - ../../shared/foundationdb-ca
-  - ../../../notifications
 patches:
   - path: gateway.yaml
-components:
-  - ../../base/observability/configs
-  - ../../base/configs/kyverno/deny

@@ -2,17 +2,10 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/controllers
-  - ../../base/controllers/flagger
   - ../../base/controllers/kubelet-serving-cert-approver
-  - ../../base/controllers/trivy-operator
-  - quota.yaml
 components:
-  - ../../base/observability/controllers
   - ../../shared/controllers
-  - alertmanager
-  - ../../base/controllers/kyverno/high-availability
 patches:
   - path: cert-manager.yaml
   - path: external-secrets.yaml
   - path: metrics-server.yaml
-  - path: prometheus.yaml

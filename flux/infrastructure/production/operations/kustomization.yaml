@@ -3,8 +3,3 @@ kind: Kustomization
 resources:
   - ../../base/operations
   - ../../shared/operations
-  - secrets.yaml
-  - alerts.yaml
-  - network-policies.yaml
-patches:
-  - path: thanos.yaml

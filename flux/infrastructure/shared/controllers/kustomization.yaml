@@ -3,7 +3,5 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
   - admission-policies
-  - tailscale-operator
 components:
   - on-control-plane
-  - thanos

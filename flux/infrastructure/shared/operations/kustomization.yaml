@@ -2,7 +2,3 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - artifact-copy
-  - monitors
-  - observability
-  - subnet-routers
-  - secrets.yaml

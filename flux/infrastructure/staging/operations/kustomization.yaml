@@ -3,5 +3,3 @@ kind: Kustomization
 resources:
   - ../../base/operations
   - ../../shared/operations
-patches:
-  - path: probe.yaml

@@ -4,7 +4,6 @@ resources:
   - ../../base/controllers
   - ../../base/controllers/kubelet-serving-cert-approver
   - ../../shared/controllers/admission-policies
-  - quota.yaml
 # The trial's pools are fixed, so it leaves out these parts of the cloud's component.
 patches:
   - target:

@@ -2,7 +2,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/operations
-  - ../../shared/operations/monitors/nodes
 # The trial's pools are fixed, so it leaves out these parts of the cloud's component.
 patches:
   - target:

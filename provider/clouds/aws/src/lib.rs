@@ -57,7 +57,7 @@ use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
     Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
     ContainerHostApi, Demand, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi, DnsSpec,
-    DnsState, ExistingNetwork, ExistingNetworkApi, ExternalDnsApi, ExternalRecord, GroupApi,
+    DnsState, ExistingNetwork, ExistingNetworkApi, ExternalDnsApi, ExternalRecords, GroupApi,
     HomeApi, Image, IntegrationApi, LateIntegrationApi, Machine, MachineApi, MachineSpec,
     MachineType, NetworkCheck, ObjectApi, OwnershipId, Quota, QuotaApi, RegionApi, RegionSpec,
     RegionState, ResourceKind, Result, RootDisk, RootDiskApi, SecretApi, StatusCheckApi,
@@ -360,25 +360,26 @@ impl DnsApi for Aws {
 
 #[async_trait]
 impl ExternalDnsApi for Aws {
-    async fn apply_external_record(
+    async fn apply_external_records(
         &self,
-        record: &ExternalRecord,
-        spec: &DnsSpec,
+        records: &ExternalRecords,
+        specs: &[DnsSpec],
         address: &str,
         tags: &tags::Tags,
     ) -> Result<()> {
-        region::external_record::apply(self, record, spec, address, tags).await
+        region::external_records::apply(self, records, specs, address, tags).await
     }
 
-    async fn read_external_record(
+    async fn read_external_records(
         &self,
-        record: &ExternalRecord,
-    ) -> Result<Option<(DnsState, String)>> {
-        region::external_record::read(self, record).await
+        records: &ExternalRecords,
+        address: Option<&str>,
+    ) -> Result<(Vec<DnsState>, Vec<String>)> {
+        region::external_records::read(self, records, address).await
     }
 
-    async fn delete_external_record(&self, record: &ExternalRecord) -> Result<()> {
-        region::external_record::delete(self, record).await
+    async fn delete_external_records(&self, records: &ExternalRecords) -> Result<()> {
+        region::external_records::delete(self, records).await
     }
 }
 

@@ -7,10 +7,8 @@ use clouds::{OwnershipId, RegionSpec, ResourceKind, Result, Scope, Topology};
 use super::call::Api;
 use super::client::Aws;
 
-/// Hosted zone of the region's DNS record. On the VPC.
-pub(crate) const DNS_ZONE: &str = "inferadb.com/dns-zone";
-/// Full name of the region's DNS record. On the VPC.
-pub(crate) const DNS_RECORD: &str = "inferadb.com/dns-record";
+/// IDs of the hosted zones in which a region may have DNS records. On its anchor.
+pub(crate) const DNS_ZONES: &str = "inferadb.com/dns-zones";
 /// `PROVIDER_REGION/BUCKET` of the replica. On the bucket.
 pub(crate) const REPLICA: &str = "inferadb.com/replica";
 /// `ACCOUNT/PROVIDER_REGION/BUCKET` of a replica that another account owns. On the bucket.

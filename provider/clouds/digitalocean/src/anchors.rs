@@ -202,7 +202,7 @@ pub(crate) async fn update(
             });
         if description.len() > MAX_DESCRIPTION {
             let message =
-                format!("it has room for {MAX_DESCRIPTION} characters. Choose a shorter DNS name");
+                format!("it has room for {MAX_DESCRIPTION} characters. Use fewer DNS zones");
             return Err(Error::Unsupported {
                 feature: format!("`{description}` as the description of a VPC"),
                 message,

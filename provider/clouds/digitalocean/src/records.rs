@@ -11,6 +11,7 @@
 //!
 //! A backup store has such a bucket too, with only its own record.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -122,11 +123,11 @@ impl Record {
 pub(crate) struct RegionRecord {
     /// The user's tags.
     pub(crate) tags: Tags,
-    /// The DNS records that the region may have created. There are several only during a change.
-    pub(crate) dns: Vec<DnsEntry>,
+    /// The DNS records that the region may have created.
+    pub(crate) dns: BTreeSet<DnsEntry>,
 }
 
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct DnsEntry {
     pub(crate) zone: String,
     /// `@` for the zone itself.

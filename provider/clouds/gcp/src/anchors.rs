@@ -1,7 +1,7 @@
 //! Anchor resources: a secret without a value, with a [`Record`] in an annotation. Its labels are
 //! the user's tags.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clouds::tags::{self, Tags};
@@ -40,7 +40,7 @@ pub(crate) struct Record {
     pub(crate) public: bool,
     /// The configured CIDR blocks by port of an internal load balancer.
     pub(crate) internal_cidrs: BTreeMap<u16, Vec<Ipv4Net>>,
-    pub(crate) dns: Vec<DnsEntry>,
+    pub(crate) dns: BTreeSet<DnsEntry>,
     pub(crate) accounts: Option<Accounts>,
     pub(crate) issuer: Option<String>,
     /// The limits of each group, by its name.
@@ -58,13 +58,14 @@ pub(crate) struct NetworkRecord {
 }
 
 /// An A record that the region has created, or is about to.
-#[derive(Clone, PartialEq, Deserialize, Serialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 pub(crate) struct DnsEntry {
     pub(crate) zone_id: String,
     pub(crate) zone: String,
     pub(crate) fqdn: String,
     pub(crate) address: String,
-    pub(crate) has_health_check: bool,
+    /// Name of its health check.
+    pub(crate) health_check: Option<String>,
 }
 
 /// The user's service accounts for the nodes of a cluster with an integration.

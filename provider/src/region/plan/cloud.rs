@@ -11,7 +11,7 @@ use crate::ids::RegionId;
 use crate::ownership::{self, AdoptionOutcome, Decision};
 use crate::provider_data::{Connection, ProviderData};
 use crate::region::delete::{list_finished, members};
-use crate::region::external_dns;
+use crate::region::dns_blocks;
 use crate::region::model::RegionModel;
 use crate::region::spec::{existing_network, topology};
 use crate::region::state::{mismatch, region_id};
@@ -64,28 +64,25 @@ pub(super) async fn check_unused(
     .into())
 }
 
-/// Warns if the DNS zone does not exist. The same apply can still create it.
-pub(super) async fn check_dns_zone(
+/// Warns if a DNS zone does not exist. The same apply can still create it.
+pub(super) async fn check_dns_zones(
     cx: &PlanContext<ProviderData>,
     id: &RegionId,
     plan: &RegionModel,
 ) -> Result<(), Diagnostic> {
-    let dns = plan.dns.known().filter(|dns| dns.provider_type.is_known());
-    let Some(zone) = dns.and_then(|dns| dns.zone.as_str()) else {
-        return Ok(());
-    };
-    let location = external_dns::location(plan).unwrap_or_else(|| id.cloud_region.clone());
-    let Some(connection) = cx.provider_data.connection_if_known(&location).await? else {
-        return Ok(());
-    };
-    if let Some(dns) = connection.cloud.dns()
-        && let Err(clouds::Error::NotFound { message, .. }) = dns.check_dns_zone(zone).await
-    {
-        cx.warn(
-            Diagnostic::warning(format!("The DNS zone `{zone}` does not exist yet"))
-                .detail(format!("Without it, the apply will fail: {message}."))
-                .at(path!("dns", "zone")),
-        );
+    for ((_, zone), (index, block)) in dns_blocks::zones(plan) {
+        let location = dns_blocks::location(plan, block);
+        let location = location.as_ref().unwrap_or(&id.cloud_region);
+        if let Some(connection) = cx.provider_data.connection_if_known(location).await?
+            && let Some(dns) = connection.cloud.dns()
+            && let Err(clouds::Error::NotFound { message, .. }) = dns.check_dns_zone(zone).await
+        {
+            cx.warn(
+                Diagnostic::warning(format!("The DNS zone `{zone}` does not exist yet"))
+                    .detail(format!("Without it, the apply will fail: {message}."))
+                    .at(path!("dns", [index], "zone")),
+            );
+        }
     }
     Ok(())
 }
@@ -338,8 +335,10 @@ fn list_existing(existing: &RegionState) -> String {
     if existing.ingress.is_some() {
         parts.push("the ingress load balancer".to_owned());
     }
-    if existing.dns.is_some() {
-        parts.push("the DNS record".to_owned());
+    match existing.dns.len() {
+        0 => {}
+        1 => parts.push("the DNS record".to_owned()),
+        count => parts.push(format!("{count} DNS records")),
     }
     let last = parts.pop().unwrap_or_default();
     if parts.is_empty() {
@@ -459,7 +458,7 @@ mod tests {
         existing.subnets = vec![subnet("a"), subnet("b")];
         assert_eq!(list_existing(&existing), "the network and 2 subnets");
         existing.ingress = Some(IngressState::default());
-        existing.dns = Some(DnsState::default());
+        existing.dns = vec![DnsState::default()];
         assert_eq!(
             list_existing(&existing),
             "the network, 2 subnets, the ingress load balancer and the DNS record"

@@ -1,13 +1,11 @@
 //! Checks that need only the configuration.
 
-use std::collections::BTreeMap;
-
-use clouds::{CloudRegion, Failover, ProviderType, Topology};
+use clouds::{CloudRegion, ProviderType, Topology};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
-use crate::firewall::{self, ANYWHERE, ExcessRules};
-use crate::ids::serving_cloud;
-use crate::region::model::{DEFAULT_REQUEST_INTERVAL, Dns, HealthCheck, RegionModel};
+use crate::firewall::{self, ExcessRules};
+use crate::region::dns_blocks;
+use crate::region::model::RegionModel;
 use crate::region::spec::{existing_network, public_ingress, topology};
 use crate::values::{same_elements, strings};
 use crate::{capabilities, cidr};
@@ -24,13 +22,10 @@ pub(super) fn cloud(config: &RegionModel) -> Option<ProviderType> {
 }
 
 /// Refuses attributes that the cloud does not support.
-pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &mut Diagnostics) {
+pub(super) fn check_capabilities(config: &RegionModel, diagnostics: &mut Diagnostics) {
     let Some(cloud) = cloud(config) else { return };
     let supported = &cloud.descriptor().capabilities;
     diagnostics.extend(check_reserved(config, cloud));
-    if supported.dns.is_supported() {
-        check_dns(config, cloud, diagnostics);
-    }
     if public_ingress(config) == Some(false)
         && let Some(network) = config
             .cidr_block
@@ -44,7 +39,11 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
         );
     }
     for (support, is_set, attribute) in [
-        (supported.dns, !config.dns.is_null(), path!("dns")),
+        (
+            supported.dns,
+            !dns_blocks::all(config).is_empty(),
+            path!("dns"),
+        ),
         (
             supported.zones,
             config.zones.known().is_some_and(|zones| zones.len() > 1),
@@ -100,111 +99,10 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
     }
 }
 
-/// Returns the cloud that has the DNS record.
-pub(super) fn dns_cloud(config: &RegionModel) -> Option<ProviderType> {
-    let name = &config.dns.known()?.provider_type;
-    if name.is_null() {
-        cloud(config)
-    } else {
-        name.as_str()?.parse().ok()
-    }
-}
-
-/// Refuses a health check that the DNS service cannot run.
-fn check_health_check(dns: &Dns, service: ProviderType, diagnostics: &mut Diagnostics) {
-    let Some(limits) = &service.descriptor().health_checks else {
-        return;
-    };
-    let is_incomplete = (dns.failover.is_known() && dns.health_check.is_null())
-        || (dns.failover.is_null() && dns.health_check.is_known());
-    if limits.is_part_of_failover && is_incomplete {
-        diagnostics.push(
-            Diagnostic::error(format!(
-                "`failover` and `health_check` need each other on `{service}`"
-            ))
-            .detail("Set both, or remove both.")
-            .at(path!("dns")),
-        );
-    }
-    let minimum = i64::from(limits.min_interval_seconds);
-    let is_too_often = |check: &HealthCheck| match check.request_interval {
-        Value::Known(seconds) => seconds < minimum,
-        Value::Null => DEFAULT_REQUEST_INTERVAL < minimum,
-        Value::Unknown(_) => false,
-    };
-    if dns.health_check.known().is_some_and(is_too_often) {
-        diagnostics.push(
-            Diagnostic::error(format!("The health check is too frequent for `{service}`"))
-                .detail(format!("Set `request_interval = {minimum}`."))
-                .at(path!("dns", "health_check", "request_interval")),
-        );
-    }
-}
-
-/// Refuses what the DNS service does not support for a region on this cloud.
-fn check_dns(config: &RegionModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
-    let Some((dns, service)) = config.dns.known().zip(dns_cloud(config)) else {
-        return;
-    };
-    let failover = [
-        (dns.failover.is_known(), path!("dns", "failover")),
-        (dns.health_check.is_known(), path!("dns", "health_check")),
-    ];
-    capabilities::check(
-        service,
-        service.descriptor().capabilities.dns_failover,
-        failover,
-        diagnostics,
-    );
-    check_health_check(dns, service, diagnostics);
-    if service == cloud {
-        return;
-    }
-    if let Err(problem) = serving_cloud(service.as_str()) {
-        diagnostics.push(
-            Diagnostic::error("Invalid `dns.provider_type`")
-                .detail(problem)
-                .at(path!("dns", "provider_type")),
-        );
-    } else if dns.failover.as_str() == Some(Failover::Primary.as_str())
-        && dns.health_check.is_null()
-    {
-        diagnostics.push(
-            Diagnostic::error("The DNS record would never fail over")
-                .detail(format!(
-                    "`{service}` does not know the health of a load balancer on `{cloud}`. Add a \
-                     `health_check` block."
-                ))
-                .at(path!("dns", "failover")),
-        );
-    }
-}
-
 /// Checks combinations of attributes.
-pub(in crate::region) fn validate(config: &RegionModel, diagnostics: &mut Diagnostics) {
+pub(super) fn validate(config: &RegionModel, diagnostics: &mut Diagnostics) {
     check_network(config, diagnostics);
     check_topology(config, diagnostics);
-    let Some(dns) = config.dns.known() else {
-        return;
-    };
-    if let (Some(record), Some(zone)) = (dns.record.as_str(), dns.zone.as_str())
-        && (record == zone
-            || record
-                .strip_suffix(zone)
-                .is_some_and(|rest| rest.ends_with('.')))
-    {
-        let name = record
-            .strip_suffix(zone)
-            .unwrap_or_default()
-            .trim_end_matches('.');
-        diagnostics.push(
-            Diagnostic::error("`record` includes the zone")
-                .detail(format!(
-                    "The record would be `{record}.{zone}`. Set `record = \"{name}\"`."
-                ))
-                .at(path!("dns", "record")),
-        );
-    }
 }
 
 /// Requires either a new or an existing network.
@@ -311,34 +209,6 @@ fn check_topology(config: &RegionModel, diagnostics: &mut Diagnostics) {
             );
         }
     }
-    if public_ingress(config) == Some(false)
-        && config
-            .dns
-            .known()
-            .is_some_and(|dns| dns.health_check.is_known())
-    {
-        diagnostics.push(
-            Diagnostic::error("The DNS health check cannot reach the ingress load balancer")
-                .detail(
-                    "The load balancer is private, but health checks come from the internet. Set \
-                     `public_ingress = true`, or remove `health_check`.",
-                )
-                .at(path!("dns", "health_check")),
-        );
-    }
-}
-
-/// Returns warnings about the values that the plan sets or changes.
-pub(super) fn warnings(prior: Option<&RegionModel>, plan: &RegionModel) -> Vec<Diagnostic> {
-    let new_cidrs =
-        prior.is_none_or(|prior| prior.ingress_allowed_cidrs != plan.ingress_allowed_cidrs);
-    let new_health_check = new_cidrs
-        || prior.is_none_or(|prior| prior.dns != plan.dns || prior.tags_all != plan.tags_all);
-    if new_health_check {
-        health_check_warnings(plan)
-    } else {
-        Vec::new()
-    }
 }
 
 /// Returns the firewall rules of the ingress load balancer if the plan sets or changes them, and
@@ -353,46 +223,6 @@ pub(super) fn excess_rules(prior: Option<&RegionModel>, plan: &RegionModel) -> O
         &[(path!("ingress_allowed_cidrs"), cidrs)],
         INGRESS_PORTS,
     )
-}
-
-/// Warns about limits of the DNS health check.
-fn health_check_warnings(plan: &RegionModel) -> Vec<Diagnostic> {
-    let Some(limits) = dns_cloud(plan).and_then(|cloud| cloud.descriptor().health_checks.as_ref())
-    else {
-        return Vec::new();
-    };
-    if !plan
-        .dns
-        .known()
-        .is_some_and(|dns| dns.health_check.is_known())
-    {
-        return Vec::new();
-    }
-    let mut warnings = Vec::new();
-    let tags = plan.tags_all.known().map_or(0, BTreeMap::len);
-    if let Some((max, reason)) = limits.tag_limit.filter(|(max, _)| tags > *max) {
-        warnings.push(
-            Diagnostic::warning("The DNS health check gets only some of the tags")
-                .detail(format!(
-                    "{reason} The health check gets the first {max} of {tags} tags in alphabetical \
-                     order. All other cloud resources get all tags."
-                ))
-                .at(path!("tags")),
-        );
-    }
-    if strings(&plan.ingress_allowed_cidrs)
-        .is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE))
-    {
-        warnings.push(
-            Diagnostic::warning("`ingress_allowed_cidrs` may block the DNS health check")
-                .detail(format!(
-                    "{} Otherwise, DNS treats the region as unhealthy.",
-                    limits.firewall_hint
-                ))
-                .at(path!("ingress_allowed_cidrs")),
-        );
-    }
-    warnings
 }
 
 /// Returns the cloud region of the configuration, or `None` if it is unknown.
@@ -432,6 +262,8 @@ pub(super) fn cloud_region(config: &RegionModel) -> Result<Option<CloudRegion>, 
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
     use crate::ids::RegionId;
     use crate::region::import::new_state;

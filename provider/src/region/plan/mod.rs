@@ -1,21 +1,22 @@
 //! Plans of `inferadb_region`.
 //!
-//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and
-//! `topology` those of private regions. Checks pass while a value that they need is unknown.
-//! Terraform repeats them when it is known.
+//! `config` has the checks that need only the configuration, `cloud` those that read the cloud,
+//! `dns` those of DNS records, and `topology` those of private regions.
+//! Checks pass while a value that they need is unknown. Terraform repeats them when it is known.
 
 mod cloud;
 mod config;
+mod dns;
 mod topology;
 
 use clouds::{ResourceKind, Topology};
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use self::config::cloud_region;
-pub(super) use self::config::{check_capabilities, validate};
+use super::dns_blocks;
 use super::model::RegionModel;
 use super::spec::topology;
-use super::state::{fqdn, region_id, replacement_key};
+use super::state::{region_id, replacement_key};
 use crate::cidr;
 use crate::firewall::ANYWHERE;
 use crate::ids::RegionId;
@@ -23,6 +24,13 @@ use crate::ownership::{READY, ReplacementKey};
 use crate::provider_data::ProviderData;
 use crate::tags::check_all;
 use crate::values::{same_elements, strings};
+
+/// Checks the configuration on its own.
+pub(super) fn validate(config: &RegionModel, diagnostics: &mut Diagnostics) {
+    config::validate(config, diagnostics);
+    config::check_capabilities(config, diagnostics);
+    dns::validate(config, diagnostics);
+}
 
 /// Plans a new region.
 pub(super) async fn create(
@@ -33,11 +41,9 @@ pub(super) async fn create(
     set_computed(&cx.provider_data, config, plan);
     check_all(
         &plan.tags_all,
-        config::cloud(plan)
-            .into_iter()
-            .chain(config::dns_cloud(plan)),
+        config::cloud(plan).into_iter().chain(dns::clouds(plan)),
     )?;
-    for warning in config::warnings(None, plan) {
+    for warning in dns::warnings(None, plan) {
         cx.warn(warning);
     }
     if let Some(rules) = config::excess_rules(None, plan) {
@@ -123,7 +129,7 @@ pub(super) async fn create(
     if !anchors.iter().any(|anchor| anchor.scope == id.scope()) {
         topology::check_quota(cx, &connection, &id, plan).await;
     }
-    cloud::check_dns_zone(cx, &id, plan).await?;
+    cloud::check_dns_zones(cx, &id, plan).await?;
     Ok(replacement_key(&id, plan))
 }
 
@@ -159,11 +165,9 @@ pub(super) async fn update(
     set_computed(&cx.provider_data, config, plan);
     check_all(
         &plan.tags_all,
-        config::cloud(plan)
-            .into_iter()
-            .chain(config::dns_cloud(plan)),
+        config::cloud(plan).into_iter().chain(dns::clouds(plan)),
     )?;
-    for warning in config::warnings(Some(prior), plan) {
+    for warning in dns::warnings(Some(prior), plan) {
         cx.warn(warning);
     }
     if has_same_id(prior, config) && replacement_with_same_id(prior, config).is_none() {
@@ -192,7 +196,7 @@ pub(super) async fn update(
     } else if plan.dns != prior.dns
         && let Some(id) = region_id(prior).ok()
     {
-        cloud::check_dns_zone(cx, &id, plan).await?;
+        cloud::check_dns_zones(cx, &id, plan).await?;
     }
     // The apply creates what is missing.
     if prior.ingress_address.is_null() {
@@ -227,15 +231,13 @@ pub(super) async fn update(
 fn set_computed(provider: &ProviderData, config: &RegionModel, plan: &mut RegionModel) {
     plan.status = READY.into();
     plan.drift = Value::Known(Vec::new());
-    if let Some(dns) = plan.dns.known_mut().filter(|_| {
-        config
-            .dns
-            .known()
-            .is_some_and(|dns| dns.provider_type.is_null())
-    }) {
-        dns.provider_type = config.provider_type.clone();
+    let planned = plan.dns.known_mut().into_iter().flatten();
+    for (planned, configured) in planned.zip(dns_blocks::all(config)) {
+        if configured.provider_type.is_null() {
+            planned.provider_type = config.provider_type.clone();
+        }
     }
-    plan.fqdn = fqdn(&plan.dns);
+    plan.fqdn = dns_blocks::fqdn(&plan.dns);
     plan.tags_all = provider.tags_all(&plan.tags);
     match &config.network {
         Value::Null => {}

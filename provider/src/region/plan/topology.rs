@@ -107,7 +107,7 @@ pub(super) fn plan_update(
                 .detail(
                     "Changing `public_ingress` requires a new load balancer, which has a new \
                      address. The region accepts no traffic for a few minutes. The provider \
-                     updates the record in the `dns` block. Update all other references to \
+                     updates the records in the `dns` blocks. Update all other references to \
                      `ingress_address` yourself.",
                 )
                 .at(path!("public_ingress")),

@@ -16,7 +16,7 @@ provider "inferadb" {
 
 # tflint-ignore: terraform_unused_declarations
 variable "force_destroy" {
-  description = "Whether a destroy deletes volumes and the content of buckets. Apply it first."
+  description = "Whether a destroy deletes volumes and backups. Apply it first."
   type        = bool
   default     = true
 }

@@ -25,7 +25,7 @@ provider "aws" {
 }
 
 variable "force_destroy" {
-  description = "Whether a destroy deletes volumes and the content of buckets. Apply it first."
+  description = "Whether a destroy deletes volumes and backups. Apply it first."
   type        = bool
   default     = false
 }
@@ -56,13 +56,15 @@ module "region" {
   single_nat_gateway     = false
   public_ingress         = true
   ingress_proxy_protocol = true
-  dns = {
-    provider_type = "aws"
-    zone          = "inferadb.com"
-    record        = "api"
-    failover      = "PRIMARY"
-    health_check  = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
-  }
+  dns = [
+    {
+      provider_type = "aws"
+      zone          = "inferadb.com"
+      record        = "api"
+      failover      = "PRIMARY"
+      health_check  = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
+    },
+  ]
 }
 
 module "routers" {
@@ -164,7 +166,7 @@ module "services" {
   oidc_provider_id = module.cluster.oidc_provider_id
   oidc_documents   = module.cluster.oidc_documents
   backup_bucket    = module.backup.bucket
-  force_destroy    = var.force_destroy
+  force_destroy    = true
 }
 
 output "region" {

@@ -25,7 +25,7 @@ provider "aws" {
 }
 
 variable "force_destroy" {
-  description = "Whether a destroy deletes volumes and the content of buckets. Apply it first."
+  description = "Whether a destroy deletes volumes and backups. Apply it first."
   type        = bool
   default     = true
 }
@@ -106,7 +106,7 @@ module "services" {
 
   oidc_provider_id = module.cluster.oidc_provider_id
   oidc_documents   = module.cluster.oidc_documents
-  force_destroy    = var.force_destroy
+  force_destroy    = true
 }
 
 output "region" {

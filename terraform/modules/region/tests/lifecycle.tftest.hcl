@@ -32,12 +32,16 @@ run "plan_without_changes" {
   }
 }
 
-run "add_dns_record" {
+run "add_dns_records" {
   variables {
-    dns = { zone = "inferadb.com", record = "api", failover = "PRIMARY", health_check = {} }
+    dns = [
+      { zone = "inferadb.com", record = "api", failover = "PRIMARY", health_check = {} },
+      { zone = "inferadb.com" },
+      { zone = "inferadb.com", record = "*.shop" },
+    ]
   }
   assert {
-    condition     = output.fqdn == "api.inferadb.com"
-    error_message = "The DNS record is missing: ${jsonencode(output.fqdn)}"
+    condition     = output.fqdn == "api.inferadb.com" && length(inferadb_region.this.dns) == 3
+    error_message = "A DNS record is missing: ${jsonencode(inferadb_region.this.dns)}"
   }
 }

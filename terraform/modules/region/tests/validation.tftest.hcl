@@ -60,7 +60,7 @@ run "refuses_unknown_port" {
 run "refuses_invalid_failover" {
   command = plan
   variables {
-    dns = { zone = "inferadb.com", failover = "primary", health_check = {} }
+    dns = [{ zone = "inferadb.com", record = "api" }, { zone = "inferadb.com", failover = "primary", health_check = {} }]
   }
   expect_failures = [var.dns]
 }
@@ -68,7 +68,7 @@ run "refuses_invalid_failover" {
 run "refuses_primary_without_health_check" {
   command = plan
   variables {
-    dns = { zone = "inferadb.com", failover = "PRIMARY" }
+    dns = [{ zone = "inferadb.com", record = "api" }, { zone = "inferadb.com", failover = "PRIMARY" }]
   }
   expect_failures = [var.dns]
 }
@@ -76,7 +76,7 @@ run "refuses_primary_without_health_check" {
 run "refuses_invalid_request_interval" {
   command = plan
   variables {
-    dns = { zone = "inferadb.com", health_check = { request_interval = 20 } }
+    dns = [{ zone = "inferadb.com", record = "api" }, { zone = "inferadb.com", health_check = { request_interval = 20 } }]
   }
   expect_failures = [var.dns]
 }

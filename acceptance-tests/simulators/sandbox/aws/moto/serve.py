@@ -27,6 +27,7 @@ from moto.core import responses
 from moto.iam.responses import IamResponse
 from moto.moto_api._internal import mock_random
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, MotoRequestHandler, create_backend_app
+from moto.route53.models import Route53Backend
 from moto.s3.exceptions import InvalidBucketState
 from moto.s3.models import S3Backend
 from moto.secretsmanager.exceptions import InvalidRequestException
@@ -88,6 +89,23 @@ def stop_replication_to_replica(response):
     return json.dumps({"ARN": secret.arn})
 
 
+def change_resource_record_sets(backend, zoneid, change_list, original=Route53Backend.change_resource_record_sets):
+    """Applies changes that the sandbox has validated. moto would delete all records with the same set identifier.
+
+    Route 53 returns `*` as an escape code (Developer Guide, "DNS domain name format").
+    """
+    zone = backend.get_hosted_zone(zoneid)
+    for change in change_list:
+        record = change["ResourceRecordSet"]
+        record["Name"] = record["Name"].lower().rstrip(".").replace("*", r"\052") + "."
+        if change["Action"] == "DELETE":
+            key = (record["Name"], record["Type"], record.get("SetIdentifier"))
+            zone.rrsets = [it for it in zone.rrsets if (it.name, it.type, it.set_identifier) != key]
+        else:
+            original(backend, zoneid, [change | {"Action": "UPSERT"}])
+
+
+Route53Backend.change_resource_record_sets = change_resource_record_sets
 S3Backend.put_object_lock_configuration = put_object_lock_configuration
 SecretsManagerBackend.get_secret_value = get_secret_value
 SecretsManagerResponse.stop_replication_to_replica = stop_replication_to_replica

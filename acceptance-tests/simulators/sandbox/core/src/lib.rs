@@ -6,6 +6,7 @@
 //! injects faults.
 
 pub mod cli_config;
+pub mod dns_names;
 pub mod form_encoding;
 pub mod hash;
 pub mod http_server;

@@ -28,7 +28,7 @@ ChecksFailing:
   fires: inferadb_probe_success = 0
   silent: inferadb_probe_success = 0 for 1m
 CollectorMissing:
-  fires: up{job="alloy/alloy"} = absent
+  fires: up{job=~"alloy/alloy|node-exporter/node-exporter|monitoring/opencost|public-endpoint"} = absent
   silent: up{job="alloy/alloy"} = absent for 10m
 ControlAvailabilityBudgetBurn:
   fires: envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-control.+", envoy_response_code="500"} = 5

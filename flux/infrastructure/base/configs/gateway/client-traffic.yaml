@@ -14,11 +14,6 @@ spec:
   tls:
     minVersion: "1.2" # Route 53's health checks need it
     alpnProtocols: [h2, http/1.1] # gRPC needs h2, which the controller turns off by default if the names of listeners overlap
-  connection:
-    connectionLimit:
-      # Ends slow uploads: a route's `requestTimeout` only starts after the last byte. Only the routes of streams set their own
-      # duration, because Envoy then ignores their `requestTimeout` (`FilterUtility::finalTimeout`).
-      maxStreamDuration: 15s
   timeout:
     http:
       requestHeadersReceivedTimeout: 10s

@@ -1,3 +1,4 @@
+# InferaDB and each of your apps add their own listeners.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata:
@@ -13,20 +14,6 @@ spec:
       allowedRoutes:
         namespaces:
           from: Same
-    - name: https
-      protocol: HTTPS
-      port: 443
-      hostname: ${DNS_RECORD}.${DNS_ZONE}
-      tls:
-        mode: Terminate
-        certificateRefs:
-          - name: public-tls
-      allowedRoutes:
-        namespaces:
-          from: Selector
-          selector:
-            matchLabels:
-              kubernetes.io/metadata.name: inferadb
     # All other names. Route 53 asks for the load balancer's name, and does not verify the certificate.
     - name: health-check
       protocol: HTTPS
@@ -34,10 +21,7 @@ spec:
       tls:
         mode: Terminate
         certificateRefs:
-          - name: public-tls
+          - name: default-tls
       allowedRoutes:
         namespaces:
-          from: Selector
-          selector:
-            matchLabels:
-              kubernetes.io/metadata.name: inferadb
+          from: Same

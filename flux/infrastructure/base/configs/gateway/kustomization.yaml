@@ -3,10 +3,8 @@ kind: Kustomization
 resources:
   - network-policies.yaml
   - proxy.yaml
-  - certificate.yaml
+  - default-certificate.yaml
   - gateway.yaml
   - client-traffic.yaml
   - allowed-clients.yaml
   - redirect.yaml
-  - pod-monitors.yaml
-  - alerts.yaml

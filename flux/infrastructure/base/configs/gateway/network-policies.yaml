@@ -39,16 +39,6 @@ spec:
       ports:
         - port: 19001
           protocol: TCP
-    - from:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: inferadb
-          podSelector:
-            matchLabels:
-              app.kubernetes.io/name: probe
-      ports:
-        - port: 10443
-          protocol: TCP
   egress:
     - to:
         - podSelector:
@@ -56,43 +46,4 @@ spec:
               control-plane: envoy-gateway
       ports:
         - port: 18000
-          protocol: TCP
-    - to:
-        - podSelector:
-            matchLabels:
-              app.kubernetes.io/name: envoy-ratelimit
-      ports:
-        - port: 8081
-          protocol: TCP
-    - to:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: inferadb
-          podSelector:
-            matchLabels:
-              app.kubernetes.io/component: engine
-      ports:
-        - port: 8080
-          protocol: TCP
-        - port: 8081
-          protocol: TCP
-    - to:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: inferadb
-          podSelector:
-            matchLabels:
-              app.kubernetes.io/component: control
-      ports:
-        - port: 9090
-          protocol: TCP
-    - to:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: inferadb
-          podSelector:
-            matchLabels:
-              app.kubernetes.io/component: dashboard
-      ports:
-        - port: 3000
           protocol: TCP

@@ -7,8 +7,6 @@ spec:
   parentRefs:
     - name: public
       sectionName: http
-  hostnames:
-    - ${DNS_RECORD}.${DNS_ZONE}
   rules:
     - filters:
         - type: RequestRedirect

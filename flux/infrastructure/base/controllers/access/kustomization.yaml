@@ -4,5 +4,4 @@ kind: Kustomization
 resources:
   - viewers.yaml
   - operators.yaml
-  - database-admins.yaml
   - break-glass.yaml

@@ -1,8 +1,7 @@
-# The controller of the gateway and its rate limit service: ../../configs/gateway/README.md
+# The controller of the gateway: ../../configs/gateway/README.md
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - namespace
   - network-policies.yaml
   - helmrelease.yaml
-  - valkey.yaml

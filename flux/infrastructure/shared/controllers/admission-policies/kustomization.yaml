@@ -3,9 +3,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - cilium-nodes.yaml
-  - fdb-layout.yaml
-  - fdb-pods.yaml
-  - fdb-volume-size.yaml
   - host-network.yaml
   - node-certificates.yaml
   - node-roles.yaml

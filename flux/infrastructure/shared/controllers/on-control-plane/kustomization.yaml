@@ -67,39 +67,6 @@ patches:
                 node-role.kubernetes.io/control-plane: ""
               tolerations:
                 - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
-  # They can read every Secret.
-  - patch: |
-      apiVersion: helm.toolkit.fluxcd.io/v2
-      kind: HelmRelease
-      metadata:
-        name: kube-prometheus-stack
-        namespace: monitoring
-      spec:
-        values:
-          prometheusOperator:
-            nodeSelector:
-              node-role.kubernetes.io/control-plane: ""
-            tolerations:
-              - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
-          kube-state-metrics:
-            nodeSelector:
-              node-role.kubernetes.io/control-plane: ""
-            tolerations:
-              - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
-  # It can register webhooks that change every object.
-  - patch: |
-      apiVersion: helm.toolkit.fluxcd.io/v2
-      kind: HelmRelease
-      metadata:
-        name: kyverno
-        namespace: kyverno
-      spec:
-        values:
-          global:
-            nodeSelector:
-              node-role.kubernetes.io/control-plane: ""
-            tolerations:
-              - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
   # The operator can change every Node and its WireGuard key. The chart has the toleration. It restarts once, when Flux
   # adopts the manifests of the machine config.
   - patch: |

@@ -4,9 +4,6 @@
 use crate::environment::Environment;
 use crate::settings::Region;
 
-/// The programs that have a bucket for their telemetry, which ends with their name.
-pub const TELEMETRY: [&str; 3] = ["loki", "tempo", "thanos"];
-
 /// A bucket in the environment's home.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bucket {
@@ -43,7 +40,7 @@ impl Environment {
         home.backup_replica(self.name(), self.settings(), region)
     }
 
-    /// Returns the bucket for one of [`TELEMETRY`] in a region.
+    /// Returns the bucket of a program in `Component::WITH_BUCKETS`, also if the file does not list it.
     pub fn telemetry_bucket(&self, region: &Region, program: &str) -> Option<Bucket> {
         self.bucket(region, program, self.home_region(region)?)
     }

@@ -9,7 +9,7 @@ use crate::environment::Environment;
 use crate::error::EnvironmentError;
 use crate::homes::{CostRow, HomeUsage};
 use crate::prices::Prices;
-use crate::settings::{Home, Nat, Region};
+use crate::settings::{Component, Home, Nat, Region};
 use crate::yaml_edit;
 
 const HOURS_PER_MONTH: f64 = 730.0;
@@ -220,10 +220,10 @@ impl Environment {
             );
         }
         let path = format!(
-            "flux/infrastructure/{}/controllers/prometheus.yaml",
+            "flux/optional/monitoring/with-{}/controllers/prometheus.yaml",
             self.profile()
         );
-        let release = if tree.has_file(&path) {
+        let release = if self.settings().has(Component::Monitoring) && tree.has_file(&path) {
             read(&path)?
         } else {
             Json::Null
@@ -233,15 +233,20 @@ impl Environment {
             &prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"],
         );
         total.add(prometheus["replicas"].as_f64().unwrap_or(1.0), size);
-        if self.profile().is_full() {
-            for (file, pointer) in [
-                (
-                    "loki/helmrelease.yaml",
-                    "/spec/values/singleBinary/persistence/size",
-                ),
-                ("thanos/volume.yaml", "/spec/resources/requests/storage"),
-            ] {
-                let object = read(&format!("flux/infrastructure/base/observability/{file}"))?;
+        for (component, file, pointer) in [
+            (
+                Component::Logs,
+                "loki/helmrelease.yaml",
+                "/spec/values/singleBinary/persistence/size",
+            ),
+            (
+                Component::LongTermMetrics,
+                "volume.yaml",
+                "/spec/resources/requests/storage",
+            ),
+        ] {
+            if self.settings().has(component) {
+                let object = read(&format!("flux/optional/{component}/operations/{file}"))?;
                 total.add(1.0, object.pointer(pointer).map_or(0.0, number));
             }
         }
@@ -292,13 +297,23 @@ impl Environment {
             .filter(|it| it.cloud != home.cloud());
         let state_regions = self.settings().regions_with_states();
         let backups = self.backups(prices, usage("data"));
+        let settings = self.settings();
+        let with_buckets = Component::WITH_BUCKETS.map(|(it, ..)| u8::from(settings.has(it)));
+        let telemetry_share = f64::from(with_buckets.iter().sum::<u8>()) / 3.0;
+        let apps: f64 = settings.apps_with_hosts().map(|_| 1.0).sum();
+        let checked_apps = if self.profile().is_full() {
+            apps + f64::from(u8::from(settings.has_inferadb()))
+        } else {
+            0.0
+        };
         HomeUsage {
             regions,
             state_buckets: state_regions.iter().map(|_| 1.0).sum(),
-            zones: f64::from(u8::from(self.profile().is_full())),
+            zones: f64::from(u8::from(settings.domain.is_some())),
+            health_checks: checked_apps * regions,
             secrets: usage("secrets"),
             backups: backups.stored,
-            telemetry: usage("observability") * regions,
+            telemetry: usage("observability") * regions * telemetry_share,
             included_storage: number(&prices.of(home.cloud()).0["included"]["bucket_gb"]),
             to_replicas: backups.transferred,
             to_other_clouds: away.map(|_| usage("from_s3")).reduce(|sum, it| sum + it),
@@ -327,7 +342,7 @@ impl Environment {
         let disks: f64 = pools.iter().map(|pool| pool.size() * pool.disk_size).sum();
         let has_public_endpoint = self.settings().has_public_endpoint();
         let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
-        let routers = if self.settings().has_tailscale() {
+        let routers = if self.settings().has_subnet_routers() {
             ROUTERS
         } else {
             0.0

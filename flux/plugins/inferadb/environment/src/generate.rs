@@ -99,7 +99,9 @@ impl Environment {
     ) -> Result<Vec<String>> {
         files.extend(self.generated_files()?);
         let obsolete = self.obsolete_besides(&files);
-        files.extend(starter_files::missing(self)?);
+        let mut starters = starter_files::missing(self)?;
+        starters.retain(|starter| files.iter().all(|file| file.path != starter.path));
+        files.extend(starters);
         files.retain(|file| file.stale_line.is_some());
         for file in &files {
             path_on_disk(root, &file.path)?;

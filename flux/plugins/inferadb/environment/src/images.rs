@@ -21,13 +21,14 @@ impl Environment {
     /// Returns the images that a new cluster starts with. Without InferaDB, there are none.
     pub fn images(&self) -> Vec<Image> {
         let settings = self.settings();
+        let repository = settings.image_repository.as_deref().unwrap_or_default();
         let tags = settings
             .image_tags
             .iter()
             .flat_map(|tags| [&tags.engine, &tags.control, &tags.dashboard]);
         let image = |(service, tag): (&'static str, &String)| Image {
             service,
-            name: format!("{}/{service}", settings.image_repository),
+            name: format!("{repository}/{service}"),
             tag: tag.clone(),
         };
         SERVICES.into_iter().zip(tags).map(image).collect()

@@ -25,7 +25,7 @@ const IGNORED: [&str; 12] = [
 const PLUGIN_SETTINGS: &str = include_str!("../../../../../.flux-inferadb.yaml");
 const OBJECTS_OUTSIDE_GIT: &str = include_str!("../../../../bootstrap.yaml");
 const APPS: &str = "\
-# Your own apps. Flux applies them to each cluster of the environment.
+# The manifests of your app. Flux applies them to each cluster of the environment.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: []
@@ -50,11 +50,11 @@ pub(crate) fn missing(environment: &Environment) -> Result<Vec<GeneratedFile>> {
     let tree = &environment.tree;
     let mut texts = ci::files(environment);
     texts.retain(|path, _| is_shared(path));
-    if environment.settings().apps.is_some() {
-        texts.insert(
-            format!("apps/{}/kustomization.yaml", environment.name()),
-            APPS.to_owned(),
-        );
+    // A folder without this file is the user's too: Flux applies all its manifests.
+    let folders = environment.settings().apps.keys();
+    let folders = folders.map(|app| format!("apps/{}/{app}", environment.name()));
+    for folder in folders.filter(|folder| !tree.has_folder(folder)) {
+        texts.insert(format!("{folder}/kustomization.yaml"), APPS.to_owned());
     }
     let is_own_repository = environment.settings().release.pinned().is_some();
     if is_own_repository {

@@ -6,8 +6,8 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::{Status, output};
 
 use crate::commands::{
-    apply, backup, bootstrap, chaos, destroy, drill, failback, failover, init, kubeconfig, plan,
-    restore, secrets, smoke, status, support_bundle, upgrade,
+    apply, backup, bootstrap, chaos, create, destroy, drill, failback, failover, init, kubeconfig,
+    plan, restore, secrets, smoke, status, support_bundle, upgrade,
 };
 use crate::log::Log;
 use crate::releases;
@@ -17,6 +17,7 @@ use crate::releases;
 #[derive(Debug, Subcommand)]
 pub enum Command {
     Init(Box<init::InitArgs>),
+    Create(create::CreateArgs),
     Bootstrap(bootstrap::BootstrapArgs),
     Plan(plan::PlanArgs),
     Apply(apply::ApplyArgs),
@@ -47,6 +48,10 @@ impl Command {
             Self::Plan(args) => (&args.repository, &args.environment),
             Self::Apply(args) => (&args.repository, &args.environment),
             Self::Destroy(args) => (&args.repository, &args.environment),
+            Self::Create(args) => {
+                let (repository, name) = args.environment()?;
+                return releases::hand_over(Release::of_environment(&repository.root()?, &name)?);
+            }
             Self::Drill(args) => {
                 let (root, name) = (args.common.repository.root()?, &args.environment);
                 let release = Release::of_environment(&root, name);
@@ -84,6 +89,7 @@ impl Command {
     pub fn transcript_name(&self) -> Option<&'static str> {
         match self {
             Self::Init(_)
+            | Self::Create(_)
             | Self::Plan(_)
             | Self::Upgrade(_)
             | Self::Status(_)
@@ -133,6 +139,7 @@ pub fn run(command: &Command, log: &Log) -> Status {
 async fn dispatch(command: &Command) -> Result<Status> {
     match command {
         Command::Init(args) => Box::pin(init::run(args)).await,
+        Command::Create(args) => Box::pin(create::run(args)).await,
         Command::Bootstrap(args) => Box::pin(bootstrap::run(args)).await,
         Command::Plan(args) => Box::pin(plan::run(args)).await,
         Command::Apply(args) => Box::pin(apply::run(args)).await,

@@ -1,10 +1,11 @@
-//! The public record of an environment whose home has no health checks. It points to the ingress
-//! of the active region, and only `failover` moves it (ADR 0020).
+//! The public records of an environment whose home has no health checks. They point to the ingress
+//! of the active region, and only `failover` moves them (ADR 0020).
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use inferadb_environment::{Home, Profile};
+use inferadb_environment::Home;
+use inferadb_environment::settings::record_name;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 use tokio::time::Instant;
@@ -17,12 +18,13 @@ use crate::provider::{HomeRegion, Provider};
 /// During an outage, a person is faster than the provider's retries.
 const REWRITE_TIMEOUT: Duration = Duration::from_secs(45);
 
-/// The record, and a cluster to which it can point.
+/// A record, and a cluster to which it can point.
+#[derive(Clone)]
 pub(crate) struct DnsRecord<'a> {
     cluster: &'a Cluster,
     home: Home,
     zone: &'a str,
-    name: &'a str,
+    name: String,
 }
 
 /// Where the record points.
@@ -47,24 +49,48 @@ pub(crate) struct Rewrite {
 }
 
 impl<'a> DnsRecord<'a> {
-    /// Returns `None` if health checks move the record, or if there is no domain.
-    pub(crate) fn of(cluster: &'a Cluster) -> Option<Self> {
-        let has_domain = cluster.profile().is_none_or(Profile::is_full);
+    /// Returns the record with a name in the zone, or `None` if health checks move the records, or
+    /// if there is no domain.
+    pub(crate) fn named(cluster: &'a Cluster, name: &str) -> Option<Self> {
         Some(Self {
             cluster,
-            home: cluster.home.filter(|it| it.rewrites_dns() && has_domain)?,
-            zone: cluster.setting("DNS_ZONE")?,
-            name: cluster.setting("DNS_RECORD")?,
+            home: cluster.home.filter(|home| home.rewrites_dns())?,
+            zone: cluster
+                .setting("DNS_ZONE")
+                .filter(|zone| *zone != "localhost")?,
+            name: name.to_owned(),
         })
     }
 
-    /// Returns the record with another name in the same zone.
-    pub(crate) fn named(self, name: &'a str) -> Self {
-        Self { name, ..self }
+    /// Returns the record of InferaDB's name as the cluster has deployed it.
+    pub(crate) fn of_inferadb(cluster: &'a Cluster) -> Option<Self> {
+        let name = cluster.setting("DNS_RECORD");
+        Self::named(cluster, name.filter(|_| cluster.has_inferadb())?)
+    }
+
+    /// Returns the records of the apps that the cluster has deployed.
+    pub(crate) fn of_apps(cluster: &'a Cluster) -> Result<Vec<Self>> {
+        let zone = cluster.setting("DNS_ZONE").unwrap_or_default();
+        let hosts = cluster.app_hosts()?.into_values().flatten();
+        let record = |host: String| Self::named(cluster, record_name(&host, zone)?);
+        Ok(hosts.filter_map(record).collect())
+    }
+
+    /// Returns the records of all names that the cluster has deployed.
+    pub(crate) fn all(cluster: &'a Cluster) -> Result<Vec<Self>> {
+        let apps = Self::of_apps(cluster)?;
+        Ok(Self::of_inferadb(cluster).into_iter().chain(apps).collect())
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
     }
 
     pub(crate) fn fqdn(&self) -> String {
-        format!("{}.{}", self.name, self.zone)
+        match self.name.as_str() {
+            "@" => self.zone.to_owned(),
+            name => format!("{name}.{}", self.zone),
+        }
     }
 
     /// Returns the address of the cluster's ingress, if its region exists.
@@ -78,7 +104,7 @@ impl<'a> DnsRecord<'a> {
     }
 
     pub(crate) async fn target(&self, provider: &Provider) -> Result<Target> {
-        let values = self.cloud(provider).record(self.zone, self.name).await?;
+        let values = self.cloud(provider).record(self.zone, &self.name).await?;
         let address = self.address(provider).await?;
         Ok(match values.as_slice() {
             [] => Target::Missing,
@@ -90,7 +116,7 @@ impl<'a> DnsRecord<'a> {
     /// Creates the record if it is missing. An existing one stays, because this checkout can be
     /// older than a failover.
     pub(crate) async fn create(&self, provider: &Provider) -> Result<()> {
-        let values = self.cloud(provider).record(self.zone, self.name).await?;
+        let values = self.cloud(provider).record(self.zone, &self.name).await?;
         if values.is_empty()
             && let Some(address) = self.address(provider).await?
         {
@@ -129,7 +155,7 @@ impl<'a> DnsRecord<'a> {
 
     async fn set(&self, provider: &Provider, address: Option<Ipv4Addr>) -> Result<()> {
         self.cloud(provider)
-            .set_record(self.zone, self.name, address)
+            .set_record(self.zone, &self.name, address)
             .await
     }
 

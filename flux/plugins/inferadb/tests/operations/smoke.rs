@@ -1,6 +1,9 @@
 //! `smoke`, against the stand-in for the services.
 
+use inferadb_environment::APP_HOSTS;
+use serde_json::{Value, json};
 use stand_in::{Fault, Services};
+use test_server::{Response, TlsServer};
 
 use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 
@@ -189,4 +192,47 @@ fn lists_the_clusters_for_an_unknown_name() {
         .run("smoke prod")
         .exits(2)
         .says("error: unknown cluster `prod`. Available: prod-nyc1, prod-sfo1.");
+}
+
+#[test]
+fn each_app_must_answer_its_health_path() {
+    let gateway = TlsServer::start("*.example.com", |request| {
+        Response::empty(match request.path.as_str() {
+            "/healthz/shop" => 200,
+            "/healthz/blog" => 503,
+            _ => 404,
+        })
+    });
+    let workspace = Workspace::new();
+    workspace.write("ca.crt", &gateway.ca_certificate);
+    let smoke = |hosts: Value| {
+        workspace.add_cluster("prod-nyc1", &[("INFERADB", "false")]);
+        let file = "flux/clusters/prod-nyc1/cluster-settings.yaml";
+        let text = std::fs::read_to_string(workspace.path(file)).unwrap();
+        let mut settings: Value = serde_json::from_str(&text).unwrap();
+        settings["metadata"]["annotations"][APP_HOSTS] = json!(hosts.to_string());
+        workspace.write(file, &settings.to_string());
+        let mut command =
+            workspace.command(&format!("smoke prod-nyc1 --connect-to {}", gateway.address));
+        Run::of(command.env("SSL_CERT_FILE", workspace.path("ca.crt")))
+    };
+    let run =
+        smoke(json!({ "blog": ["blog.example.com"], "shop": ["shop.example.com", "example.com"] }));
+    insta::assert_snapshot!(
+        run.exits(1)
+            .stdout
+            .replace(&gateway.address.port().to_string(), "PORT")
+    );
+    let run = smoke(json!({ "shop": ["*.example.com"] })).exits(0);
+    assert!(
+        run.stdout.ends_with("prod-nyc1 serves your apps\n"),
+        "{}",
+        run.stdout
+    );
+    assert!(
+        smoke(json!({}))
+            .exits(0)
+            .stdout
+            .contains("nothing was tested")
+    );
 }

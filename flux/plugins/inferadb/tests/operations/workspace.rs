@@ -86,8 +86,8 @@ impl Workspace {
     pub(crate) fn add_local_release(&self) {
         let source = test_support::repository().display();
         self.shell(&format!(
-            "tar -C '{source}' -c flux/components/cluster flux/infrastructure/base/observability \
-             flux/infrastructure/trial terraform/prices.yaml | tar -x"
+            "tar -C '{source}' -c flux/components/cluster flux/optional flux/homes \
+             flux/clouds terraform/prices.yaml | tar -x"
         ));
     }
 

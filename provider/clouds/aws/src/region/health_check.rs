@@ -1,6 +1,6 @@
-//! The health check of a region's DNS record.
+//! The health checks of a region's DNS records.
 //!
-//! It checks the name of the load balancer. With the record's own name, Route 53 would check the
+//! Each checks the name of the load balancer. With the record's own name, Route 53 would check the
 //! secondary once the primary has failed over (Route 53 API reference,
 //! `HealthCheckConfig$FullyQualifiedDomainName`). Route 53 sends that name as SNI and Host header,
 //! so the workload must serve the path for any host. A load balancer on another cloud is checked by
@@ -54,30 +54,37 @@ pub(crate) async fn list(aws: &Aws, owner: &str) -> Result<Vec<HealthCheck>> {
         .collect())
 }
 
-/// Creates or updates the health check. Returns its ID. The interval cannot be changed, so another
-/// interval needs a new health check.
+/// Returns the settings of a health check that users configure.
+pub(super) fn settings(check: &HealthCheck) -> HealthCheckSpec {
+    let config = check.health_check_config();
+    let small = |number: Option<i32>| number.and_then(|n| n.try_into().ok()).unwrap_or_default();
+    HealthCheckSpec {
+        path: config
+            .and_then(HealthCheckConfig::resource_path)
+            .unwrap_or_default()
+            .to_owned(),
+        failure_threshold: small(config.and_then(HealthCheckConfig::failure_threshold)),
+        request_interval: small(config.and_then(HealthCheckConfig::request_interval)),
+    }
+}
+
+/// Updates the existing health check, or creates one. Returns its ID.
 pub(crate) async fn ensure(
     aws: &Aws,
     (scope, user_tags): (&Scope, &Tags),
     owner: &str,
+    existing: Option<&HealthCheck>,
     spec: &HealthCheckSpec,
     address: &str,
 ) -> Result<String> {
-    let interval = i32::from(spec.request_interval);
-    let existing = list(aws, owner).await?;
-    let usable = existing.iter().find(|check| {
-        check
-            .health_check_config()
-            .is_some_and(|config| config.request_interval() == Some(interval))
-    });
     let client = &aws.clients().route53;
-    let object = format!("the health check of region `{}`", scope.region);
-    let id = if let Some(check) = usable {
+    let object = format!(
+        "the health check of `{}` in region `{}`",
+        spec.path, scope.region
+    );
+    let id = if let Some(check) = existing {
         let id = check.id().to_owned();
-        if !check
-            .health_check_config()
-            .is_some_and(|config| has_settings(config, spec, address))
-        {
+        if !has_settings(check, spec, address) {
             aws.call(Api::Route53, "route53:UpdateHealthCheck", object.as_str())
                 .send(|| {
                     client
@@ -201,10 +208,9 @@ fn host_name(address: &str) -> Option<String> {
     ip_address(address).is_none().then(|| address.to_owned())
 }
 
-fn has_settings(config: &HealthCheckConfig, wanted: &HealthCheckSpec, address: &str) -> bool {
-    checks(config, address)
-        && config.resource_path() == Some(wanted.path.as_str())
-        && config.failure_threshold() == Some(wanted.failure_threshold.into())
+fn has_settings(check: &HealthCheck, wanted: &HealthCheckSpec, address: &str) -> bool {
+    let config = check.health_check_config();
+    config.is_some_and(|config| checks(config, address)) && settings(check) == *wanted
 }
 
 /// Returns whether a health check reports the health of this address.
@@ -263,11 +269,12 @@ async fn create(
             })
             .await;
         match created {
+            // The reference can belong to a health check that was updated for other records.
             Ok(answer) => {
-                return Ok(answer
-                    .health_check()
-                    .map(|check| check.id().to_owned())
-                    .unwrap_or_default());
+                let check = answer.health_check();
+                if let Some(check) = check.filter(|it| has_settings(it, wanted, address)) {
+                    return Ok(check.id().to_owned());
+                }
             }
             // The reference belongs to a deleted health check.
             Err(failure) if failure.is(&["HealthCheckAlreadyExists"]) => {
@@ -281,25 +288,13 @@ async fn create(
             operation: "route53:CreateHealthCheck",
             object: object.to_owned(),
             code: String::new(),
-            message: "no caller reference was tried".to_owned(),
+            message: "all caller references are in use".to_owned(),
         },
         Into::into,
     ))
 }
 
-/// Deletes the health checks of a region, except for one.
-pub(crate) async fn delete_all(aws: &Aws, owner: &str, kept: Option<&str>) -> Result<()> {
-    for check in list(aws, owner)
-        .await?
-        .iter()
-        .filter(|check| Some(check.id()) != kept)
-    {
-        delete(aws, check.id()).await?;
-    }
-    Ok(())
-}
-
-async fn delete(aws: &Aws, id: &str) -> Result<()> {
+pub(super) async fn delete(aws: &Aws, id: &str) -> Result<()> {
     let client = &aws.clients().route53;
     let deleted = aws
         .call(

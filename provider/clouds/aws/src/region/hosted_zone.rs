@@ -1,10 +1,45 @@
 //! Lookup of Route 53 hosted zones.
 
-use clouds::{DnsZone, Error, Result};
+use std::collections::BTreeMap;
+
+use clouds::{DnsSpec, DnsZone, Error, Result};
 
 use crate::call::Api;
 use crate::client::Aws;
 use crate::naming::normalize_domain;
+
+/// Records by the ID of their hosted zone.
+pub(super) type SpecsByZone<'a> = BTreeMap<String, Vec<&'a DnsSpec>>;
+
+/// Looks up the zone of each record. Fails if one does not exist.
+pub(super) async fn group<'a>(aws: &Aws, specs: &'a [DnsSpec]) -> Result<SpecsByZone<'a>> {
+    let mut by_domain = BTreeMap::<&str, Vec<&DnsSpec>>::new();
+    for spec in specs {
+        by_domain.entry(&spec.zone).or_default().push(spec);
+    }
+    let mut by_id = SpecsByZone::new();
+    for (domain, specs) in by_domain {
+        by_id.insert(hosted_zone(aws, domain).await?, specs);
+    }
+    Ok(by_id)
+}
+
+/// Returns the domain of the hosted zone with this ID, or `None` if it does not exist.
+pub(super) async fn domain(aws: &Aws, id: &str) -> Result<Option<String>> {
+    let client = &aws.clients().route53;
+    let answer = aws
+        .call(
+            Api::Route53,
+            "route53:GetHostedZone",
+            format!("zone `{id}`"),
+        )
+        .send(|| client.get_hosted_zone().id(id).send())
+        .await;
+    match answer {
+        Err(failure) if failure.is_not_found() => Ok(None),
+        answer => Ok(answer?.hosted_zone().map(|it| normalize_domain(it.name()))),
+    }
+}
 
 /// Returns the ID of the public hosted zone with this name.
 pub(crate) async fn hosted_zone(aws: &Aws, zone: &str) -> Result<String> {

@@ -4,7 +4,7 @@
 mod dns;
 mod egress;
 mod existing;
-pub(crate) mod external_record;
+pub(crate) mod external_records;
 mod health_check;
 mod hosted_zone;
 mod ingress;
@@ -12,7 +12,9 @@ mod interfaces;
 mod nat;
 mod network;
 mod parts;
+mod record_changes;
 mod record_sets;
+mod records;
 mod routes;
 mod s3_endpoint;
 mod state;
@@ -56,10 +58,7 @@ pub(crate) async fn apply(
     cx: &ApplyContext<'_, RegionState>,
 ) -> Result<RegionState> {
     // Fail before anything is created.
-    let zone = match &spec.dns {
-        Some(dns) => Some(hosted_zone(aws, &dns.zone).await?),
-        None => None,
-    };
+    let records = hosted_zone::group(aws, &spec.dns).await?;
     let anchor = match &spec.network {
         NetworkSpec::New(cidr) => vpc::ensure_anchor(aws, spec, *cidr, cx).await?,
         NetworkSpec::Existing(network) => existing::ensure_anchor(aws, spec, network, cx).await?,
@@ -124,9 +123,7 @@ pub(crate) async fn apply(
         .await?;
         // Route 53 rejects aliases of load balancers that are still provisioned.
         let balancer = load_balancer::wait_active(aws, vpc, &name).await?;
-        let dns = dns::ensure(aws, spec, &anchor, zone.as_deref(), &balancer).await?;
-        progress.update(|region| region.dns.clone_from(&dns));
-        Ok::<_, Error>(())
+        dns::ensure(aws, spec, &anchor, &records, &balancer).await
     };
     try_join(ingress, egress::ensure(aws, spec, &anchor, &subnets)).await?;
     update_tags(aws, spec, &anchor).await?;

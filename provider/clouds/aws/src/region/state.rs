@@ -139,20 +139,11 @@ pub(crate) async fn describe(
             if served != desired.iter().map(|subnet| subnet.id.as_str()).collect() {
                 drift.push("the ingress load balancer serves other subnets".to_owned());
             }
-            let address = naming::normalize_domain(balancer.dns_name().unwrap_or_default());
-            if matches!(&dns, dns::RecordState::Exists(_, target) if *target != address) {
-                drift.push("the DNS record does not point to the ingress load balancer".to_owned());
-            }
         }
     }
-    let dns = match dns {
-        dns::RecordState::None => None,
-        dns::RecordState::Missing => {
-            drift.push("the DNS record is missing".to_owned());
-            None
-        }
-        dns::RecordState::Exists(state, _) => Some(*state),
-    };
+    let address = balancer.as_ref().and_then(|balancer| balancer.dns_name());
+    let (dns, dns_drift) = dns.map(|dns| dns.describe(address)).unwrap_or_default();
+    drift.extend(dns_drift);
     let group_id = group
         .as_ref()
         .and_then(|group| group.group_id())

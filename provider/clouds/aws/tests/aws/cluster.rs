@@ -16,7 +16,7 @@ async fn cluster_lifecycle() {
     let account = Account::start().await;
     let cloud = account.connect().await;
     let spec = RegionSpec {
-        dns: None,
+        dns: Vec::new(),
         ..region_spec("sfo1", account.cidr())
     };
     let region_owner = OwnershipId::random();
@@ -164,7 +164,7 @@ async fn many_nodes_can_reach_a_restricted_api() {
     let account = Account::start().await;
     let cloud = account.connect().await;
     let spec = RegionSpec {
-        dns: None,
+        dns: Vec::new(),
         ..region_spec("lon1", account.cidr())
     };
     let region_owner = OwnershipId::random();

@@ -33,7 +33,7 @@ pub(crate) fn region_spec(name: &str, cidr: ipnet::Ipv4Net) -> RegionSpec {
         zones: Vec::new(),
         ingress_sizing: clouds::BalancerSizing::default(),
         ingress_allowed_cidrs: vec!["0.0.0.0/0".parse().unwrap()],
-        dns: Some(DnsSpec {
+        dns: vec![DnsSpec {
             zone: ZONE.to_owned(),
             record: format!("api-{name}"),
             failover: Some(Failover::Primary),
@@ -42,7 +42,7 @@ pub(crate) fn region_spec(name: &str, cidr: ipnet::Ipv4Net) -> RegionSpec {
                 failure_threshold: 3,
                 request_interval: 10,
             }),
-        }),
+        }],
         ports: BTreeMap::new(),
         tags: team("platform"),
     }

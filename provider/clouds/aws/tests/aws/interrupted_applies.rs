@@ -63,7 +63,7 @@ async fn resumes_interrupted_regions_and_clusters() {
         ingress_sizing: clouds::BalancerSizing::default(),
         zones: Vec::new(),
         ingress_allowed_cidrs: vec!["0.0.0.0/0".parse().unwrap()],
-        dns: None,
+        dns: Vec::new(),
         ports: BTreeMap::new(),
         tags: BTreeMap::new(),
     };

@@ -36,13 +36,10 @@ async fn region_lifecycle() {
     let ingress = first.ingress.as_ref().expect("ingress");
     assert_eq!(ingress.target_group_ids.len(), 2);
     assert_eq!(ingress.allowed_cidrs, spec.ingress_allowed_cidrs);
-    let dns = first.dns.as_ref().expect("dns");
+    let dns = &first.dns[0];
     assert_eq!(
         (dns.failover, dns.health_check.clone()),
-        (
-            Some(Failover::Primary),
-            spec.dns.clone().unwrap().health_check
-        )
+        (Some(Failover::Primary), spec.dns[0].health_check.clone())
     );
 
     // A second apply with a new client finds the same objects.
@@ -87,7 +84,7 @@ async fn region_lifecycle() {
     let mut changed = spec.clone();
     changed.tags = team("other");
     changed.ingress_allowed_cidrs = vec!["10.0.0.0/8".parse().unwrap()];
-    changed.dns.as_mut().unwrap().failover = None;
+    changed.dns[0].failover = None;
     let state = cloud
         .apply_region(&changed, &ApplyContext::new(&ownership_id, Some(&anchor)))
         .await
@@ -97,7 +94,7 @@ async fn region_lifecycle() {
         state.ingress.as_ref().unwrap().allowed_cidrs,
         changed.ingress_allowed_cidrs
     );
-    assert_eq!(state.dns.as_ref().unwrap().failover, None);
+    assert_eq!(state.dns[0].failover, None);
     assert_eq!(state.drift, Vec::<String>::new());
     assert_eq!(
         cloud.read_region(&first.network_id).await.unwrap(),

@@ -1,5 +1,7 @@
-//! The A record of a region. Records have no tags, so the region notes each one before it creates
+//! The A records of a region. Records have no tags, so the region notes each one before it creates
 //! it.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::{DnsApi, DnsSpec, DnsState, DnsZone, Error, Result};
 use clouds_macros::async_trait;
@@ -47,21 +49,75 @@ pub(crate) fn path(zone: &str) -> String {
 }
 
 /// Returns `None` if the zone does not exist.
+async fn all_records(api: &Api, zone: &str) -> Result<Option<Vec<DomainRecord>>> {
+    let path = path(zone);
+    let records = api.pages("domain:read", &path, "", "domain_records");
+    Ok(if_exists(records.await)?)
+}
+
+/// Returns `None` if the zone does not exist.
 pub(crate) async fn records_named(
     api: &Api,
     zone: &str,
     name: &str,
 ) -> Result<Option<Vec<DomainRecord>>> {
-    let records = if_exists(
-        api.pages::<DomainRecord>("domain:read", &path(zone), "", "domain_records")
-            .await,
-    )?;
-    Ok(records.map(|records| {
+    let mut records = all_records(api, zone).await?;
+    if let Some(records) = &mut records {
+        records.retain(|record| record.name == name);
+    }
+    Ok(records)
+}
+
+/// The records of the zones that exist, by their domains.
+struct Zones(BTreeMap<String, Vec<DomainRecord>>);
+
+impl Zones {
+    /// Reads the zones of these entries, each once.
+    async fn read(api: &Api, entries: &BTreeSet<DnsEntry>) -> Result<Self> {
+        let domains: BTreeSet<&String> = entries.iter().map(|entry| &entry.zone).collect();
+        let mut zones = BTreeMap::new();
+        for domain in domains {
+            if let Some(records) = all_records(api, domain).await? {
+                zones.insert(domain.clone(), records);
+            }
+        }
+        Ok(Self(zones))
+    }
+
+    /// Returns the records of all types with the name of an entry.
+    fn named(&self, entry: &DnsEntry) -> Vec<&DomainRecord> {
+        let records = self.0.get(&entry.zone).into_iter().flatten();
+        records.filter(|it| it.name == entry.name).collect()
+    }
+
+    /// Returns the record of an entry. A repeated request can have created it twice.
+    fn copies(&self, entry: &DnsEntry) -> Vec<&DomainRecord> {
+        let mut records = self.named(entry);
+        records.retain(|record| entry.is(record));
         records
-            .into_iter()
-            .filter(|record| record.name == name)
-            .collect()
-    }))
+    }
+
+    /// Fails unless all records in the way are those of the `own` entries. A second A record would
+    /// get half of the traffic.
+    fn check_conflicts(&self, entry: &DnsEntry, own: &BTreeSet<DnsEntry>) -> Result<()> {
+        if !self.0.contains_key(&entry.zone) {
+            return Err(missing(&entry.zone));
+        }
+        let is_in_the_way = |record: &&DomainRecord| {
+            ["A", "CNAME"].contains(&record.r#type.as_str())
+                && !own.iter().any(|it| it.zone == entry.zone && it.is(record))
+        };
+        match self.named(entry).into_iter().find(is_in_the_way) {
+            None => Ok(()),
+            Some(other) => Err(Error::NotOwned {
+                object: format!("DNS record `{}`", entry.fqdn()),
+                message: format!(
+                    "it points to `{}`. Delete it, or choose another `record`",
+                    other.data
+                ),
+            }),
+        }
+    }
 }
 
 pub(super) fn entry(spec: &DnsSpec, address: &str) -> DnsEntry {
@@ -90,129 +146,98 @@ impl DnsEntry {
         record.r#type == "A" && record.name == self.name && record.data == self.address
     }
 
-    async fn existing(&self, api: &Api) -> Result<Vec<DomainRecord>> {
-        Ok(records_named(api, &self.zone, &self.name)
-            .await?
-            .into_iter()
-            .flatten()
-            .filter(|record| self.is(record))
-            .collect())
+    /// Creates the record, or restores the TTL of the existing one.
+    async fn write(&self, api: &Api, existing: Option<&DomainRecord>) -> Result<()> {
+        let (operation, method, path) = match existing {
+            Some(record) if record.ttl == TTL_SECONDS => return Ok(()),
+            Some(record) => ("domain:update", Method::PATCH, self.path(record)),
+            None => ("domain:create", Method::POST, path(&self.zone)),
+        };
+        let body =
+            json!({ "type": "A", "name": self.name, "data": self.address, "ttl": TTL_SECONDS });
+        api.change(operation, method, &path, Some(&body)).await?;
+        Ok(())
+    }
+
+    fn path(&self, record: &DomainRecord) -> String {
+        format!("{}/{}", path(&self.zone), record.id)
     }
 }
 
-/// Makes `desired` the only DNS record of the region.
+/// Writes the desired records, and then deletes the other ones of the region.
 pub(super) async fn apply(
     cloud: &DigitalOcean,
     vpc: &str,
     mut region: RegionRecord,
-    desired: Option<DnsEntry>,
+    desired: BTreeSet<DnsEntry>,
 ) -> Result<()> {
-    if let Some(entry) = &desired {
-        let existing = records_named(&cloud.api, &entry.zone, &entry.name)
-            .await?
-            .ok_or_else(|| missing(&entry.zone))?;
-        let is_own = |record| {
-            entry.is(record)
-                || region
-                    .dns
-                    .iter()
-                    .any(|own| own.zone == entry.zone && own.is(record))
-        };
-        // A second A record would get half of the traffic.
-        if let Some(other) = existing
-            .iter()
-            .find(|record| ["A", "CNAME"].contains(&record.r#type.as_str()) && !is_own(record))
-        {
-            let message = format!(
-                "it points to `{}`. Delete it, or choose another `record`",
-                other.data
-            );
-            return Err(Error::NotOwned {
-                object: format!("DNS record `{}`", entry.fqdn()),
-                message,
-            });
-        }
-        if !region.dns.contains(entry) {
-            region.dns.push(entry.clone());
-            cloud.records.write_region(vpc, &region).await?;
-        }
-        if let Some(record) = existing.iter().find(|record| entry.is(record)) {
-            if record.ttl != TTL_SECONDS {
-                let path = format!("{}/{}", path(&entry.zone), record.id);
-                let body = json!({ "type": "A", "ttl": TTL_SECONDS });
-                cloud
-                    .api
-                    .change("domain:update", Method::PATCH, &path, Some(&body))
-                    .await?;
-            }
-        } else {
-            let body = json!({ "type": "A", "name": entry.name, "data": entry.address, "ttl": TTL_SECONDS });
-            cloud
-                .api
-                .change(
-                    "domain:create",
-                    Method::POST,
-                    &path(&entry.zone),
-                    Some(&body),
-                )
-                .await?;
-        }
+    let api = &cloud.api;
+    let all = &region.dns | &desired;
+    let zones = Zones::read(api, &desired).await?;
+    for entry in &desired {
+        zones.check_conflicts(entry, &all)?;
     }
+    if region.dns != all {
+        region.dns = all;
+        cloud.records.write_region(vpc, &region).await?;
+    }
+    for entry in &desired {
+        let existing = zones.copies(entry).first().copied();
+        entry.write(api, existing).await?;
+    }
+    let zones = Zones::read(api, &region.dns).await?;
     for entry in &region.dns {
-        // A repeated request can have created the desired record twice.
-        let kept = usize::from(Some(entry) == desired.as_ref());
-        for record in entry.existing(&cloud.api).await?.iter().skip(kept) {
+        let kept = usize::from(desired.contains(entry));
+        for record in zones.copies(entry).into_iter().skip(kept) {
+            let path = entry.path(record);
             if_exists(
-                cloud
-                    .api
-                    .change(
-                        "domain:delete",
-                        Method::DELETE,
-                        &format!("{}/{}", path(&entry.zone), record.id),
-                        None,
-                    )
+                api.change("domain:delete", Method::DELETE, &path, None)
                     .await,
             )?;
         }
     }
-    if region.dns == desired.as_slice() {
+    if region.dns == desired {
         return Ok(());
     }
-    cloud
-        .records
-        .write_region(
-            vpc,
-            &RegionRecord {
-                dns: Vec::from_iter(desired),
-                ..region
-            },
-        )
-        .await
+    region.dns = desired;
+    cloud.records.write_region(vpc, &region).await
 }
 
-pub(super) async fn read(api: &Api, region: &RegionRecord) -> Result<Option<DnsState>> {
-    for entry in region.dns.iter().rev() {
-        let records = records_named(api, &entry.zone, &entry.name)
-            .await?
-            .unwrap_or_default();
-        if let Some(own) = records.iter().find(|record| entry.is(record)) {
-            let others = records
-                .iter()
-                .filter(|record| record.r#type == "A" && !entry.is(record));
-            let mut drift: Vec<String> = others
-                .map(|other| format!("the DNS name also points to `{}`", other.data))
-                .collect();
-            if own.ttl != TTL_SECONDS {
-                drift.push("the DNS record has another TTL".to_owned());
+/// Returns the records, and their drift. They should point to `address`.
+pub(super) async fn read(
+    api: &Api,
+    region: &RegionRecord,
+    address: Option<&str>,
+) -> Result<(Vec<DnsState>, Vec<String>)> {
+    let zones = Zones::read(api, &region.dns).await?;
+    let mut records = Vec::new();
+    let mut drift = Vec::new();
+    for entry in &region.dns {
+        let mut report = |text: &str| drift.push(format!("DNS record `{}` {text}", entry.fqdn()));
+        let copies = zones.copies(entry);
+        let Some(own) = copies.first() else {
+            report("is missing");
+            continue;
+        };
+        if Some(entry.address.as_str()) != address {
+            report("does not point to the ingress load balancer");
+        }
+        if own.ttl != TTL_SECONDS {
+            report("has another TTL");
+        }
+        for other in zones.named(entry) {
+            if other.r#type == "A" && other.id != own.id {
+                report(&format!("also points to `{}`", other.data));
             }
-            return Ok(Some(DnsState {
-                drift,
-                zone_id: entry.zone.clone(),
-                zone: entry.zone.clone(),
-                fqdn: entry.fqdn(),
-                ..DnsState::default()
-            }));
+        }
+        let state = DnsState {
+            zone: entry.zone.clone(),
+            fqdn: entry.fqdn(),
+            ..DnsState::default()
+        };
+        if !records.contains(&state) {
+            records.push(state);
         }
     }
-    Ok(None)
+    Ok((records, drift))
 }

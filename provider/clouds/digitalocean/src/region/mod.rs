@@ -3,6 +3,8 @@
 pub(crate) mod dns;
 mod vpc;
 
+use std::collections::BTreeSet;
+
 use clouds::ResourceKind::{Cluster, Region};
 use clouds::{
     ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
@@ -75,13 +77,8 @@ impl RegionApi for DigitalOcean {
                 &AccessLists::allowing(&spec.ingress_allowed_cidrs, &[]),
             )
             .await?;
-        dns::apply(
-            self,
-            &id,
-            record,
-            spec.dns.as_ref().map(|dns| dns::entry(dns, &ingress.ip)),
-        )
-        .await?;
+        let entries = spec.dns.iter().map(|dns| dns::entry(dns, &ingress.ip));
+        dns::apply(self, &id, record, entries.collect()).await?;
         // Another apply may have adopted the region in the meantime.
         let state = describe(
             self,
@@ -117,9 +114,9 @@ impl RegionApi for DigitalOcean {
             .collect();
         check_no_members(&scope.region, &members)?;
         vpc::check_no_droplets(&self.api, &vpc).await?;
-        // The DNS record first, because other customers get the address of the load balancer.
+        // The DNS records first, because other customers get the address of the load balancer.
         if let Some(record) = self.records.region(anchor_id).await? {
-            dns::apply(self, anchor_id, record, None).await?;
+            dns::apply(self, anchor_id, record, BTreeSet::new()).await?;
             let bucket = self.records.bucket(anchor_id);
             bucket.empty().await?;
             bucket.delete_bucket().await?;
@@ -183,19 +180,11 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
     // their Droplets.
     let bucket = cloud.records.bucket(&vpc.id);
     state.drift.extend(bucket.record_drift().await?);
-    let address = state.ingress.as_ref().map(|ingress| &ingress.address);
-    if record.dns.len() > 1
-        || record
-            .dns
-            .iter()
-            .any(|entry| Some(&entry.address) != address)
-    {
-        state
-            .drift
-            .push("the region has an outdated DNS record".to_owned());
-    }
+    let address = state.ingress.as_ref().map(|it| it.address.as_str());
+    let (dns, drift) = dns::read(&cloud.api, &record, address).await?;
+    state.drift.extend(drift);
     Ok(RegionState {
-        dns: dns::read(&cloud.api, &record).await?,
+        dns,
         tags: record.tags,
         ..state
     })

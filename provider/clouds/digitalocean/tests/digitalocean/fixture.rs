@@ -123,12 +123,12 @@ impl Run {
             ingress_sizing: clouds::BalancerSizing::default(),
             ingress_allowed_cidrs: self.cidrs.clone(),
             ingress_proxy_protocol: false,
-            dns: Some(DnsSpec {
+            dns: vec![DnsSpec {
                 zone: "inferadb.com".to_owned(),
                 record: self.record.to_owned(),
                 failover: None,
                 health_check: None,
-            }),
+            }],
             ports: BTreeMap::new(),
             tags: self.tags.clone(),
         };

@@ -220,6 +220,36 @@ async fn the_dns_record_follows_the_load_balancer_and_spares_others() {
 }
 
 #[tokio::test]
+async fn a_home_sets_the_apex_and_wildcards_and_spares_other_types() {
+    const NAMES: [&str; 3] = ["@", "*", "*.shop"];
+    const ZONE: &str = "inferadb.com";
+    let sandbox = start().await;
+    for (kind, name) in [("MX", "@"), ("TXT", "@"), ("TXT", "*"), ("A", "shop")] {
+        let record = json!({ "type": kind, "name": name, "data": "192.0.2.9" });
+        sandbox.call("POST", RECORDS, &record).unwrap();
+    }
+    let all = || sandbox.call("GET", RECORDS, &Json::Null).unwrap();
+    let before = all();
+    let cloud = Run::new(&sandbox).cloud;
+    let home = cloud.home().unwrap();
+    for network in ["192.0.2", "198.51.100"] {
+        let address = |index: usize| format!("{network}.{index}");
+        for (index, name) in NAMES.into_iter().enumerate() {
+            let address = address(index).parse().ok();
+            home.set_record(ZONE, name, address).await.unwrap();
+        }
+        for (index, name) in NAMES.into_iter().enumerate() {
+            let values = home.record_values(ZONE, name).await.unwrap();
+            assert_eq!(values, [address(index)], "{name}");
+        }
+    }
+    for name in NAMES {
+        home.set_record(ZONE, name, None).await.unwrap();
+    }
+    assert_eq!(all(), before);
+}
+
+#[tokio::test]
 async fn only_the_owner_deletes() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);

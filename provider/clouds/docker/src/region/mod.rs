@@ -28,7 +28,7 @@ pub(crate) async fn apply(
     spec: &RegionSpec,
     cx: &ApplyContext<'_, RegionState>,
 ) -> Result<RegionState> {
-    if let Some(dns) = &spec.dns {
+    if let Some(dns) = spec.dns.first() {
         return Err(no_dns(&dns.zone));
     }
     let cidr = match &spec.network {
@@ -179,7 +179,7 @@ async fn describe(
         cidr: anchor.cidr,
         subnets: subnets(anchor),
         ingress: ingress.map(|container| ingress_state(docker, container)),
-        dns: None,
+        dns: Vec::new(),
         tags: labels::user_tags(&anchor.tags),
         drift,
         ..RegionState::default()

@@ -103,7 +103,7 @@ pub(crate) fn region_spec(environment: &str, cidr: &str, ports: &[(u16, u16)]) -
         zones: Vec::new(),
         ingress_sizing: clouds::BalancerSizing::default(),
         ingress_allowed_cidrs: Vec::new(),
-        dns: None,
+        dns: Vec::new(),
         ports: ports.iter().copied().collect(),
         tags: team("platform"),
     }

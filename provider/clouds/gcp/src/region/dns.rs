@@ -1,8 +1,10 @@
-//! The A record of a region in Cloud DNS. Records have no labels, so the anchor notes each one
+//! The A records of a region in Cloud DNS. Records have no labels, so the anchor notes each one
 //! before it is created.
 //!
 //! Regions with `failover` share one record set. Each changes only its own target in it, and Cloud
 //! DNS refuses a change if another region's came first (ADR 0018).
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::{DnsApi, DnsSpec, DnsState, DnsZone, Error, Failover, Result};
 use clouds_macros::async_trait;
@@ -61,6 +63,10 @@ impl DnsEntry {
         )
     }
 
+    fn has_name_of(&self, other: &Self) -> bool {
+        (&self.zone_id, &self.fqdn) == (&other.zone_id, &other.fqdn)
+    }
+
     fn object(&self) -> String {
         format!("DNS record `{}`", self.fqdn)
     }
@@ -84,23 +90,19 @@ impl DnsEntry {
             .find(|record| record["type"] == "A" || record["type"] == "CNAME"))
     }
 
-    /// Returns `None` for a record that no region has written.
-    fn targets(&self, record: Option<&Value>) -> Option<Vec<Target>> {
-        record.map_or(Some(Vec::new()), |record| {
-            record_set::parse(record, &health_check::name(&self.fqdn))
-        })
-    }
-
     /// Writes the targets that `edit` returns for the current record, unless it returns `None`.
+    /// Without a `check`, the record keeps its health check.
     async fn rewrite(
         &self,
         cloud: &Gcp,
+        check: Option<&str>,
         edit: impl Fn(Option<&Value>) -> Result<Option<Vec<Target>>>,
     ) -> Result<()> {
         let mut poll = poll();
         let mut current = self.current(cloud).await?;
         while let Some(targets) = edit(current.as_ref())? {
-            let check = health_check::url(cloud, &self.fqdn);
+            let kept = current.as_ref().and_then(record_set::check_name);
+            let check = health_check::url(cloud, check.or(kept.as_deref()).unwrap_or_default());
             let new = record_set::build(&self.fqdn, &targets, &check);
             let Err(error) = self.change(cloud, current.as_ref(), new).await else {
                 break;
@@ -143,7 +145,7 @@ impl DnsEntry {
     fn with_target(
         &self,
         record: Option<&Value>,
-        own: &[Self],
+        own: &BTreeSet<Self>,
         new: &Target,
     ) -> Result<Option<Vec<Target>>> {
         let not_owned = || Error::NotOwned {
@@ -154,9 +156,9 @@ impl DnsEntry {
         };
         let is_own = |target: &Target| {
             own.iter()
-                .any(|entry| entry.fqdn == self.fqdn && entry.address == target.address)
+                .any(|entry| entry.has_name_of(self) && entry.address == target.address)
         };
-        let targets = self.targets(record).ok_or_else(not_owned)?;
+        let targets = targets(record).ok_or_else(not_owned)?;
         let (old, mut others): (Vec<_>, Vec<_>) = targets.into_iter().partition(is_own);
         for other in &others {
             match (other.role, new.role) {
@@ -174,7 +176,12 @@ impl DnsEntry {
                 _ => {}
             }
         }
-        if old == [new.clone()] && record.is_some_and(|it| record_set::drift(it).is_empty()) {
+        let is_intact = |record: &Value| {
+            record_set::drift(record).is_empty()
+                && (self.health_check.is_none()
+                    || self.health_check == record_set::check_name(record))
+        };
+        if old == [new.clone()] && record.is_some_and(is_intact) {
             return Ok(None);
         }
         others.push(new.clone());
@@ -183,102 +190,161 @@ impl DnsEntry {
 
     async fn remove(&self, cloud: &Gcp) -> Result<()> {
         let without_own = |record: Option<&Value>| {
-            let mut targets = self.targets(record).unwrap_or_default();
+            let mut targets = targets(record).unwrap_or_default();
             let before = targets.len();
             targets.retain(|target| target.address != self.address);
             Ok((targets.len() < before).then_some(targets))
         };
-        self.rewrite(cloud, without_own).await
+        self.rewrite(cloud, None, without_own).await
     }
 
-    /// The last region that leaves a record deletes its health check.
-    async fn delete_unused_check(&self, cloud: &Gcp) -> Result<()> {
-        let targets = self.targets(self.current(cloud).await?.as_ref());
-        if targets.iter().flatten().any(|it| it.role.is_some()) {
+    /// Deletes the health check, unless a record of any region uses it.
+    async fn delete_unused_check(&self, cloud: &Gcp, check: &str) -> Result<()> {
+        let path = self.path(cloud, "rrsets");
+        let request = cloud
+            .dns
+            .request("dns.resourceRecordSets.list", Method::GET, &path);
+        let records = if_exists(request.pages("rrsets").await)?;
+        let mut used = records.iter().flatten().filter_map(record_set::check_name);
+        if used.any(|name| name == check) {
             return Ok(());
         }
-        health_check::delete(cloud, &self.fqdn).await
+        health_check::delete(cloud, &self.zone, check).await
     }
 }
 
-async fn create(cloud: &Gcp, region: &Anchor, spec: &DnsSpec, address: &str) -> Result<DnsEntry> {
-    let fqdn = if spec.record.is_empty() {
-        spec.zone.clone()
-    } else {
-        format!("{}.{}", spec.record, spec.zone)
-    };
-    let entry = DnsEntry {
-        zone_id: cloud.dns_zone(&spec.zone).await?.id,
-        zone: spec.zone.clone(),
-        fqdn,
-        address: address.to_owned(),
-        has_health_check: spec.health_check.is_some(),
-    };
-    let target = Target::new(address, spec.failover, cloud.region());
-    let mut own = region.record.dns.clone();
-    own.retain(|other| *other != entry);
-    own.push(entry.clone());
-    let edit = |record: Option<&Value>| entry.with_target(record, &own, &target);
-    // Check for a conflict before the anchor names the record. Otherwise, the region would later
-    // treat a foreign record as its own.
-    edit(entry.current(cloud).await?.as_ref())?;
-    region
-        .update(cloud, &|anchor| anchor.record.dns.clone_from(&own))
-        .await?;
-    if let Some(check) = &spec.health_check {
-        health_check::apply(cloud, &entry.fqdn, check).await?;
-    }
-    entry.rewrite(cloud, edit).await?;
-    Ok(entry)
+/// Returns `None` for a record that no region has written.
+fn targets(record: Option<&Value>) -> Option<Vec<Target>> {
+    record.map_or(Some(Vec::new()), record_set::parse)
 }
 
-/// Makes the desired record, with its address, the only one of the region.
+/// Returns the entry and the target of each record.
+async fn desired(
+    cloud: &Gcp,
+    specs: &[DnsSpec],
+    address: &str,
+) -> Result<BTreeMap<DnsEntry, Target>> {
+    let mut desired = BTreeMap::new();
+    let zones: BTreeSet<&String> = specs.iter().map(|spec| &spec.zone).collect();
+    for zone in zones {
+        let zone_id = cloud.dns_zone(zone).await?.id;
+        for spec in specs.iter().filter(|spec| spec.zone == *zone) {
+            let check = spec.health_check.as_ref();
+            let entry = DnsEntry {
+                zone_id: zone_id.clone(),
+                zone: zone.clone(),
+                fqdn: spec.fqdn(),
+                address: address.to_owned(),
+                health_check: check.map(|check| health_check::name(zone, check)),
+            };
+            desired.insert(entry, Target::new(address, spec.failover, cloud.region()));
+        }
+    }
+    Ok(desired)
+}
+
+/// Writes the records with this address, and then deletes the other ones of the region.
 pub(super) async fn apply(
     cloud: &Gcp,
     region: &Anchor,
-    desired: Option<(&DnsSpec, &str)>,
+    specs: &[DnsSpec],
+    address: &str,
 ) -> Result<()> {
-    let kept = match desired {
-        Some((spec, address)) => vec![create(cloud, region, spec, address).await?],
-        None => Vec::new(),
-    };
-    for entry in region.record.dns.iter().filter(|it| !kept.contains(it)) {
-        let is_same_target = |new: &DnsEntry| {
-            (&new.zone_id, &new.fqdn, &new.address) == (&entry.zone_id, &entry.fqdn, &entry.address)
-        };
-        if !kept.iter().any(is_same_target) {
-            entry.remove(cloud).await?;
+    let desired = desired(cloud, specs, address).await?;
+    let kept: BTreeSet<DnsEntry> = desired.keys().cloned().collect();
+    let own = &region.record.dns | &kept;
+    let mut noted = own.clone();
+    for entry in &own {
+        let record = entry.current(cloud).await?;
+        // Check for a conflict before the anchor names the record. Otherwise, the region would
+        // later treat a foreign record as its own.
+        if let Some(target) = desired.get(entry) {
+            entry.with_target(record.as_ref(), &own, target)?;
         }
-        if entry.has_health_check {
-            entry.delete_unused_check(cloud).await?;
+        // Another region can have chosen the current health check, which may become unused now.
+        if let Some(check) = record.as_ref().and_then(record_set::check_name) {
+            noted.insert(DnsEntry {
+                health_check: Some(check),
+                ..entry.clone()
+            });
         }
     }
+    note(cloud, region, &noted).await?;
+
+    let checks = specs
+        .iter()
+        .filter_map(|spec| Some((&spec.zone, spec.health_check.as_ref()?)));
+    for (zone, check) in checks.collect::<BTreeSet<_>>() {
+        health_check::apply(cloud, zone, check).await?;
+    }
+    for (entry, target) in &desired {
+        let edit = |record: Option<&Value>| entry.with_target(record, &own, target);
+        entry
+            .rewrite(cloud, entry.health_check.as_deref(), edit)
+            .await?;
+    }
+    for entry in own.difference(&kept) {
+        if !kept
+            .iter()
+            .any(|new| new.has_name_of(entry) && new.address == entry.address)
+        {
+            entry.remove(cloud).await?;
+        }
+    }
+    for entry in noted.difference(&kept) {
+        if let Some(check) = &entry.health_check {
+            entry.delete_unused_check(cloud, check).await?;
+        }
+    }
+    note(cloud, region, &kept).await
+}
+
+pub(super) async fn delete(cloud: &Gcp, region: &Anchor) -> Result<()> {
+    apply(cloud, region, &[], "").await
+}
+
+async fn note(cloud: &Gcp, region: &Anchor, entries: &BTreeSet<DnsEntry>) -> Result<()> {
     region
-        .update(cloud, &|anchor| anchor.record.dns.clone_from(&kept))
+        .update(cloud, &|anchor| anchor.record.dns.clone_from(entries))
         .await
         .map(drop)
 }
 
-pub(super) async fn read(cloud: &Gcp, region: &Anchor) -> Result<Option<DnsState>> {
-    for entry in region.record.dns.iter().rev() {
+/// Returns the records, and their drift.
+pub(super) async fn read(cloud: &Gcp, region: &Anchor) -> Result<(Vec<DnsState>, Vec<String>)> {
+    let mut records = Vec::new();
+    let mut drift = Vec::new();
+    let entries = &region.record.dns;
+    for entry in entries {
+        if entries
+            .iter()
+            .any(|it| it != entry && it.has_name_of(entry))
+        {
+            drift.push(format!("a change of {} is unfinished", entry.object()));
+        }
         let record = entry.current(cloud).await?;
-        let mut targets = entry.targets(record.as_ref()).into_iter().flatten();
+        let mut targets = targets(record.as_ref()).into_iter().flatten();
         let own = targets.find(|target| target.address == entry.address);
         let Some((record, own)) = record.zip(own) else {
+            drift.push(format!("{} is missing", entry.object()));
             continue;
         };
         let mut state = DnsState {
-            drift: record_set::drift(&record),
-            zone_id: entry.zone_id.clone(),
             zone: entry.zone.clone(),
             fqdn: entry.fqdn.clone(),
             failover: own.role,
             ..DnsState::default()
         };
-        if own.role.is_some() {
-            health_check::read(cloud, &mut state).await?;
+        drift.extend(record_set::drift(&record));
+        if let Some(check) = record_set::check_name(&record) {
+            drift.extend(health_check::read(cloud, &check, &mut state).await?);
         }
-        return Ok(Some(state));
+        if !records.contains(&state) {
+            records.push(state);
+        }
     }
-    Ok(None)
+    // Records share health checks.
+    drift.sort();
+    drift.dedup();
+    Ok((records, drift))
 }

@@ -1,4 +1,4 @@
-//! Regions: a network, an ingress load balancer and a DNS record.
+//! Regions: a network, an ingress load balancer and DNS records.
 
 mod dns;
 mod health_check;
@@ -104,7 +104,7 @@ impl RegionApi for Gcp {
         };
         let balancer = Balancer::ingress(self, &anchor);
         let address = balancer.apply(&ingress).await?;
-        dns::apply(self, &anchor, spec.dns.as_ref().zip(Some(address.as_str()))).await?;
+        dns::apply(self, &anchor, &spec.dns, &address).await?;
         balancer.delete_counterpart().await?;
         // Another apply may have adopted the region in the meantime.
         let anchor = anchor
@@ -144,8 +144,8 @@ impl RegionApi for Gcp {
         members.retain(|member| !member.is_kept());
         check_no_members(&anchor.record.name, &members)?;
         network::check_empty(self, &anchor).await?;
-        // The DNS record first, because other customers get the address of the load balancer.
-        dns::apply(self, &anchor, None).await?;
+        // The DNS records first, because other customers get the address of the load balancer.
+        dns::delete(self, &anchor).await?;
         Balancer::ingress(self, &anchor).delete().await?;
         network::delete(self, &anchor).await?;
         anchor.delete(self).await
@@ -209,14 +209,14 @@ fn recorded_state(cloud: &Gcp, region: &Anchor) -> RegionState {
 
 async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
     let balancer = Balancer::ingress(cloud, region);
-    let (drift, ingress, nat, dns) = tokio::try_join!(
+    let (drift, ingress, nat, (dns, dns_drift)) = tokio::try_join!(
         network::read_drift(cloud, region),
         Box::pin(balancer.read(&[])),
         network::nat_address(cloud, &region.record.network),
         dns::read(cloud, region)
     )?;
     let mut state = RegionState {
-        drift,
+        drift: [drift, dns_drift].concat(),
         dns,
         nat_addresses: Vec::from_iter(nat),
         tags: balancer.common_labels(region.labels.clone()).await?,
@@ -224,7 +224,7 @@ async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
     };
     let records = &region.record.dns;
     let address = ingress.as_ref().map(|ingress| &ingress.address);
-    if records.len() > 1 || records.iter().any(|entry| Some(&entry.address) != address) {
+    if records.iter().any(|entry| Some(&entry.address) != address) {
         state
             .drift
             .push("the region has an outdated DNS record".to_owned());

@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 use clouds::Failover;
 use serde_json::{Value, json};
 
+use super::health_check;
 use crate::rest::{items, text};
 
 const TTL_SECONDS: u32 = 60;
@@ -39,17 +40,23 @@ impl Target {
     }
 }
 
-/// Returns `None` for a record with another form, or with another health check than `check`.
-pub(super) fn parse(record: &Value, check: &str) -> Option<Vec<Target>> {
+/// Returns the name of a record's health check, if a region has created that.
+pub(super) fn check_name(record: &Value) -> Option<String> {
+    let url = record["routingPolicy"]["healthCheck"].as_str()?;
+    let name = url.rsplit('/').next()?;
+    name.starts_with(health_check::PREFIX)
+        .then(|| name.to_owned())
+}
+
+/// Returns `None` for a record with another form, or with a health check of someone else.
+pub(super) fn parse(record: &Value) -> Option<Vec<Target>> {
     let Some(policy) = record.get("routingPolicy") else {
         let [address] = items(&record["rrdatas"]) else {
             return None;
         };
         return (record["type"] == "A").then(|| vec![Target::new(&text(address), None, "")]);
     };
-    if text(&policy["healthCheck"]).rsplit('/').next() != Some(check) {
-        return None;
-    }
+    check_name(record)?;
     let mut targets = Vec::new();
     let mut add = |checked: &Value, role, location: &Value| {
         let addresses = items(&checked["externalEndpoints"]).iter();
@@ -110,6 +117,7 @@ pub(super) fn build(fqdn: &str, targets: &[Target], check_url: &str) -> Option<V
 
 /// Describes the settings that [`build`] would revert.
 pub(super) fn drift(record: &Value) -> Vec<String> {
+    let name = text(&record["name"]);
     let policy = &record["routingPolicy"];
     let failover = &policy["primaryBackup"];
     let lists = [
@@ -139,6 +147,6 @@ pub(super) fn drift(record: &Value) -> Vec<String> {
     ]
     .into_iter()
     .filter(|(applies, _)| *applies)
-    .map(|(_, difference)| format!("the DNS record {difference}"))
+    .map(|(_, difference)| format!("DNS record `{}` {difference}", name.trim_end_matches('.')))
     .collect()
 }

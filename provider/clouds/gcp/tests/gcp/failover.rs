@@ -25,11 +25,19 @@ impl Region {
     }
 
     async fn apply(&self, role: Option<Failover>) -> Result<RegionState> {
+        self.apply_with(role, &check()).await
+    }
+
+    async fn apply_with(
+        &self,
+        role: Option<Failover>,
+        check: &HealthCheckSpec,
+    ) -> Result<RegionState> {
         let mut spec = self.run.region_spec();
         self.name.clone_into(&mut spec.scope.region);
-        let dns = spec.dns.as_mut().unwrap();
+        let dns = &mut spec.dns[0];
         dns.failover = role;
-        dns.health_check = role.map(|_| check());
+        dns.health_check = role.map(|_| check.clone());
         let anchor = self.run.cloud.anchors(ResourceKind::Region).await?.pop();
         let context = ApplyContext::new(&self.run.owner, anchor.as_ref());
         self.run.cloud.apply_region(&spec, &context).await
@@ -84,9 +92,10 @@ async fn regions_join_at_once_and_leave_in_any_order() {
         let stays = 1 - first_to_leave;
         let cloud = &pair(&sandbox)[stays].run.cloud;
         let state = cloud.read_region(&states[stays].anchor_id).await;
-        let dns = state.unwrap().unwrap().dns.unwrap();
+        let mut state = state.unwrap().unwrap();
+        let dns = state.dns.remove(0);
         assert_eq!(
-            (dns.failover, dns.health_check, dns.drift),
+            (dns.failover, dns.health_check, state.drift),
             (Some([Primary, Secondary][stays]), Some(check()), Vec::new())
         );
         assert_eq!(
@@ -151,7 +160,7 @@ async fn reports_and_reverts_changes_of_the_policy_and_its_check() {
     let mut record = sandbox.documents()[RECORD].clone();
     record["routingPolicy"]["primaryBackup"]["trickleTraffic"] = 0.5.into();
     sandbox.put_document(RECORD, record);
-    let check = state.dns.unwrap().health_check_id.unwrap();
+    let check = state.dns[0].health_check_id.as_ref().unwrap();
     let other_port = json!({ "httpsHealthCheck": { "port": 8443 } });
     sandbox
         .call(
@@ -163,11 +172,31 @@ async fn reports_and_reverts_changes_of_the_policy_and_its_check() {
 
     let drift = async || {
         let read = Run::new(&sandbox).cloud.read_region(&state.anchor_id).await;
-        read.unwrap().unwrap().dns.unwrap().drift
+        read.unwrap().unwrap().drift
     };
     assert_eq!(drift().await.len(), 2);
     east.apply(Some(Primary)).await.unwrap();
     assert_eq!((drift().await, policy(&sandbox)), (Vec::new(), intact));
     west.run.destroy().await.unwrap();
+    destroy(&sandbox).await;
+}
+
+#[tokio::test]
+#[ignore = "needs gcp"]
+async fn the_last_region_deletes_a_health_check_that_another_has_chosen() {
+    let sandbox = start().await;
+    let [east, west] = pair(&sandbox);
+    east.apply(Some(Primary)).await.unwrap();
+    west.apply(Some(Secondary)).await.unwrap();
+    let before = counts(&sandbox);
+    let other = HealthCheckSpec {
+        path: "/healthz/shop".to_owned(),
+        ..check()
+    };
+    let state = west.apply_with(Some(Secondary), &other).await.unwrap();
+    assert_eq!(state.dns[0].health_check, Some(other));
+    assert_eq!(counts(&sandbox), before);
+    west.run.destroy().await.unwrap();
+    east.run.destroy().await.unwrap();
     destroy(&sandbox).await;
 }

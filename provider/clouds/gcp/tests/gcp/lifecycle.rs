@@ -173,11 +173,11 @@ async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
         );
         assert_eq!(
             (
-                region.dns.is_some(),
+                region.dns.len(),
                 region.drift,
                 counts(&sandbox)["forwarding-rule"]
             ),
-            (true, Vec::new(), 4)
+            (1, Vec::new(), 4)
         );
     }
     destroy(&sandbox).await;

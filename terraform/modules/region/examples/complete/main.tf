@@ -1,4 +1,5 @@
 # Two regions with DNS failover: `api.inferadb.com` points to sfo1 while nyc1 is unhealthy.
+# `inferadb.com` has its own health check, and fails over on its own.
 
 variable "cidr_blocks" {
   description = "CIDR blocks of the networks by region."
@@ -19,12 +20,10 @@ module "nyc1" {
   name       = "nyc1"
   cidr_block = var.cidr_blocks["nyc1"]
 
-  dns = {
-    zone         = "inferadb.com"
-    record       = "api"
-    failover     = "PRIMARY"
-    health_check = {}
-  }
+  dns = [
+    { zone = "inferadb.com", record = "api", failover = "PRIMARY", health_check = {} },
+    { zone = "inferadb.com", record = "@", failover = "PRIMARY", health_check = { path = "/healthz/shop" } },
+  ]
 
   tags = { owner = "platform" }
 }
@@ -38,11 +37,10 @@ module "sfo1" {
   cidr_block            = var.cidr_blocks["sfo1"]
   ingress_allowed_cidrs = ["203.0.113.0/24"]
 
-  dns = {
-    zone     = "inferadb.com"
-    record   = "api"
-    failover = "SECONDARY"
-  }
+  dns = [
+    { zone = "inferadb.com", record = "api", failover = "SECONDARY" },
+    { zone = "inferadb.com", record = "@", failover = "SECONDARY" },
+  ]
 
   timeouts = { create = "20m" }
 }

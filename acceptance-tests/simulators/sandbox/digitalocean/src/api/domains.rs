@@ -27,15 +27,16 @@ pub(super) fn records(state: &State, domain: &str) -> Result<Vec<Json>, Refusal>
         own.map_or(DOMAIN, String::as_str) == domain
     };
     let own = state.all("domain_record").filter(is_in_domain).cloned();
-    Ok((1..=3).map(server).chain(own).collect())
+    let authority = json!({ "id": 4, "type": "SOA", "name": "@", "data": "1800" });
+    Ok((1..=3).map(server).chain([authority]).chain(own).collect())
 }
 
 pub(super) fn create_record(state: &mut State, domain: &str, body: &Json) -> Result<Json, Refusal> {
-    let has_alias = records(state, domain)?
-        .iter()
-        .any(|other| other["name"] == body["name"] && other["type"] == "CNAME");
+    let has_conflict = records(state, domain)?.iter().any(|other| {
+        other["name"] == body["name"] && (other["type"] == "CNAME" || body["type"] == "CNAME")
+    });
     require(
-        !has_alias,
+        !has_conflict,
         "CNAME records cannot share a name with other records",
     )?;
     require(

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use sandbox_core::https_probe;
 use sandbox_core::json::{items, number, text};
+use sandbox_core::{dns_names, https_probe};
 use serde_json::Value as Json;
 
 use super::records::health_check;
@@ -43,7 +43,11 @@ async fn passes(check: &Json, address: &str) -> bool {
 pub(crate) async fn resolve(state: &Shared, name: &str) -> Vec<String> {
     let (groups, check) = {
         let state = state.lock();
-        let Ok(record) = state.get(&format!("rrsets/{name}. A")) else {
+        let names = state
+            .all("rrsets")
+            .map(|(_, it)| text(&it["name"]).to_owned());
+        let source = dns_names::source(&format!("{name}."), &names.collect::<Vec<_>>());
+        let Ok(record) = state.get(&format!("rrsets/{source} A")) else {
             return Vec::new();
         };
         let Some(policy) = record.get("routingPolicy") else {

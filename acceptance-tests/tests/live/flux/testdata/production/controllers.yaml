@@ -1,11 +1,9 @@
 # What dev lacks of production. prepareTree copies each of these files to flux/traffic/NAME/kustomization.yaml.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-resources:
-  - ../../infrastructure/base/controllers/flagger
 components:
-  - ../../infrastructure/base/observability/controllers
-  - ../../infrastructure/production/controllers/alertmanager
+  - ../../optional/canaries/controllers
+  - ../../optional/alerts/controllers
 patches:
   - target: { kind: HelmRelease, name: kube-prometheus-stack }
     patch: |
@@ -22,13 +20,12 @@ patches:
                 - { name: rules.alert.resend-delay, value: 6s }
           alertmanager:
             alertmanagerSpec:
-              replicas: 1
               additionalArgs: # a tenth of the default. Until it removes a resolved group, a new alert waits for `group_interval`
                 - { name: dispatch.maintenance-interval, value: 3s }
             config:
               receivers:
                 - name: heartbeat
-                - name: slack
+                - name: notify
                 - name: page
                   pagerduty_configs:
                     - url: http://10.5.0.1:9099

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 
 use super::keys::{KeyChange, compare};
-use crate::settings::{Order, Release, schema_at};
+use crate::settings::{Component, Order, Release, schema_at};
 use crate::validation::check_value;
 use crate::yaml_edit;
 
@@ -142,12 +142,28 @@ impl Record {
                 let names = &mut record.overlap.dns_record;
                 names.extend(text_of(desired, "dns_record"));
                 names.retain(|name| Some(name) != text_of(&self.values, "dns_record").as_ref());
+            } else if change.has_order(Order::Components) {
+                record.stop_using_buckets(desired);
             } else if ends_a_use(&change) {
                 let path: Vec<&str> = change.path.iter().map(String::as_str).collect();
                 yaml_edit::set_in(&mut record.values, &path, &change.after);
             }
         }
         record
+    }
+
+    /// Removes the components whose buckets are about to go.
+    fn stop_using_buckets(&mut self, desired: &Json) {
+        for (component, key, _) in Component::WITH_BUCKETS {
+            if component.is_in(desired) || !component.is_in(&self.values) {
+                continue;
+            }
+            if let Some(list) = self.values["components"].as_array_mut() {
+                list.retain(|listed| *listed != json!(component));
+            }
+            let path = ["observability_retention_days", key];
+            yaml_edit::set_in(&mut self.values, &path, &Json::Null);
+        }
     }
 
     /// Returns what is deployed after Terraform. The replaced values stay in use.

@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::keys::{KeyChange, differences};
 use super::record::Record;
-use crate::settings::{Change, Home, PrivateNetwork, Settings, Way, schema};
+use crate::settings::{Change, Component, Home, PrivateNetwork, Settings, Way, schema};
 
 /// The keys that a region can set for itself.
 const OVERRIDES: [&str; 3] = ["release", "talos_version", "kubernetes_version"];
@@ -22,6 +22,13 @@ pub(crate) fn refusal(
 ) -> Option<String> {
     let [before, after] = [&record.values, desired].map(|it| effective(it, region, name, settings));
     let entry = &before["regions"][region];
+    if Component::InferaDb.is_in(&before) != Component::InferaDb.is_in(&after) {
+        return Some(format!(
+            "`inferadb` cannot join or leave `components` once {region} is deployed. Undo the \
+             change. {}.",
+            Way::NewEnvironment.sentence()
+        ));
+    }
     for change in differences(&[], &before, &after) {
         let (problem, way) = match change.declaration() {
             Some(Change::Never(way)) => ("cannot change", way),
@@ -47,8 +54,8 @@ pub(crate) fn refusal(
         !record.has_release_of(desired, region) && record.prepared(desired, region) != *record;
     is_mixed.then(|| {
         format!(
-            "`release` cannot change in {region} together with `dns_record`, a smaller database or \
-             the end of `etcd_snapshots`. Apply one change first."
+            "`release` cannot change in {region} together with `dns_record`, a smaller database, the \
+             end of `etcd_snapshots`, or that of a component with a bucket. Apply one change first."
         )
     })
 }

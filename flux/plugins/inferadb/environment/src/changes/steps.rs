@@ -66,7 +66,7 @@ pub(crate) fn plan(
     steps.extend(only.is_none().then_some(Step::ApplyAccount));
     // The region in which secrets are written can be among the lost ones.
     let loses_region = changes.iter().any(|it| it.key() == "lost_regions");
-    let stores = has(Order::Secrets) || loses_region || !added.is_empty();
+    let stores = has(Order::Secrets) || has(Order::Components) || loses_region || !added.is_empty();
     steps.extend(stores.then_some(Step::StoreSecrets));
     let clean_up = |name, before: &Record| {
         let has_overlap = !before.applied(desired, name).overlap.is_empty();
@@ -118,6 +118,7 @@ mod tests {
             json!({ "worker_pools": { "database": { "count": 6 }, "general": { "count": 3 } } });
         json!({
             "release": "local",
+            "components": ["monitoring", "dashboards", "logs"],
             "git_url": "https://git.example/old.git",
             "image_repository": "example.com/old",
             "etcd_snapshots": { "bucket": "snapshots" },
@@ -127,6 +128,7 @@ mod tests {
 
     fn edits() -> Vec<(&'static str, Json)> {
         vec![
+            ("components", json!(["monitoring", "canaries"])),
             ("deletion_protection", json!(true)),
             ("dns_record", json!("authz")),
             ("etcd_snapshots", Json::Null),
@@ -181,6 +183,16 @@ mod tests {
     fn what_is_needed_exists_before_its_use_and_goes_after_it() {
         let count = "regions.a.worker_pools.database.count";
         for (key, value, expected) in [
+            (
+                "components",
+                json!(["monitoring", "dashboards", "logs", "canaries"]),
+                "ApplyAccount StoreSecrets Apply(b) Apply(a)",
+            ),
+            (
+                "components",
+                json!(["monitoring"]),
+                "ApplyAccount StoreSecrets Prepare(b) Apply(b) Prepare(a) Apply(a)",
+            ),
             (count, json!(9), "ApplyAccount Apply(b) Apply(a)"),
             (count, json!(3), "ApplyAccount Apply(b) Prepare(a) Apply(a)"),
             (

@@ -115,7 +115,7 @@ fn github(
     if settings.gcp_project.is_some() {
         login += include_str!("templates/github-gcp.yaml.tmpl");
     }
-    if settings.has_tailscale() {
+    if settings.has_subnet_routers() {
         login += include_str!("templates/github-tailscale.yaml.tmpl");
     }
     let secrets = if environment.uses_cloud(ProviderType::DigitalOcean) {

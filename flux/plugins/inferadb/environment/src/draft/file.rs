@@ -1,5 +1,6 @@
 //! The values of a file that can still be incomplete.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -12,7 +13,7 @@ use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
 use crate::records::applied_folder;
-use crate::settings::{Profile, Release, schema};
+use crate::settings::{Component, Profile, Release, schema, schema_at, unmet_scope};
 use crate::validation;
 use crate::yaml_edit;
 
@@ -104,19 +105,54 @@ impl Draft {
         Ok(())
     }
 
-    /// Leaves out InferaDB, with the keys and the nodes that only it needs.
-    pub fn remove_inferadb(&mut self) -> Result<()> {
-        self.set("inferadb", false)?;
-        for key in ["image_tags", "replicas", "database", "backup"] {
-            self.set(key, Json::Null)?;
+    /// Returns the components that the file lists.
+    pub fn components(&self) -> Result<BTreeSet<Component>> {
+        validation::check_value(&["components"], self.get("components"))
+            .map_err(EnvironmentError::Usage)?;
+        BTreeSet::deserialize(self.get("components"))
+            .map_err(|error| EnvironmentError::Usage(format!("correct `components`: {error}.")))
+    }
+
+    /// Lists exactly these components. The keys and the nodes that only others need go, and a new
+    /// one gets the retention that the profile proposes.
+    pub fn set_components(&mut self, components: &BTreeSet<Component>) -> Result<()> {
+        let before = self.values.clone();
+        self.set("components", json!(components))?;
+        let proposal = profiles::read(self.profile()?)?;
+        let retention = "observability_retention_days";
+        for (component, key, _) in Component::WITH_BUCKETS {
+            let path = format!("{retention}.{key}");
+            let days = &proposal["settings"][retention][key];
+            match (components.contains(&component), self.get(&path).is_null()) {
+                (true, true) => self.set(&path, days.clone())?,
+                (false, false) => self.set(&path, Json::Null)?,
+                _ => {}
+            }
         }
-        for region in self.region_names() {
-            for key in [
-                "backup_region",
-                "backup_replica_region",
-                "worker_pools.database",
-            ] {
-                self.set(&format!("regions.{region}.{key}"), Json::Null)?;
+        if self
+            .get(retention)
+            .as_object()
+            .is_some_and(serde_json::Map::is_empty)
+        {
+            self.set(retention, Json::Null)?;
+        }
+        let regions = self.region_names();
+        let mut parents = vec![Vec::new()];
+        parents.extend(regions.iter().map(|region| vec!["regions", region]));
+        for parent in parents {
+            let entries = parent.iter().fold(&before, |value, key| &value[key]);
+            for (key, _) in entries.as_object().into_iter().flatten() {
+                let path = [parent.as_slice(), &[key]].concat();
+                let has_effect = |file| unmet_scope(schema_at(&path), file, entries).is_none();
+                if has_effect(&before) && !has_effect(&self.values) {
+                    self.set(&path.join("."), Json::Null)?;
+                }
+            }
+        }
+        if Component::InferaDb.is_in(&before) && !components.contains(&Component::InferaDb) {
+            for region in &regions {
+                let pool = format!("regions.{region}.worker_pools.database");
+                self.set(&pool, Json::Null)?;
             }
         }
         Ok(())
@@ -125,6 +161,11 @@ impl Draft {
     /// Gives the database of each region a size of the profile, and adapts the budget.
     pub fn set_size(&mut self, size: Size) -> Result<()> {
         let profile = self.profile()?;
+        if !Component::InferaDb.is_in(&self.values) {
+            return Err(EnvironmentError::Usage(
+                "`--size` is that of InferaDB's database. Remove it.".to_owned(),
+            ));
+        }
         let size = &profiles::read(profile)?["sizes"][size.as_str()];
         let Some(limit) = size["monthly_limit"].as_u64() else {
             return Err(EnvironmentError::Usage(format!(
@@ -169,8 +210,14 @@ impl Draft {
     /// Writes the file and all that follow from it. Returns the paths that it wrote or deleted. It
     /// refuses no change: see [`Environment::check_changes`].
     pub fn save(&self, root: &Path) -> Result<Vec<String>> {
-        let file = GeneratedFile::new(&self.tree, file_of(&self.name), self.text());
-        self.environment()?.write_with(root, vec![file])
+        self.save_with(root, Vec::new())
+    }
+
+    /// Also writes files that belong to the user, each with its path.
+    pub fn save_with(&self, root: &Path, files: Vec<(String, String)>) -> Result<Vec<String>> {
+        let files = std::iter::once((file_of(&self.name), self.text())).chain(files);
+        let files = files.map(|(path, text)| GeneratedFile::new(&self.tree, path, text));
+        self.environment()?.write_with(root, files.collect())
     }
 
     /// Declares that a region has no cluster, so that all its files follow the draft at once.

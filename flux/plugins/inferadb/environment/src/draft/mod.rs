@@ -6,9 +6,11 @@
 mod cidr_blocks;
 mod file;
 mod machine_types;
+mod new_app;
 mod new_region;
 mod profiles;
 
 pub use file::Draft;
+pub use new_app::NewApp;
 pub use new_region::NewRegion;
 pub use profiles::Size;

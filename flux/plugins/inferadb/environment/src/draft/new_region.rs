@@ -126,7 +126,7 @@ impl Draft {
         }
 
         let mut values = self.placement(new, profile, cloud, region)?;
-        let template = profiles::read(profile)?;
+        let template = profiles::for_file(profile, &self.values)?;
         let number = template["network_number"]
             .as_u64()
             .and_then(|number| number.try_into().ok());
@@ -246,9 +246,6 @@ impl Draft {
             return region.clone();
         }
         let mut region = regions().next().unwrap_or(&profile["region"]).clone();
-        if self.get("inferadb") == false {
-            set_in(&mut region, &["worker_pools", "database"], &Json::Null);
-        }
         let shares_gateway = profile["region"]
             .get("single_nat_gateway")
             .filter(|_| PrivateNetwork::on(cloud).is_some_and(|it| it.nat == Nat::Zonal));

@@ -3,7 +3,7 @@
 use serde_json::Value as Json;
 
 use crate::error::Result;
-use crate::settings::Profile;
+use crate::settings::{Component, Profile};
 use crate::yaml_edit;
 
 /// A size of production's database.
@@ -33,4 +33,24 @@ pub(super) fn read(profile: Profile) -> Result<Json> {
         Profile::Production => include_str!("../../profiles/production.yaml"),
     };
     Ok(yaml_edit::parse(profile.as_str(), text)?.to_json())
+}
+
+/// Returns the same, with the nodes that the components in a file need.
+pub(super) fn for_file(profile: Profile, file: &Json) -> Result<Json> {
+    let mut values = read(profile)?;
+    if Component::InferaDb.is_in(file) {
+        let additions = values["with_inferadb"].take();
+        merge(&mut values, &additions);
+    }
+    Ok(values)
+}
+
+fn merge(values: &mut Json, additions: &Json) {
+    for (key, addition) in additions.as_object().into_iter().flatten() {
+        if addition.is_object() && values[key].is_object() {
+            merge(&mut values[key], addition);
+        } else {
+            values[key] = addition.clone();
+        }
+    }
 }

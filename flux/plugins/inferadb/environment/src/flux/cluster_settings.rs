@@ -1,5 +1,7 @@
 //! The ConfigMap `cluster-settings`, whose keys are the variables of the GitOps tree.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use clouds::gcp::naming::cluster_id;
 use clouds::{ProviderType, Scope};
 use inferadb_fleet::repository::tree::Tree;
@@ -12,7 +14,7 @@ use crate::changes::Overlap;
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::with_header;
-use crate::settings::{Profile, Region, Settings};
+use crate::settings::{Region, Settings};
 use crate::yaml_edit;
 
 pub(super) const FILE: &str = "cluster-settings.yaml";
@@ -26,6 +28,10 @@ pub const GCP_PROJECT: &str = "inferadb.com/gcp-project";
 pub const HAS_ROUTERS: &str = "inferadb.com/subnet-routers";
 /// The annotation with the home's region in which secrets are written, if it has a secret store.
 pub const SECRETS_REGION: &str = "inferadb.com/secrets-region";
+/// The annotation with the `hosts` of each app that has some, as a mapping in JSON.
+pub const APP_HOSTS: &str = "inferadb.com/app-hosts";
+/// The annotation of a cluster in production that tells no person about an outage.
+pub const PAGES_NOBODY: &str = "inferadb.com/pages-nobody";
 
 const START: &str = "\
 apiVersion: v1
@@ -60,10 +66,18 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
         images(settings),
         services(settings),
         database(environment, region),
-        own_apps(settings, &environment.overlap(&region.name)),
+        registries(settings, &environment.overlap(&region.name)),
+        email(settings),
     ];
     let lines = values.iter().flatten().map(|(key, value)| line(key, value));
+    let hosts = settings.apps_with_hosts();
+    let hosts: BTreeMap<_, _> = hosts.map(|(name, app)| (name, &app.hosts)).collect();
     let annotations = [
+        (APP_HOSTS, json!((!hosts.is_empty()).then_some(hosts))),
+        (
+            PAGES_NOBODY,
+            json!(settings.pages_nobody().then_some("true")),
+        ),
         (DNS_ADDRESS, json!(region.dns_address())),
         (GCP_PROJECT, json!(settings.gcp_project)),
         (
@@ -141,11 +155,10 @@ fn role(environment: &Environment, region: &Region) -> Values {
 
 fn platform(environment: &Environment, region: &Region) -> Values {
     let settings = environment.settings();
-    let (issuer, store) = match settings.profile {
-        Profile::Dev => ("self-signed", "local"),
-        Profile::Trial => ("cluster-ca", environment.name()),
-        Profile::Staging => ("letsencrypt-staging", environment.name()),
-        Profile::Production => ("letsencrypt-production", environment.name()),
+    let store = if settings.profile.is_on_cloud() {
+        environment.name()
+    } else {
+        "local"
     };
     let clients = if settings.profile.is_on_cloud() {
         json!(settings.allowed_client_cidrs)
@@ -175,7 +188,7 @@ fn platform(environment: &Environment, region: &Region) -> Values {
         ),
         ("DNS_RECORD", json!(settings.dns_record)),
         ("ALLOWED_CLIENT_CIDRS", clients),
-        ("TLS_ISSUER", json!(issuer)),
+        ("TLS_ISSUER", json!(settings.issuer_of_inferadb())),
         ("SECRET_STORE", json!(store)),
         ("MONTHLY_BUDGET", json!(settings.monthly_budget(1))),
         (
@@ -267,14 +280,20 @@ fn retention(settings: &Settings) -> Values {
     let days = settings.observability_retention_days.as_ref();
     let hours = |days: u32| format!("{}h", u64::from(days) * 24);
     vec![
-        ("LOGS_RETENTION", json!(days.map(|days| hours(days.logs)))),
+        (
+            "LOGS_RETENTION",
+            json!(days.and_then(|days| days.logs).map(hours)),
+        ),
         (
             "TRACES_RETENTION",
-            json!(days.map(|days| hours(days.traces))),
+            json!(days.and_then(|days| days.traces).map(hours)),
         ),
         (
             "METRICS_RETENTION",
-            json!(days.map(|days| format!("{}d", days.metrics))),
+            json!(
+                days.and_then(|days| days.metrics)
+                    .map(|days| format!("{days}d"))
+            ),
         ),
     ]
 }
@@ -359,20 +378,22 @@ fn database(environment: &Environment, region: &Region) -> Values {
     ]
 }
 
-fn own_apps(settings: &Settings, overlap: &Overlap) -> Values {
-    let own = settings.apps.iter().flat_map(|apps| &apps.registries);
+fn registries(settings: &Settings, overlap: &Overlap) -> Values {
     // The version that serves keeps its image until a canary of the new one has passed.
-    let registries = own.chain(&overlap.image_repository);
-    let prefixes = registries.map(|path| format!("{path}/"));
-    let Some(apps) = &settings.apps else {
-        return vec![("APP_REGISTRIES", prefixes.collect())];
+    let registries = settings.app_registries().chain(&overlap.image_repository);
+    let prefixes: BTreeSet<String> = registries.map(|path| format!("{path}/")).collect();
+    vec![("APP_REGISTRIES", json!(prefixes))]
+}
+
+fn email(settings: &Settings) -> Values {
+    let Some(email) = settings.alerts.as_ref().and_then(|it| it.email.as_ref()) else {
+        return Vec::new();
     };
-    let namespaces = || apps.namespaces.iter().map(String::as_str);
-    let inputs = namespaces().map(|name| json!({"namespace": name}));
-    let with_routes = std::iter::once("inferadb").chain(namespaces());
     vec![
-        ("APP_REGISTRIES", prefixes.collect()),
-        ("APP_NAMESPACES", inputs.collect()),
-        ("ROUTE_NAMESPACES", with_routes.collect()),
+        ("ALERT_EMAIL_TO", json!(email.to)),
+        ("ALERT_EMAIL_FROM", json!(email.from)),
+        ("ALERT_SMTP_HOST", json!(email.smtp_host)),
+        ("ALERT_SMTP_PORT", json!(email.smtp_port)),
+        ("ALERT_SMTP_USERNAME", json!(email.smtp_username)),
     ]
 }

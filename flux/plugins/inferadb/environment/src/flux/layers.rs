@@ -7,11 +7,12 @@ use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml::{self, Kind, Node};
 use serde_json::{Value as Json, json};
 
-use super::public_names;
+use super::parts::Parts;
 use super::sources::kind_of;
+use super::{apps, public_names};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
-use crate::settings::{Profile, Region};
+use crate::settings::{Component, Profile, Region, Settings};
 use crate::yaml_edit;
 
 const COMPONENT: &str = "flux/components/cluster";
@@ -24,50 +25,48 @@ pub(super) fn files(
     region: &Region,
     release: &Tree,
     resources: &[&str],
-) -> Result<Vec<(&'static str, String)>> {
-    let mut files = Vec::new();
-    let mut resources = resources.to_vec();
+) -> Result<Vec<(String, String)>> {
+    let settings = environment.settings();
+    let parts = Parts::new(environment, region);
+    let mut own = Vec::new();
+    let mut templates = layers_of(settings).split_off(PLATFORM.len());
+    templates.extend(environment.secrets_folder().map(|_| "secrets"));
+    for layer in templates {
+        let template = release.text(&format!("{COMPONENT}/{layer}.yaml.tmpl"))?;
+        let text = template.replace("ENVIRONMENT", environment.name());
+        own.push((format!("{layer}.yaml"), text));
+    }
+    for (name, app) in &settings.apps {
+        let text = apps::layers(environment, (name, app), &parts, (release, COMPONENT))?;
+        own.push((format!("app-{name}.yaml"), text));
+    }
+    let mut resources: Vec<String> = resources.iter().map(|it| (*it).to_owned()).collect();
+    resources.extend(own.iter().map(|(name, _)| name.clone()));
+
+    let mut files = own;
     let mut patches = Vec::new();
     let component = if let Some(pinned) = environment.release(region).pinned() {
-        files.extend(copy_component(release)?);
+        files.extend(copy_component(release)?.map(|(name, text)| (name.to_owned(), text)));
         let source = json!({"kind": kind_of(pinned), "name": "release"});
-        let all = format!("{}|{}", PLATFORM.join("|"), INFERADB.join("|"));
+        let all = format!("{}|platform-.+", layers_of(settings).join("|"));
         patches.push(patch(&all, &json!([add("/spec/sourceRef", &source)])));
         "layers"
     } else {
         "../../components/cluster"
     };
-    patches.extend(home_components(environment));
-    if environment.secrets_folder().is_some() {
-        let template = release.text(&format!("{COMPONENT}/secrets.yaml.tmpl"))?;
-        files.push((
-            "secrets.yaml",
-            template.replace("ENVIRONMENT", environment.name()),
-        ));
-        resources.push("secrets.yaml");
-    }
-    let mut add_component = |layer: &str, name: &str| {
-        let path = json!(format!("../../../components/{name}"));
-        patches.push(patch(layer, &json!([add("/spec/components/-", &path)])));
-    };
-    let settings = environment.settings();
-    if settings.apps.is_some() {
-        let template = release.text(&format!("{COMPONENT}/own-apps.yaml.tmpl"))?;
-        files.push((
-            "own-apps.yaml",
-            template.replace("ENVIRONMENT", environment.name()),
-        ));
-        resources.push("own-apps.yaml");
-        add_component("configs", "own-apps");
-    }
-    if !settings.inferadb {
-        add_component("configs", "without-inferadb/configs");
-        add_component("operations", "without-inferadb/operations");
-        patches.push(patch(&INFERADB.join("|"), &deletion()));
-    }
-    if settings.runs_stand_in() {
-        let path = json!("../../components/stand-in");
-        patches.push(patch("apps", &json!([add("/spec/components/-", &path)])));
+    for layer in layers_of(settings) {
+        let mut folders = parts.folders(release, layer);
+        if layer == "apps" && settings.runs_stand_in() {
+            folders.push("components/stand-in".to_owned());
+        }
+        if !folders.is_empty() {
+            patches.push(patch(layer, &add_components(layer, &folders)));
+        } else if layer == "operations" && !settings.profile.is_full() {
+            // It stays, so that Flux deletes the objects of the last component that has left.
+            let path = "/metadata/annotations/waive.inferadb.com~1kustomization";
+            let waiver = add(path, &json!("No component adds to this layer"));
+            patches.push(patch(layer, &json!([waiver])));
+        }
     }
     for (layer, own) in object_patches(environment, region)? {
         patches.push(patch(layer, &json!([add("/spec/patches", &json!(own))])));
@@ -78,35 +77,30 @@ pub(super) fn files(
     if !patches.is_empty() {
         text += &yaml::emit(&json!({"patches": patches}));
     }
-    files.push(("kustomization.yaml", text));
+    files.push(("kustomization.yaml".to_owned(), text));
     Ok(files)
 }
 
-/// Returns the patches that add the components in `flux/homes`.
-fn home_components(environment: &Environment) -> Vec<Json> {
-    let Some(home) = environment.home() else {
-        return Vec::new();
+/// Returns the layers that the release defines. Those of the platform come first.
+fn layers_of(settings: &Settings) -> Vec<&'static str> {
+    let inferadb = INFERADB.into_iter().filter(|_| settings.has_inferadb());
+    PLATFORM.into_iter().chain(inferadb).collect()
+}
+
+/// Returns the operations that add folders of `flux` to the components of a layer. In the platform's
+/// layers they come before the cloud's component, which patches their workloads. InferaDB's layers
+/// start with the role, because `failover` changes it at that position.
+fn add_components(layer: &str, folders: &[String]) -> Json {
+    let operation = |(index, folder): (usize, &String)| {
+        let (position, root) = if PLATFORM.contains(&layer) {
+            (index.to_string(), "../../..")
+        } else {
+            ("-".to_owned(), "../..")
+        };
+        let path = json!(format!("{root}/{folder}"));
+        add(&format!("/spec/components/{position}"), &path)
     };
-    let is_full = environment.profile().is_full();
-    let (folder, layers) = if is_full {
-        ("full", &["controllers", "configs", "operations"][..])
-    } else {
-        ("base", &["controllers", "configs"][..])
-    };
-    // The home's component comes first, because the cloud's component patches its workloads.
-    let first = |layer: &&str| {
-        let path = json!(format!("../../../homes/{home}/{folder}/{layer}"));
-        patch(layer, &json!([add("/spec/components/0", &path)]))
-    };
-    let mut patches: Vec<Json> = layers.iter().map(first).collect();
-    if is_full {
-        let path = json!(format!("../../homes/{home}/full/database"));
-        patches.push(patch(
-            "database",
-            &json!([add("/spec/components/-", &path)]),
-        ));
-    }
-    patches
+    folders.iter().enumerate().map(operation).collect()
 }
 
 /// Copies the release's component, because a cluster's root Kustomization can only include files of
@@ -137,10 +131,6 @@ fn add(path: &str, value: &Json) -> Json {
     json!({"op": "add", "path": path, "value": value})
 }
 
-fn deletion() -> Json {
-    json!({"$patch": "delete", "apiVersion": "v1", "kind": "Any", "metadata": {"name": "any"}})
-}
-
 /// Returns a patch of the layers whose names match a regular expression.
 fn patch(layers: &str, content: &Json) -> Json {
     json!({"target": {"kind": "Kustomization", "name": layers}, "patch": yaml::emit(content)})
@@ -153,7 +143,8 @@ fn object_patches(
 ) -> Result<BTreeMap<&'static str, Vec<Json>>> {
     let settings = environment.settings();
     let mut patches: BTreeMap<_, Vec<Json>> = BTreeMap::new();
-    if settings.profile == Profile::Production {
+    let links_regions = settings.has(Component::Dashboards) && settings.has(Component::Tailscale);
+    if settings.profile == Profile::Production && links_regions {
         patches
             .entry("operations")
             .or_default()
@@ -167,22 +158,11 @@ fn object_patches(
     {
         patches.entry("configs").or_default().push(redirect(*port));
     }
-    // Remove the signature policies if there is no signer to compare with, or no image to check.
-    if !settings.inferadb && (settings.image_signer.is_none() || settings.apps.is_none()) {
-        let target = json!({"kind": "ImageValidatingPolicy"});
-        patches
-            .entry("configs")
-            .or_default()
-            .push(json!({"target": target, "patch": yaml::emit(&deletion())}));
+    if let Some(listeners) = apps::listeners(settings) {
+        patches.entry("configs").or_default().push(listeners);
     }
-    let mut layers = PLATFORM.to_vec();
-    if settings.inferadb {
-        layers.extend(INFERADB);
-    }
-    for (layer, patch) in public_names::patches(
-        &environment.overlap(&region.name).dns_record,
-        settings.inferadb,
-    ) {
+    let layers = layers_of(settings);
+    for (layer, patch) in public_names::patches(&environment.overlap(&region.name).dns_record) {
         patches.entry(layer).or_default().push(patch);
     }
     let folder = format!("patches/{}", environment.name());
@@ -224,8 +204,8 @@ fn is_for_talos(path: &str) -> bool {
     )
 }
 
-/// Points Thanos to the Services of flux/infrastructure/production/configs/regions.yaml. A variable
-/// cannot expand to several arguments.
+/// Points Thanos to the Services of the ResourceSet `regions`. A variable cannot
+/// expand to several arguments.
 fn thanos_endpoints(environment: &Environment) -> Json {
     let endpoints = environment.permanent_clusters().into_iter().map(|cluster| {
         let argument = format!("--endpoint=thanos-{cluster}.monitoring.svc.cluster.local:10901");

@@ -1,10 +1,13 @@
 //! The folder of a cluster in `flux/clusters`.
 //!
 //! `cluster_settings` has the values, `sources` says what Flux reads, and `layers` what it applies.
+//! `parts` chooses the optional parts of each layer, and `apps` adds the layers of the user's apps.
 //! The templates come from the region's release, so the folder always fits that release.
 
+mod apps;
 mod cluster_settings;
 mod layers;
+mod parts;
 mod public_names;
 mod secrets;
 mod sources;
@@ -16,7 +19,9 @@ use crate::error::{EnvironmentError, Result};
 use crate::settings::Region;
 
 use cluster_settings::settings_text;
-pub use cluster_settings::{DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, SECRETS_REGION};
+pub use cluster_settings::{
+    APP_HOSTS, DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, PAGES_NOBODY, SECRETS_REGION,
+};
 pub(crate) use cluster_settings::{existing_settings, replace_settings};
 pub(crate) use secrets::secrets_placeholder;
 
@@ -45,10 +50,13 @@ pub(crate) fn files(
         files.push(("release.yaml", sources::release(release)));
     }
     let resources: Vec<&str> = files.iter().map(|(name, _)| *name).collect();
-    files.extend(layers::files(environment, region, &tree, &resources)?);
+    let layers = layers::files(environment, region, &tree, &resources)?;
+    let files = files
+        .into_iter()
+        .map(|(name, text)| (name.to_owned(), text));
     let folder = environment.cluster_folder(region);
     Ok(files
-        .into_iter()
+        .chain(layers)
         .map(|(name, text)| (format!("{folder}/{name}"), text))
         .collect())
 }

@@ -1,4 +1,4 @@
-//! The patches with which a cluster serves further names while its public name changes.
+//! The patches with which a cluster serves further names while InferaDB's name changes.
 //!
 //! Each name has a listener of its own. With one listener for a wildcard, the routes that name no
 //! host would lose their requests to those that do.
@@ -9,7 +9,7 @@ use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 
 /// Returns each patch with its layer. `records` are relative to the domain.
-pub(super) fn patches(records: &BTreeSet<String>, has_inferadb: bool) -> Vec<(&'static str, Json)> {
+pub(super) fn patches(records: &BTreeSet<String>) -> Vec<(&'static str, Json)> {
     let patch = |target: Json, operations: Json| json!({"target": target, "patch": yaml::emit(&operations)});
     let add = |path: &str, value: &Json| json!({"op": "add", "path": path, "value": value});
     let mut patches = Vec::new();
@@ -35,15 +35,14 @@ pub(super) fn patches(records: &BTreeSet<String>, has_inferadb: bool) -> Vec<(&'
                 json!([add("/spec/dnsNames/-", &host)]),
             ),
             patch(
-                route("redirect-to-https"),
-                json!([add("/spec/hostnames/-", &host)]),
+                json!({"kind": "ClientTrafficPolicy", "name": "inferadb"}),
+                json!([
+                    {"op": "copy", "from": "/spec/targetRefs/0", "path": "/spec/targetRefs/0"},
+                    add("/spec/targetRefs/0/sectionName", &listener),
+                ]),
             ),
         ];
         patches.extend(of_platform.map(|it| ("configs", it)));
-        if !has_inferadb {
-            patches.push(("configs", patch(route("health-check"), attach())));
-            continue;
-        }
         let canary = json!([
             add("/spec/service/hosts/-", &host),
             add("/spec/service/gatewayRefs/-", &parent),

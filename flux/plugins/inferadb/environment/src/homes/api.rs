@@ -205,6 +205,8 @@ pub(crate) struct HomeUsage {
     pub(crate) regions: f64,
     pub(crate) state_buckets: f64,
     pub(crate) zones: f64,
+    /// One for each app in each region.
+    pub(crate) health_checks: f64,
     pub(crate) secrets: f64,
     pub(crate) backups: f64,
     pub(crate) telemetry: f64,
@@ -226,7 +228,8 @@ pub(super) fn from_cluster(arguments: Body, settings: &Settings, outputs: &[&str
     if settings.backup.is_some() {
         arguments = arguments.expression("backup_bucket", "module.backup.bucket");
     }
-    arguments.expression("force_destroy", "var.force_destroy")
+    // A component that leaves the file takes its bucket with it. `apply` asks before that.
+    arguments.expression("force_destroy", "true")
 }
 
 /// Adds the output with the buckets that the module `services` creates in staging and production.

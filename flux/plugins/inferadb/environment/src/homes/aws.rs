@@ -260,7 +260,6 @@ impl HomeApi for Aws {
     }
 
     fn costs(&self, usage: &HomeUsage) -> Vec<CostRow> {
-        let checks = usage.zones * usage.regions;
         let mut rows = vec![
             (
                 "GB of backups, all copies",
@@ -280,7 +279,7 @@ impl HomeApi for Aws {
                 "between_regions",
                 usage.to_replicas,
             ),
-            ("health check", "month", "health_check", checks),
+            ("health check", "month", "health_check", usage.health_checks),
             ("hosted zone", "month", "hosted_zone", usage.zones),
             // Each state bucket has its own key.
             ("KMS key", "month", "kms_key", usage.state_buckets),

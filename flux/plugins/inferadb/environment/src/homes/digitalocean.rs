@@ -71,7 +71,8 @@ impl HomeApi for DigitalOcean {
 
     fn check(&self, settings: &Settings) -> Checked {
         require(
-            !settings.profile.is_full() || settings.secret_recipients.len() >= 2,
+            !(settings.profile.is_full() && settings.has_inferadb())
+                || settings.secret_recipients.len() >= 2,
             &["secret_recipients"],
             "losing one age key would lose the master key, and with it all backups. Add a \
                  second key to `secret_recipients`, and keep it in another place.",

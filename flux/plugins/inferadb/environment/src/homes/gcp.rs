@@ -141,7 +141,7 @@ impl HomeApi for Gcp {
             "region": region.name,
             "provider_region": region.region,
             "dns_challenges": settings.domain.is_some(),
-            "app_namespaces": settings.apps.as_ref().map(|apps| &apps.namespaces),
+            "app_namespaces": (!settings.apps.is_empty()).then(|| settings.apps.keys().collect::<Vec<_>>()),
             "bucket_prefix": self.bucket_prefix(settings),
             "observability_retention_days": settings.observability_retention_days,
         }));
@@ -169,7 +169,6 @@ impl HomeApi for Gcp {
     /// A dual-region bucket costs about as much as two in one region.
     fn costs(&self, usage: &HomeUsage) -> Vec<CostRow> {
         let stored = usage.backups + usage.telemetry;
-        let checks = usage.zones * usage.regions;
         vec![
             ("GB in Cloud Storage", "month", "bucket_gb", stored),
             (
@@ -178,7 +177,7 @@ impl HomeApi for Gcp {
                 "between_regions",
                 usage.to_replicas,
             ),
-            ("health check", "month", "health_check", checks),
+            ("health check", "month", "health_check", usage.health_checks),
             ("DNS zone", "month", "hosted_zone", usage.zones),
             ("secret", "month", "secret", usage.secrets),
         ]

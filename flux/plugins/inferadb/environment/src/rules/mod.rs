@@ -1,6 +1,7 @@
 //! The rules of `validate` and `diff` that are about InferaDB's environments.
 
 mod active_regions;
+mod apps;
 mod generated_files;
 
 use inferadb_fleet::GuardedSetting;
@@ -23,6 +24,12 @@ pub static RULES: &[Rule] = &[
              `cluster-settings`",
         is_strict: false,
         check: active_regions::find_conflicts,
+    },
+    Rule {
+        id: "app",
+        requirement: "The pods of your apps are admitted, and get the requests for their `hosts`",
+        is_strict: false,
+        check: apps::find_obstacles,
     },
     Rule {
         id: "generated",

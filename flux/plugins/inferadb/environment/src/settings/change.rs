@@ -41,6 +41,8 @@ pub enum Order {
     Signatures,
     /// For the keys that decide which secrets the clusters need.
     Secrets,
+    /// For `components`.
+    Components,
     /// For `secret_recipients`.
     Recipients,
     /// For the size of a pool.
@@ -104,6 +106,9 @@ impl Order {
             Self::Repository => "the old repository stays allowed until nothing uses it",
             Self::Signatures => "the images are checked first",
             Self::Secrets => "new secrets are stored first",
+            Self::Components => {
+                "secrets and buckets exist before their use, and until its end. `inferadb` never changes"
+            }
             Self::Recipients => "the secrets are encrypted again first",
             Self::Nodes => "the database uses nodes after their creation, and until their removal",
             Self::Snapshots => "the snapshots end before their access does",

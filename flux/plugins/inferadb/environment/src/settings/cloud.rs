@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::change::{Change, Way};
+use super::component::Component;
 use super::formats;
 use super::options::Timeouts;
 use super::scope::Scope;
@@ -170,16 +171,30 @@ pub struct EtcdSnapshots {
 pub struct RetentionDays {
     /// Days for logs.
     #[schemars(range(min = 1))]
+    #[schemars(extend("x-scope" = [Scope::Logs]))]
     #[change(Free)]
-    pub logs: u32,
+    pub logs: Option<u32>,
     /// Days for traces.
     #[schemars(range(min = 1))]
+    #[schemars(extend("x-scope" = [Scope::Traces]))]
     #[change(Free)]
-    pub traces: u32,
+    pub traces: Option<u32>,
     /// Days for metrics. At least 90, because Thanos keeps five-minute samples that long.
     #[schemars(range(min = 90))]
+    #[schemars(extend("x-scope" = [Scope::LongTermMetrics]))]
     #[change(Free)]
-    pub metrics: u32,
+    pub metrics: Option<u32>,
+}
+
+impl RetentionDays {
+    /// Returns the days of each program with a bucket.
+    pub fn by_program(&self) -> impl Iterator<Item = (&'static str, u32)> + use<> {
+        let programs = Component::WITH_BUCKETS.map(|(_, _, program)| program);
+        let days = programs
+            .into_iter()
+            .zip([self.logs, self.traces, self.metrics]);
+        days.filter_map(|(program, days)| Some((program, days?)))
+    }
 }
 
 pub(super) const fn enabled() -> bool {

@@ -1,6 +1,6 @@
 //! The keys at the top of the file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::ProviderType;
 use inferadb_environment_macros::keys;
@@ -8,8 +8,11 @@ use ipnet::Ipv4Net;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::alerts::Alerts;
+use super::app::{App, health_path, record_name};
 use super::change::{Change, Order, Way};
 use super::cloud::{Backup, Ci, Costs, EtcdSnapshots, RetentionDays, enabled};
+use super::component::Component;
 use super::formats;
 use super::home::Home;
 use super::network::PrivateNetwork;
@@ -19,9 +22,9 @@ use super::profile::Profile;
 use super::region::{self, Region};
 use super::release::Release;
 use super::scope::Scope;
-use super::workload::{Apps, Database, ImageTags, Redundancy, Replicas};
+use super::workload::{Database, ImageTags, Redundancy, Replicas};
 
-/// An environment of InferaDB.
+/// An environment.
 #[keys]
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
@@ -33,6 +36,11 @@ pub struct Settings {
     /// it. `local` uses the files of this repository.
     #[change(Free)]
     pub release: Release,
+    /// Optional parts of the clusters. One that is not listed is absent.
+    #[schemars(with = "Vec<Component>", example = ["monitoring", "canaries"])]
+    #[schemars(extend("uniqueItems" = true))]
+    #[change(Ordered(Order::Components))]
+    pub components: BTreeSet<Component>,
     /// Start of the clusters' names. Defaults to the environment's name.
     #[schemars(pattern(formats::NAME), length(max = 19), example = &"prod")]
     #[change(Never(Way::NewEnvironment))]
@@ -83,15 +91,15 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
     #[change(Upwards(Way::Keep))]
     pub state_encryption: bool,
-    /// Domain that you delegate to this environment.
+    /// Domain that you delegate to this environment. A trial needs it only for apps with `hosts`.
     #[schemars(pattern(formats::DOMAIN), example = &"staging.example.com")]
-    #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[schemars(extend("x-scope" = [Scope::Cloud]))]
     #[change(Never(Way::NewEnvironment))]
     pub domain: Option<String>,
-    /// Name of the API's DNS record, relative to `domain`. Defaults to `api`.
+    /// Name of InferaDB's DNS record, relative to `domain`. Defaults to `api`.
     #[serde(default = "default_dns_record")]
     #[schemars(pattern(formats::NAME), example = &"authz")]
-    #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[schemars(extend("x-scope" = [Scope::Cloud, Scope::Domain, Scope::InferaDb]))]
     #[change(Ordered(Order::PublicName))]
     pub dns_record: String,
     /// Name servers of subdomains in other accounts, by domain.
@@ -146,9 +154,9 @@ pub struct Settings {
     pub public_endpoint: bool,
     /// Whether each private region has subnet routers. Defaults to `true`.
     #[serde(default = "enabled")]
-    #[schemars(extend("x-scope" = [Scope::Full]))]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::Tailscale]))]
     #[change(Ordered(Order::Secrets))]
-    pub tailscale: bool,
+    pub subnet_routers: bool,
     /// Identity provider with which people log in to Kubernetes. Defaults to none.
     #[change(Free)]
     pub oidc: Option<Oidc>,
@@ -181,7 +189,8 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
     #[change(NeverIn(Scope::DigitalOcean, Way::NewEnvironment))]
     pub digitalocean_team: Option<String>,
-    /// Public age keys of the people who can decrypt the secrets. Staging and production need two.
+    /// Public age keys of the people who can decrypt the secrets. InferaDB needs two in
+    /// staging and production.
     #[serde(default)]
     #[schemars(inner(pattern(formats::AGE_RECIPIENT)), length(min = 1))]
     #[schemars(example = ["age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"])]
@@ -189,10 +198,10 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeDigitalOcean]))]
     #[change(Ordered(Order::Recipients))]
     pub secret_recipients: Vec<String>,
-    /// Registry and path of your images.
+    /// Registry and path of your images. Only InferaDB, signatures and a private registry need it.
     #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example")]
     #[change(Ordered(Order::Repository))]
-    pub image_repository: String,
+    pub image_repository: Option<String>,
     /// Whether the images need the credentials in the secret `registry`. Defaults to `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
@@ -201,20 +210,19 @@ pub struct Settings {
     /// Identity that signs the images with cosign.
     #[schemars(pattern(formats::SIGNER))]
     #[schemars(example = &"https://github.com/example/deploy/.github/workflows/sign-image.yaml@refs/heads/main")]
+    #[schemars(extend("x-scope" = [Scope::Policies]))]
     #[change(Ordered(Order::Signatures))]
     pub image_signer: Option<String>,
     /// OIDC issuer of the signer, unless that is a workflow on GitHub.
     #[schemars(pattern(formats::URL), example = &"https://gitlab.com")]
+    #[schemars(extend("x-scope" = [Scope::Policies]))]
     #[change(Ordered(Order::Signatures))]
     pub image_signer_issuer: Option<String>,
-    /// Whether clusters refuse unsigned images. Defaults to `true` in the profile `production`.
+    /// Whether clusters refuse unsigned images of `image_repository`. Defaults to `true` in the
+    /// profile `production`.
+    #[schemars(extend("x-scope" = [Scope::Policies]))]
     #[change(Ordered(Order::Signatures))]
     pub require_signatures: Option<bool>,
-    /// Whether the clusters run InferaDB and its database. Choose it before `bootstrap`. Defaults
-    /// to `true`.
-    #[serde(default = "enabled")]
-    #[change(Never(Way::NewEnvironment))]
-    pub inferadb: bool,
     /// Tags of InferaDB's images. The profile `staging` uses them until it finds a build.
     #[schemars(extend("x-scope" = [Scope::InferaDb]))]
     #[change(AtMerge)]
@@ -231,9 +239,15 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb]))]
     #[change(Free)]
     pub backup: Option<Backup>,
-    /// Your own apps, which Flux applies from `apps/ENVIRONMENT`. Defaults to none.
+    /// Your own apps by name. `flux inferadb create app` adds one.
+    #[serde(default)]
+    #[schemars(extend("propertyNames" = {"pattern": formats::NAME, "maxLength": 40}))]
     #[change(Free)]
-    pub apps: Option<Apps>,
+    pub apps: BTreeMap<String, App>,
+    /// Who is told about alerts. Defaults to nobody.
+    #[schemars(extend("x-scope" = [Scope::Cloud, Scope::Monitoring]))]
+    #[change(Ordered(Order::Secrets))]
+    pub alerts: Option<Alerts>,
     /// Prefix of bucket names. Defaults to `idb-` and the ID of the account, or its start.
     #[schemars(pattern("^[a-z0-9]([a-z0-9-]{0,14}[a-z0-9])?$"), example = &"example")]
     #[schemars(extend("x-scope" = [Scope::Full]))]
@@ -286,6 +300,63 @@ fn name_servers() -> serde_json::Value {
 }
 
 impl Settings {
+    /// Returns whether the file lists a component.
+    pub fn has(&self, component: Component) -> bool {
+        self.components.contains(&component)
+    }
+
+    /// Returns whether the clusters run InferaDB and its database.
+    pub fn has_inferadb(&self) -> bool {
+        self.has(Component::InferaDb)
+    }
+
+    /// Returns the domain in which all hosts are. A trial may have none.
+    pub fn zone(&self) -> Option<&str> {
+        let on_docker = (!self.profile.is_on_cloud()).then_some("localhost");
+        self.domain.as_deref().or(on_docker)
+    }
+
+    /// Returns the apps that clients can reach.
+    pub fn apps_with_hosts(&self) -> impl Iterator<Item = (&String, &App)> {
+        self.apps.iter().filter(|(_, app)| !app.hosts.is_empty())
+    }
+
+    /// Returns the name of each record of the apps in `domain`, with the path of its health check.
+    pub fn app_records(&self) -> impl Iterator<Item = (&str, String)> {
+        self.apps.iter().flat_map(move |(name, app)| {
+            let record = move |host| record_name(host, self.domain.as_deref()?);
+            let records = app.hosts.iter().map(String::as_str).filter_map(record);
+            records.map(|record| (record, health_path(name)))
+        })
+    }
+
+    /// Returns the registries of all apps.
+    pub fn app_registries(&self) -> impl Iterator<Item = &String> {
+        self.apps.values().flat_map(|app| &app.registries)
+    }
+
+    /// Returns the issuer of InferaDB's certificate.
+    pub(crate) const fn issuer_of_inferadb(&self) -> &'static str {
+        match self.profile {
+            Profile::Dev => "self-signed",
+            Profile::Staging => "letsencrypt-staging",
+            Profile::Trial | Profile::Production => self.issuer_of_apps(),
+        }
+    }
+
+    /// Returns the issuer of the apps' certificates.
+    pub(crate) const fn issuer_of_apps(&self) -> &'static str {
+        match self.domain {
+            Some(_) => "letsencrypt-production",
+            None => "cluster-ca",
+        }
+    }
+
+    /// Returns whether this is production, and no person is told about an outage.
+    pub fn pages_nobody(&self) -> bool {
+        self.profile == Profile::Production && !self.alerts.as_ref().is_some_and(Alerts::pages)
+    }
+
     pub(crate) fn cluster_name(&self, environment: &str, region: &Region) -> String {
         let prefix = self.cluster_prefix.as_deref().unwrap_or(environment);
         format!("{prefix}-{}", region.name)
@@ -356,18 +427,22 @@ impl Settings {
 
     /// Returns the same, if it also has Tailscale's subnet routers.
     pub fn routed_network(&self, region: &Region) -> Option<PrivateNetwork> {
-        self.private_network(region).filter(|_| self.tailscale)
+        self.private_network(region)
+            .filter(|_| self.has_subnet_routers())
     }
 
     /// Returns whether the clusters refuse images without a signature of `image_signer`.
     pub fn requires_signatures(&self) -> bool {
-        self.require_signatures
-            .unwrap_or(self.profile == Profile::Production)
+        let default = self.profile == Profile::Production
+            && self.has(Component::Policies)
+            && self.image_repository.is_some();
+        self.require_signatures.unwrap_or(default)
     }
 
     /// Returns whether the images are those of the stand-in, not InferaDB's.
     pub fn runs_stand_in(&self) -> bool {
-        self.inferadb && self.image_repository.ends_with("/stand-in")
+        let repository = self.image_repository.as_deref();
+        self.has_inferadb() && repository.is_some_and(|it| it.ends_with("/stand-in"))
     }
 
     /// Returns whether the APIs of private regions have public addresses.
@@ -376,8 +451,8 @@ impl Settings {
     }
 
     /// Returns whether private regions have Tailscale's subnet routers.
-    pub fn has_tailscale(&self) -> bool {
-        self.profile.is_full() && self.tailscale
+    pub fn has_subnet_routers(&self) -> bool {
+        self.has(Component::Tailscale) && self.subnet_routers
     }
 
     /// Returns the keys whose CIDR blocks have more public addresses than a /8, which is more than

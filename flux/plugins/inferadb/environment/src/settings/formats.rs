@@ -7,6 +7,11 @@ pub(crate) const AGE_RECIPIENT: &str = "^age1[02-9ac-hj-np-z]{58}$";
 pub(crate) const BUCKET: &str = "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$";
 pub(crate) const CIDR: &str = r"^[0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}$";
 pub(crate) const DOMAIN: &str = r"^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$";
+pub(crate) const HOST: &str =
+    r"^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$";
+pub(crate) const PATH: &str = "^/[A-Za-z0-9._~/-]*$";
+/// YAML must not read it as a number.
+pub(crate) const USERNAME: &str = "^([A-Za-z]|[0-9][A-Za-z0-9._%+-]*[@-])[A-Za-z0-9._%+@-]*$";
 pub(crate) const NAME_SERVER: &str = r"^[a-z0-9-]+(\.[a-z0-9-]+)+\.?$";
 pub(crate) const DURATION: &str = "^([0-9]+[hms])+$";
 pub(crate) const EMAIL: &str = r"^[A-Za-z0-9._%+-]+@[A-Za-z0-9.-]+\.[A-Za-z]+$";

@@ -3,8 +3,11 @@
 //! Start with [`Settings`] and [`Region`]. The comments and attributes of their fields are the JSON
 //! Schema. Each key also declares how it may [`Change`].
 
+mod alerts;
+mod app;
 mod change;
 mod cloud;
+mod component;
 mod environment;
 pub(crate) mod formats;
 mod home;
@@ -20,8 +23,11 @@ mod schema;
 mod scope;
 mod workload;
 
+pub use alerts::{Alerts, Email};
+pub use app::{App, health_path, name_for, record_name};
 pub use change::{Change, Order, Way};
 pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
+pub use component::Component;
 pub use environment::Settings;
 pub use home::Home;
 pub use network::{Nat, PrivateNetwork};
@@ -35,10 +41,10 @@ pub use region::{Failover, Region};
 pub use release::{PinnedRelease, Release};
 pub use schema::schema;
 pub use scope::Scope;
-pub use workload::{Apps, Database, ImageTags, Redundancy, ReplicaRange, Replicas};
+pub use workload::{Database, ImageTags, Redundancy, ReplicaRange, Replicas};
 
+pub(crate) use app::{PLATFORM_NAMESPACES, hosts_overlap};
 pub(crate) use problem::{Checked, Problem, require};
 pub(crate) use region::check_region_name;
 pub(crate) use schema::schema_at;
 pub(crate) use scope::unmet_scope;
-pub(crate) use workload::PLATFORM_NAMESPACES;

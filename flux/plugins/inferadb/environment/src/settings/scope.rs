@@ -5,6 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use super::component::Component;
 use super::home::Home;
 
 /// A condition in the keyword `x-scope` of the schema. Its name completes "only has an effect".
@@ -25,6 +26,20 @@ pub enum Scope {
     HomeAwsOrGcp,
     #[serde(rename = "with InferaDB")]
     InferaDb,
+    #[serde(rename = "with the component `monitoring`")]
+    Monitoring,
+    #[serde(rename = "with the component `logs`")]
+    Logs,
+    #[serde(rename = "with the component `traces`")]
+    Traces,
+    #[serde(rename = "with the component `long-term-metrics`")]
+    LongTermMetrics,
+    #[serde(rename = "with the component `policies`")]
+    Policies,
+    #[serde(rename = "with the component `tailscale`")]
+    Tailscale,
+    #[serde(rename = "with a `domain`")]
+    Domain,
     #[serde(rename = "outside of a drill")]
     Permanent,
     #[serde(rename = "on AWS")]
@@ -55,7 +70,14 @@ impl Scope {
             Self::HomeAws | Self::HomeDigitalOcean | Self::HomeGcp | Self::HomeAwsOrGcp => {
                 Self::of_home(Home::of_file(file)).contains(&self)
             }
-            Self::InferaDb => file["inferadb"] != false,
+            Self::InferaDb => Component::InferaDb.is_in(file),
+            Self::Monitoring => Component::Monitoring.is_in(file),
+            Self::Logs => Component::Logs.is_in(file),
+            Self::Traces => Component::Traces.is_in(file),
+            Self::LongTermMetrics => Component::LongTermMetrics.is_in(file),
+            Self::Policies => Component::Policies.is_in(file),
+            Self::Tailscale => Component::Tailscale.is_in(file),
+            Self::Domain => !file["domain"].is_null(),
             Self::Permanent => region["drill"] != true,
             Self::Aws => region["cloud"] == "aws",
             Self::OutsideAws => region["cloud"] != "aws",

@@ -1,4 +1,4 @@
-//! What runs in the clusters: InferaDB, its database, and the user's apps.
+//! What runs in the clusters: InferaDB and its database.
 
 use inferadb_environment_macros::keys;
 use schemars::JsonSchema;
@@ -6,34 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use super::change::{Change, Way};
 use super::formats;
-
-/// The namespaces of the GitOps tree, besides those that start with `kube-`.
-pub(crate) const PLATFORM_NAMESPACES: &[&str] = &[
-    "alloy",
-    "cert-manager",
-    "cilium-secrets",
-    "cluster-autoscaler",
-    "default",
-    "ebs-csi-driver",
-    "envoy-gateway-system",
-    "etcd-snapshots",
-    "external-secrets",
-    "fdb-dr",
-    "flagger-system",
-    "flux-system",
-    "inferadb",
-    "kubelet-serving-cert-approver",
-    "kyverno",
-    "local-path-provisioner",
-    "metrics-server",
-    "monitoring",
-    "node-exporter",
-    "node-termination-handler",
-    "pod-identity-webhook",
-    "secret-store",
-    "tailscale",
-    "trivy-system",
-];
 
 /// The tag of each service.
 #[keys]
@@ -125,25 +97,4 @@ impl Redundancy {
             Self::ThreeDataHall => "three_data_hall",
         }
     }
-}
-
-/// What the platform allows the user's apps.
-#[keys]
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Apps {
-    /// Namespaces of your apps. Each can attach routes to the gateway, and read the secrets below
-    /// `apps/NAMESPACE/`.
-    #[schemars(length(min = 1))]
-    #[schemars(inner(pattern(formats::NAME), length(max = 48)))]
-    #[schemars(example = ["shop"])]
-    #[schemars(extend("uniqueItems" = true))]
-    #[change(Free)]
-    pub namespaces: Vec<String>,
-    /// Registries with a path whose images may run, besides `image_repository`.
-    #[serde(default)]
-    #[schemars(inner(pattern(formats::IMAGE_REPOSITORY)))]
-    #[schemars(example = ["ghcr.io/stefanprodan"])]
-    #[change(Free)]
-    pub registries: Vec<String>,
 }

@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use super::{providers, resources};
 use crate::environment::Environment;
 use crate::hcl::Body;
-use crate::settings::{PrivateNetwork, Profile, Region};
+use crate::settings::{PrivateNetwork, Region};
 
 pub(super) fn root(environment: &Environment, region: &Region) -> Body {
     let settings = environment.settings();
@@ -60,7 +60,7 @@ fn with_variables(mut root: Body, environment: &Environment, region: &Region) ->
     };
     let is_disposable = region.force_destroy || region.drill || !environment.profile().is_full();
     let force_destroy = variable(
-        "Whether a destroy deletes volumes and the content of buckets. Apply it first.",
+        "Whether a destroy deletes volumes and backups. Apply it first.",
         "bool",
         json!({ "default": is_disposable }),
     );
@@ -196,14 +196,14 @@ fn outputs(environment: &Environment, region: &Region) -> Body {
             "module.cluster.oidc_documents",
         );
     }
-    match environment.profile() {
-        Profile::Trial => outputs.output(
-            "cluster_address",
-            "Data of the ConfigMap `cluster-address`: the name of the ingress load balancer.",
-            cluster_address(region),
-        ),
-        Profile::Dev | Profile::Staging | Profile::Production => outputs,
+    if environment.settings().zone().is_some() {
+        return outputs;
     }
+    outputs.output(
+        "cluster_address",
+        "Data of the ConfigMap `cluster-address`: the name of the ingress load balancer.",
+        cluster_address(region),
+    )
 }
 
 /// Returns the expression for the public name of a cluster without a domain. Routes and

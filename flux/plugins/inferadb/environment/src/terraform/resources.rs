@@ -30,12 +30,13 @@ pub(super) fn region(environment: &Environment, region: &Region) -> Body {
     // The gateway admits and limits clients by their address, so it needs the PROXY protocol.
     let access = match environment.profile() {
         Profile::Dev => json!({}),
-        // No health check of Route 53 has to reach the ingress, so its security group can be as
+        // Without a domain, no probe has to reach the ingress, so its security group can be as
         // strict as the gateway.
         Profile::Trial => json!({
             "topology": "public",
             "ingress_proxy_protocol": true,
-            "ingress_allowed_cidrs": settings.allowed_client_cidrs,
+            "ingress_allowed_cidrs": settings.domain.is_none().then_some(&settings.allowed_client_cidrs),
+            "dns": dns(environment, region),
         }),
         Profile::Staging | Profile::Production => {
             let private = settings.private_network(region);
@@ -63,8 +64,8 @@ pub(super) fn region(environment: &Environment, region: &Region) -> Body {
         .values(&options)
 }
 
-/// All regions share one name. Their health decides where it points, so a promotion changes nothing
-/// here.
+/// All regions share each name. The health of its app decides where it points, so a promotion
+/// changes nothing here.
 fn dns(environment: &Environment, region: &Region) -> Option<Json> {
     let settings = environment.settings();
     let home = environment.home()?;
@@ -83,18 +84,28 @@ fn dns(environment: &Environment, region: &Region) -> Option<Json> {
         // A record without failover cannot share its name.
         (true, false) => return None,
     };
-    let health_check = json!({
-        "path": "/healthz",
-        "failure_threshold": failure_threshold,
-        "request_interval": request_interval,
-    });
-    Some(json!({
-        "provider_type": home,
-        "zone": settings.domain,
-        "record": settings.dns_record,
-        "failover": failover,
-        "health_check": (is_always_possible || failover.is_some()).then_some(health_check),
-    }))
+    // A trial has no second region, and each health check costs money.
+    let is_checked = failover.is_some() || is_always_possible && settings.profile.is_full();
+    let zone = settings.domain.as_ref()?;
+    let inferadb = (settings.dns_record.as_str(), "/healthz".to_owned());
+    let inferadb = settings.has_inferadb().then_some(inferadb);
+    let record = |(record, path): (&str, String)| {
+        let health_check = json!({
+            "path": path,
+            "failure_threshold": failure_threshold,
+            "request_interval": request_interval,
+        });
+        json!({
+            "provider_type": home,
+            "zone": zone,
+            "record": record,
+            "failover": failover,
+            "health_check": is_checked.then_some(health_check),
+        })
+    };
+    let records = inferadb.into_iter().chain(settings.app_records());
+    let records: Vec<Json> = records.map(record).collect();
+    (!records.is_empty()).then(|| json!(records))
 }
 
 pub(super) fn cluster(environment: &Environment, region: &Region) -> Body {

@@ -4,9 +4,10 @@ use clouds::ProviderType;
 use ipnet::Ipv4Net;
 use serde_json::Value as Json;
 
+use super::{apps, components};
 use crate::settings::{
-    Checked, CiTool, Failover, Home, PLATFORM_NAMESPACES, Problem, Profile, Redundancy, Region,
-    Settings, WorkerPool, check_region_name, require, schema_at, unmet_scope,
+    Checked, CiTool, Component, Failover, Home, Problem, Profile, Redundancy, Region, Settings,
+    WorkerPool, check_region_name, require, schema_at, unmet_scope,
 };
 
 /// With a longer name, that of a state bucket could exceed 63 characters.
@@ -44,19 +45,23 @@ pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
     };
     let requires_signatures = file["require_signatures"]
         .as_bool()
-        .unwrap_or(file["profile"] == "production");
+        .unwrap_or(file["profile"] == "production" && !file["image_repository"].is_null());
+    let needs_repository = Component::InferaDb.is_in(file)
+        || file["private_registry"] == true
+        || file["require_signatures"] == true
+        || !file["image_signer"].is_null();
     let has_other_issuer = file["image_signer"]
         .as_str()
         .is_some_and(|signer| !signer.starts_with("https://github.com/"));
     let keys = [
         ("account", true),
         ("git_url", true),
-        ("image_repository", true),
+        ("image_repository", needs_repository),
         ("image_signer", requires_signatures),
         ("image_signer_issuer", has_other_issuer),
         ("allowed_client_cidrs", true),
         ("email", true),
-        ("domain", true),
+        ("domain", file["profile"] != "trial"),
         ("gcp_project", uses(ProviderType::Gcp)),
         ("gcp_project_number", true),
         ("digitalocean_team", uses(ProviderType::DigitalOcean)),
@@ -71,7 +76,6 @@ pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
         ("replicas", true),
         ("database", true),
         ("backup", true),
-        ("observability_retention_days", true),
     ];
     keys.into_iter()
         .filter(|(key, is_needed)| *is_needed && file[key].is_null())
@@ -81,6 +85,8 @@ pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
 }
 
 pub(super) fn check(name: &str, settings: &Settings) -> Checked {
+    components::check(settings)?;
+    apps::check(settings)?;
     check_access(settings)?;
     check_home(settings)?;
     check_storage(name, settings)?;
@@ -98,14 +104,6 @@ pub(super) fn check(name: &str, settings: &Settings) -> Checked {
         check_region_at_home(name, settings, region)?;
         check_pools(settings, region)?;
     }
-    // The policies for apps would replace the platform's, and could cut off Flux itself.
-    for namespace in settings.apps.iter().flat_map(|apps| &apps.namespaces) {
-        require(
-            !namespace.starts_with("kube-") && !PLATFORM_NAMESPACES.contains(&namespace.as_str()),
-            &["apps", "namespaces"],
-            format!("the namespace `{namespace}` belongs to the platform. Choose another name."),
-        )?;
-    }
     require(
         !settings.runs_stand_in() || settings.profile == Profile::Dev,
         &["image_repository"],
@@ -113,19 +111,22 @@ pub(super) fn check(name: &str, settings: &Settings) -> Checked {
          images: docs/deploy/images.md",
     )?;
     check_roles(settings)?;
-    check_networks(settings)
+    check_networks(settings)?;
+    components::check_standbys(settings)
 }
 
 fn check_access(settings: &Settings) -> Checked {
+    let is_routed = settings.has_subnet_routers() || !settings.profile.is_full();
     require(
-        settings.tailscale || !settings.admin_cidrs.is_empty(),
-        &["tailscale"],
-        "without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.",
+        is_routed || !settings.admin_cidrs.is_empty(),
+        &["components"],
+        "without Tailscale's subnet routers, nobody can reach the clusters. Set `admin_cidrs` to your \
+         own addresses.",
     )?;
     require(
-        settings.tailscale || settings.public_endpoint,
+        is_routed || settings.public_endpoint,
         &["public_endpoint"],
-        "without Tailscale, nobody can reach private APIs. Keep Tailscale, or set \
+        "without Tailscale's subnet routers, nobody can reach private APIs. Keep them, or set \
          `public_endpoint` to `true`.",
     )?;
     require(
@@ -342,7 +343,7 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
     let path = ["regions", &region.name, "worker_pools", "database"];
     if let Some(pool) = region.worker_pools.get("database") {
         require(
-            settings.inferadb,
+            settings.has_inferadb(),
             &path,
             "without InferaDB, nothing runs in the pool `database`. Remove it.",
         )?;
@@ -366,7 +367,7 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
         }
     } else {
         require(
-            !settings.inferadb || !settings.profile.is_full(),
+            !settings.has_inferadb() || !settings.profile.is_full(),
             &path,
             "FoundationDB has no nodes. Add the pool `database`.",
         )?;

@@ -1,7 +1,9 @@
 //! Reads an environment's file. `parse` checks it against the schema, and then against the rules in
 //! `checks` and in its home.
 
+mod apps;
 mod checks;
+mod components;
 mod parse;
 
 pub(crate) use checks::{check_name, missing_keys, overlap};

@@ -169,7 +169,10 @@ fn advice(path: &[&str]) -> String {
             .collect::<Vec<_>>()
             .join(", ")
     };
-    let values = if let Some(options) = schema["enum"].as_array() {
+    let values = if let Some(options) = schema["enum"]
+        .as_array()
+        .or(schema["items"]["enum"].as_array())
+    {
         Some(format!("Use one of: {}.", list(options)))
     } else if let Some(keys) = schema["required"].as_array() {
         Some(format!("Use a mapping with: {}.", list(keys)))
@@ -226,7 +229,7 @@ fn check_scopes(file: &Json) -> Result<(), Problem> {
         Ok(())
     };
     check(&[], schema(), file)?;
-    for key in ["backup", "costs"] {
+    for key in ["backup", "costs", "observability_retention_days"] {
         check(&[key], schema_at(&[key]), &file[key])?;
     }
     for (name, region) in file["regions"].as_object().into_iter().flatten() {

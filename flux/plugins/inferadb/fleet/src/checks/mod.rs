@@ -35,6 +35,7 @@ use std::rc::Rc;
 use inferadb_go_compat::field_path::PathSegment;
 
 use crate::analysis::locator::Locator;
+pub use crate::analysis::network::admits_ingress;
 use crate::analysis::unreached::Unreached;
 use crate::builder::{Applier, Cluster};
 use crate::helm::Charts;
@@ -94,6 +95,13 @@ pub struct Subject<'c> {
     applier: &'c Applier,
     /// The object.
     pub object: &'c Object,
+}
+
+impl<'c> Subject<'c> {
+    /// Returns the Kustomization, ResourceSet or HelmRelease that applies the object.
+    pub fn applied_by(&self) -> &'c Object {
+        &self.applier.object
+    }
 }
 
 /// An object that breaks a rule.

@@ -59,7 +59,8 @@ impl Object {
         self.metadata("namespace")
     }
 
-    pub(crate) fn kind(&self) -> &str {
+    /// Returns its kind.
+    pub fn kind(&self) -> &str {
         self.0["kind"].as_str().unwrap_or_default()
     }
 
@@ -67,7 +68,8 @@ impl Object {
         self.0["apiVersion"].as_str().unwrap_or_default()
     }
 
-    pub(crate) fn group(&self) -> &str {
+    /// Returns its API group, which is empty for the core group.
+    pub fn group(&self) -> &str {
         self.api_version()
             .split_once('/')
             .map_or("", |(group, _)| group)

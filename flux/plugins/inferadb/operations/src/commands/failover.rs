@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use futures_util::future::join_all;
 use inferadb_recovery::{Action, Identity, Limit, Loss, Method, Name, Operation, Request, Stake};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
@@ -100,9 +101,9 @@ struct Outcome {
     promotion: Option<Promotion>,
     /// From the first change of this run until the end of the smoke test.
     recovery_seconds: u64,
-    /// `None` if health checks move the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    dns: Option<Rewrite>,
+    /// Empty if health checks move the records.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    dns: Vec<Rewrite>,
     smoke: smoke::Outcome,
 }
 
@@ -135,8 +136,11 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     proposal.text.warnings.extend(gaps);
     let releases = Box::pin(release_warning(&regions, target, &proposal)).await;
     proposal.text.warnings.extend(releases);
-    let record = DnsRecord::of(cluster).map(|it| format!("Point {} to {to}", it.fqdn()));
-    proposal.text.steps.extend(record);
+    let records = DnsRecord::all(cluster)?;
+    let records = records
+        .iter()
+        .map(|it| format!("Point {} to {to}", it.fqdn()));
+    proposal.text.steps.extend(records);
     let rest = [
         "Commit and push the roles",
         "Run the smoke test, and wait for the backup",
@@ -292,11 +296,10 @@ async fn finish(
     started: Instant,
 ) -> Result<Status> {
     let timeout = args.common.timeout;
-    let dns = match DnsRecord::of(&target.cluster) {
-        Some(record) => Some(record.rewrite().await),
-        None => None,
-    };
-    let instruction = dns.as_ref().and_then(Rewrite::instruction);
+    let records = DnsRecord::all(&target.cluster)?;
+    let dns = join_all(records.iter().map(DnsRecord::rewrite)).await;
+    let instructions: Vec<String> = dns.iter().filter_map(Rewrite::instruction).collect();
+    let instruction = (!instructions.is_empty()).then(|| instructions.join("\n"));
     if let Some(instruction) = &instruction {
         print_error(instruction);
     }

@@ -5,6 +5,7 @@ pub(crate) mod apply;
 pub(crate) mod backup;
 pub(crate) mod bootstrap;
 pub(crate) mod chaos;
+pub(crate) mod create;
 pub(crate) mod destroy;
 pub(crate) mod drill;
 pub(crate) mod failback;

@@ -45,7 +45,7 @@ pub(crate) async fn run(args: &SmokeArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
     let step = Step::start(format!("Testing {}", cluster.name));
-    let target = Target::of(cluster, &args.target).await?;
+    let target = Target::with_apps(cluster, &args.target).await?;
     let outcome = smoke::run(&target, &step).await?;
     drop(step);
     args.output.print(&outcome)?;

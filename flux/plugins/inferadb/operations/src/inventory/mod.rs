@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum as _};
 use clouds::{CloudRegion, ProviderType};
-use inferadb_environment::{GCP_PROJECT, Home, Profile};
+use inferadb_environment::{APP_HOSTS, GCP_PROJECT, Home, Profile};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
@@ -353,6 +353,17 @@ impl Cluster {
     /// Whether it runs InferaDB and its database, and not only the user's own apps.
     pub fn has_inferadb(&self) -> bool {
         self.setting("INFERADB") != Some("false")
+    }
+
+    /// Returns the hosts of each of the user's apps that has some.
+    pub(crate) fn app_hosts(&self) -> Result<BTreeMap<String, Vec<String>>> {
+        serde_json::from_str(self.annotation(APP_HOSTS).unwrap_or("{}")).map_err(|error| {
+            Error::new(format!(
+                "`{APP_HOSTS}` of {} is invalid: {error}",
+                self.name
+            ))
+            .next(format!("Run `flux inferadb init {}`.", self.environment))
+        })
     }
 
     /// Whether it refers to a cluster as a permanent one of its environment.

@@ -30,24 +30,12 @@ pub(crate) struct Checked {
 }
 
 impl Checked {
-    /// Returns what to wait for. It excuses the Kustomizations that cannot become ready without
-    /// something that the user has left out.
+    /// Returns what to wait for. Dev can run without InferaDB's images.
     pub(crate) fn expected(&self, timeout: Duration) -> Expected<'_> {
         let mut excused = BTreeMap::new();
-        let mut excuse = |name: &str, missing: &str| {
-            excused.insert(
-                name.to_owned(),
-                format!("cannot become ready without {missing}"),
-            );
-        };
-        if !self.secrets.left_out.is_empty() {
-            excuse(
-                "operations",
-                &format!("the secrets {}", self.secrets.left_out.join(", ")),
-            );
-        }
         if !self.has_images {
-            excuse("apps", "the images");
+            let reason = "cannot become ready without the images";
+            excused.insert("apps".to_owned(), reason.to_owned());
         }
         Expected {
             commit: self.git.commit.as_deref(),

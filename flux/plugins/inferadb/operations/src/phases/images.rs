@@ -17,7 +17,7 @@ pub(crate) const STAND_IN_CAUTION: &str = "The stand-in is not InferaDB: it answ
 
 /// Returns whether the services can start. `credentials` is the secret `registry`.
 pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Result<bool> {
-    if !run.deployment.settings().inferadb {
+    if !run.deployment.settings().has_inferadb() {
         return Ok(true);
     }
     let authorization = credentials.and_then(|properties| {
@@ -63,7 +63,11 @@ async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Re
     }
     step.finish(format!(
         "Images in {}",
-        deployment.settings().image_repository
+        deployment
+            .settings()
+            .image_repository
+            .as_deref()
+            .unwrap_or_default()
     ));
     Ok(())
 }

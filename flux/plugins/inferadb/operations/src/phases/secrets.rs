@@ -1,7 +1,8 @@
 //! The phase `secrets`. Values are collected before the question, and only stored for keys that do
 //! not exist.
 
-use inferadb_environment::Profile;
+use inferadb_environment::settings::Alerts;
+use inferadb_environment::{Component, Profile};
 use inferadb_terminal::error::{Error, Result};
 
 use super::run::{Phase, Run};
@@ -21,8 +22,6 @@ pub(crate) struct Secrets {
     is_written: bool,
     existing: Vec<&'static str>,
     new: Vec<(&'static str, Properties)>,
-    /// Optional keys without a value. The Kustomization `operations` is not ready without them.
-    pub(crate) left_out: Vec<&'static str>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -32,15 +31,19 @@ enum Need {
     Unused,
 }
 
+/// What the user has given for a new key.
+enum Collected {
+    Value(Properties),
+    LeftOut,
+    /// The variables that have no value.
+    Unset(Vec<String>),
+}
+
 /// Finds the missing keys, and gets their values.
 pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     let deployment = run.deployment;
-    // To wait for a new cluster, a run must know which optional secrets it lacks.
-    let awaits_cluster = run.includes(Phase::Ready) && !run.clusters.is_empty();
     let checks_images = run.includes(Phase::Ready) && deployment.settings().private_registry;
-    if deployment.is_on_docker()
-        || !(run.includes(Phase::Secrets) || awaits_cluster || checks_images)
-    {
+    if deployment.is_on_docker() || !(run.includes(Phase::Secrets) || checks_images) {
         return Ok(Secrets::default());
     }
     let store = deployment.secret_store()?;
@@ -48,12 +51,13 @@ pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
         GitStore::check_access(&deployment.settings().secret_recipients).await?;
     }
     let mut secrets = Secrets::default();
+    let mut unset = Vec::new();
     for entry in SECRETS {
         let need = need(run, entry.key)?;
         if need == Need::Unused {
             continue;
         }
-        let asked = if entry.key == "control" && deployment.domain().is_none() {
+        let asked = if entry.key == "control" && !deployment.environment.profile().is_full() {
             &[]
         } else {
             entry.asked
@@ -72,16 +76,32 @@ pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
                 .next("Add it to the store. This command never changes an existing secret."));
             }
             secrets.existing.push(entry.key);
-        } else if run.includes(Phase::Secrets)
-            && let Some(properties) = collect(run, &store, entry, asked, need).await?
-        {
-            if entry.key == "control" {
-                check_no_master_key(run, &store).await?;
+        } else if run.includes(Phase::Secrets) {
+            match collect(run, entry, asked, need).await? {
+                Collected::Value(properties) => {
+                    if entry.key == "control" {
+                        check_no_master_key(run, &store).await?;
+                    }
+                    secrets.new.push((entry.key, properties));
+                }
+                Collected::LeftOut => {}
+                Collected::Unset(variables) => unset.push((store.name(entry.key), variables)),
             }
-            secrets.new.push((entry.key, properties));
-        } else if need == Need::Optional && !["fdb-dr", "tailscale-router"].contains(&entry.key) {
-            secrets.left_out.push(entry.key);
         }
+    }
+    if !unset.is_empty() {
+        let keys: Vec<String> = unset.iter().map(|(key, _)| format!("`{key}`")).collect();
+        let variables: Vec<&str> = unset
+            .iter()
+            .flat_map(|(_, it)| it)
+            .map(String::as_str)
+            .collect();
+        return Err(
+            Error::new(format!("the new secrets need values: {}", keys.join(", "))).next(format!(
+                "Set `{}`, or run the command in a terminal.",
+                variables.join("`, `")
+            )),
+        );
     }
     Ok(Secrets {
         store: Some(store),
@@ -145,8 +165,11 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let settings = run.deployment.settings();
     let environment = &run.deployment.environment;
     let has_routers = |region| settings.routed_network(region).is_some();
+    let has_tailscale = settings.has(Component::Tailscale);
     let (need, is_used) = match key {
-        "engine" | "control" | "fdb-dr" if !settings.inferadb => return Ok(Need::Unused),
+        "foundationdb-ca" | "engine" | "control" | "fdb-dr" if !settings.has_inferadb() => {
+            return Ok(Need::Unused);
+        }
         "dns" => (
             Need::Required,
             settings.domain.is_some()
@@ -167,29 +190,27 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
             (Need::Required, true)
         }
         // For the region of a drill.
-        "fdb-dr" => (Need::Optional, settings.has_tailscale()),
+        "fdb-dr" => (Need::Optional, has_tailscale),
         "registry" => (Need::Required, settings.private_registry),
-        "tailscale" => (Need::Optional, settings.profile.is_full()),
-        "slack" | "pagerduty" | "heartbeat" | "tailnet" => {
-            (Need::Optional, settings.profile == Profile::Production)
+        "tailscale" => (Need::Required, has_tailscale),
+        "tailnet" => (
+            Need::Required,
+            has_tailscale
+                && settings.profile == Profile::Production
+                && settings.has(Component::Dashboards),
+        ),
+        "email" | "heartbeat" | "pagerduty" | "slack" | "webhook" => {
+            let mut receivers = settings.alerts.iter().flat_map(Alerts::receivers);
+            (Need::Required, receivers.any(|receiver| receiver == key))
         }
         _ => (Need::Required, true),
     };
     Ok(if is_used { need } else { Need::Unused })
 }
 
-/// Returns the value of a new key, or `None` if the user leaves out an optional one.
-async fn collect(
-    run: &Run<'_>,
-    store: &SecretStore,
-    entry: &Entry,
-    asked: &[&str],
-    need: Need,
-) -> Result<Option<Properties>> {
-    let settings = run.deployment.settings();
-    let is_wanted = need == Need::Required
-        || !(run.options.yes || (entry.key == "tailscale" && !settings.has_tailscale()));
+async fn collect(run: &Run<'_>, entry: &Entry, asked: &[&str], need: Need) -> Result<Collected> {
     let mut properties = catalog::generate(entry.key)?;
+    let mut unset = Vec::new();
     for (index, property) in asked.iter().enumerate() {
         let variable = format!("INFERADB_SECRET_{}_{property}", entry.key)
             .replace('-', "_")
@@ -200,7 +221,7 @@ async fn collect(
             .filter(|value| !value.is_empty())
         {
             Some(value) => Some(value.into()),
-            None if can_skip && !is_wanted => None,
+            None if can_skip && run.options.yes => None,
             None => {
                 let hint = if can_skip { " (optional)" } else { "" };
                 prompt::ask_secret(&format!("`{property}` for the {}{hint}", entry.description))
@@ -208,18 +229,16 @@ async fn collect(
             }
         };
         match value {
-            Some(value) => properties.insert((*property).to_owned(), value),
-            None if can_skip => return Ok(None),
-            None => {
-                return Err(Error::new(format!(
-                    "the new secret `{}` needs `{property}`",
-                    store.name(entry.key)
-                ))
-                .next(format!("Set `{variable}`.")));
-            }
-        };
+            Some(value) => drop(properties.insert((*property).to_owned(), value)),
+            None if can_skip => return Ok(Collected::LeftOut),
+            None => unset.push(variable),
+        }
     }
-    Ok(Some(properties))
+    Ok(if unset.is_empty() {
+        Collected::Value(properties)
+    } else {
+        Collected::Unset(unset)
+    })
 }
 
 impl Secrets {

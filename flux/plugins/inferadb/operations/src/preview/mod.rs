@@ -9,7 +9,7 @@ mod resources;
 mod text;
 
 pub(crate) use gather::{Request, gather, inputs_digest};
-pub(crate) use notes::{exposure, lost_access, removals};
+pub(crate) use notes::{PAGES_NOBODY, exposure, lost_access, removals};
 pub(crate) use report::{Format, Preview, RegionChanges};
 pub(crate) use resources::{RootChanges, check_rollouts};
 pub(crate) use text::{budget_warning, render};

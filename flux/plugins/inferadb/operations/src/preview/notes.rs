@@ -7,6 +7,10 @@ use inferadb_environment::{Environment, KeyChange, Step};
 
 use super::report::Preview;
 
+/// What `plan` and `status` say about production without a receiver.
+pub(crate) const PAGES_NOBODY: &str =
+    "an outage would page nobody. Set a receiver in `alerts`, such as `email` or `webhook`.";
+
 pub(super) fn of(environment: &Environment, preview: &Preview) -> Vec<String> {
     let keys = preview.keys();
     let mut notes = Vec::new();
@@ -30,12 +34,15 @@ pub(super) fn of(environment: &Environment, preview: &Preview) -> Vec<String> {
     }
     notes.extend(lost_access(environment.name(), &keys));
     notes.extend(removals(environment));
+    if environment.settings().pages_nobody() {
+        notes.push(format!("Alerts: {PAGES_NOBODY}"));
+    }
     notes
 }
 
 /// Says what one of `Settings::open_to_the_internet` opens.
 pub(crate) fn exposure(environment: &Environment, key: &str) -> String {
-    let risk = match (key, environment.settings().inferadb) {
+    let risk = match (key, environment.settings().has_inferadb()) {
         ("admin_cidrs", _) => "the Kubernetes and Talos APIs",
         (_, true) => "images with authentication bugs (docs/deploy/images.md)",
         (_, false) => "your apps",

@@ -86,6 +86,8 @@ pub static SECRETS: &[Entry] = &[
     ),
     asked("slack", &["token"], "token of the Slack bot"),
     asked("pagerduty", &["routing_key"], "routing key of PagerDuty"),
+    asked("email", &["password"], "SMTP account that sends pages"),
+    asked("webhook", &["url"], "URL that gets pages"),
     asked("heartbeat", &["url"], "URL that expects heartbeats"),
     asked("tailnet", &["dns_name"], "DNS name of the tailnet"),
 ];

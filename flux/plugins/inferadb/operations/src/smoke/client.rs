@@ -17,10 +17,10 @@ use time::OffsetDateTime;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use super::Target;
+use super::target::Endpoint;
 use super::verifier::require_name;
 use crate::certificates;
-use crate::duration::short;
+use crate::duration::{short, until};
 use crate::secret::Secret;
 
 /// Longer than the gateway's own timeout, whose answer says more.
@@ -28,7 +28,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 const MAX_BODY: usize = 1 << 20;
 
 pub(super) struct Client<'a> {
-    target: &'a Target,
+    endpoint: &'a Endpoint,
     name: ServerName<'static>,
     tls: TlsConnector,
     http: reqwest::Client,
@@ -59,16 +59,16 @@ impl Resolve for ConnectTo {
 }
 
 impl<'a> Client<'a> {
-    pub(super) fn new(target: &'a Target) -> Result<Self> {
-        let Target { url, address, .. } = target;
+    pub(super) fn new(endpoint: &'a Endpoint) -> Result<Self> {
+        let Endpoint { url, address, .. } = endpoint;
         let name = ServerName::try_from(url.name().to_owned())
             .map_err(|_| Error::new(format!("`{}` is not a host name", url.host)))?;
         let mut tls =
-            tls_config(target.trusted.clone()).map_err(|error| Error::new(error.to_string()))?;
+            tls_config(endpoint.trusted.clone()).map_err(|error| Error::new(error.to_string()))?;
         // reqwest asks no resolver for an IP address, so requests must name the other address.
         if url.is_tls && matches!(name, ServerName::IpAddress(_)) {
             tls.enable_sni = false;
-            require_name(&mut tls, target.trusted.clone(), name.clone())?;
+            require_name(&mut tls, endpoint.trusted.clone(), name.clone())?;
         }
         let http = reqwest::Client::builder()
             .tls_backend_preconfigured(tls.clone())
@@ -80,16 +80,28 @@ impl<'a> Client<'a> {
             .build()
             .map_err(|error| Error::new(root_cause(&error)))?;
         Ok(Self {
-            target,
+            endpoint,
             name,
             tls: Arc::new(tls).into(),
             http,
         })
     }
 
-    /// Connects without a request, and returns when the server's certificate expires.
-    pub(super) async fn handshake(&self) -> Result<Option<OffsetDateTime>> {
-        let address = &self.target.address;
+    /// Connects without a request, and describes the server's certificate.
+    pub(super) async fn certificate(&self) -> Result<String> {
+        Ok(match self.handshake().await? {
+            Some(expiry) => format!(
+                "trusted by {}, expires in {}",
+                self.endpoint.trust_source,
+                short(until(expiry))
+            ),
+            None => "not used".to_owned(),
+        })
+    }
+
+    /// Returns when the server's certificate expires.
+    async fn handshake(&self) -> Result<Option<OffsetDateTime>> {
+        let address = &self.endpoint.address;
         let connect = async {
             let stream = TcpStream::connect((address.name(), address.port())).await?;
             if !address.is_tls {
@@ -116,7 +128,7 @@ impl<'a> Client<'a> {
         from: Credentials<'_>,
         body: Option<&Value>,
     ) -> Result<Response> {
-        let Target { url, address, .. } = self.target;
+        let Endpoint { url, address, .. } = self.endpoint;
         // The certificate must have the name in the URL, wherever the connection goes.
         let location = if url.is_tls && matches!(self.name, ServerName::DnsName(_)) {
             format!("https://{}:{}{path}", url.host, address.port())
@@ -163,11 +175,11 @@ impl<'a> Client<'a> {
     }
 
     fn cannot_connect(&self, cause: &str) -> Error {
-        let address = self.target.address.authority();
+        let address = self.endpoint.address.authority();
         let next = if cause.contains("certificate") {
             format!(
-                "The test trusts {}. Check the Certificate `public`, or pass `--ca-file`.",
-                self.target.trust_source
+                "The test trusts {}. Check the Certificate in `envoy-gateway-system`, or pass `--ca-file`.",
+                self.endpoint.trust_source
             )
         } else {
             "Check the DNS record and the load balancer. To bypass DNS, pass `--connect-to`."

@@ -1,6 +1,7 @@
-//! The smoke test: uses InferaDB as a client does. Probes cannot replace it, because they pass
-//! while the engine and control refuse each other.
+//! The smoke test: uses InferaDB as a client does, and asks the health path of each app. Probes
+//! cannot replace it, because they pass while the engine and control refuse each other.
 
+mod apps;
 mod client;
 mod requests;
 mod target;
@@ -27,12 +28,10 @@ pub(crate) const SETTLE_TIMEOUT: Duration = Duration::from_mins(10);
 #[serde(rename_all = "camelCase")]
 pub struct Outcome {
     cluster: String,
-    url: String,
+    /// That of InferaDB, if the cluster runs it.
+    url: Option<String>,
     passed: bool,
-    /// Without InferaDB, only the gateway is checked.
-    #[serde(skip)]
-    has_inferadb: bool,
-    /// The checks up to the first that failed.
+    /// InferaDB's checks up to the first that failed, and one for each host of an app.
     checks: Vec<Check>,
     /// Why the temporary user still exists.
     cleanup_error: Option<String>,
@@ -41,7 +40,7 @@ pub struct Outcome {
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Check {
-    name: &'static str,
+    name: String,
     passed: bool,
     detail: String,
     next_step: Option<String>,
@@ -53,30 +52,30 @@ struct Check {
 
 /// Runs the test, and shows each check in `step`. A check that fails is part of the outcome.
 pub async fn run(target: &Target, step: &Step) -> Result<Outcome> {
-    let mut session = Session::new(target)?;
     let mut checks = Checks {
         done: Vec::new(),
         step,
     };
-    let mut passed = checks.run("tls", session.tls()).await;
-    let has_inferadb = target.cluster.has_inferadb();
-    if passed && has_inferadb {
-        passed = checks.run("region", session.region()).await
+    let mut cleanup_error = None;
+    if target.inferadb.is_some() {
+        let mut session = Session::new(target)?;
+        let _ = checks.run("tls", session.tls()).await
+            && checks.run("region", session.region()).await
             && checks.run("token", session.token()).await
             && checks.run("write", session.write()).await
             && checks.run("allow", session.allow()).await
             && checks.run("deny", session.deny()).await;
+        let cleanup = session.clean_up().await;
+        cleanup_error = cleanup.err().map(|error| error.problem().to_owned());
     }
-    let cleanup_error = session
-        .clean_up()
-        .await
-        .err()
-        .map(|error| error.problem().to_owned());
+    for (app, endpoint) in &target.apps {
+        let check = apps::check(app, endpoint, &target.cluster.environment);
+        checks.run(app, check).await;
+    }
     Ok(Outcome {
         cluster: target.cluster.name.clone(),
-        url: target.url.to_string(),
-        passed,
-        has_inferadb,
+        url: target.inferadb.as_ref().map(|it| it.url.to_string()),
+        passed: checks.done.iter().all(|check| check.passed),
         checks: checks.done,
         cleanup_error,
     })
@@ -114,11 +113,7 @@ struct Checks<'a> {
 }
 
 impl Checks<'_> {
-    async fn run(
-        &mut self,
-        name: &'static str,
-        check: impl Future<Output = Result<String>>,
-    ) -> bool {
+    async fn run(&mut self, name: &str, check: impl Future<Output = Result<String>>) -> bool {
         self.step.hint(name);
         let started = Instant::now();
         let result = Box::pin(check).await;
@@ -132,7 +127,7 @@ impl Checks<'_> {
             ),
         };
         self.done.push(Check {
-            name,
+            name: name.to_owned(),
             passed,
             detail,
             next_step,
@@ -170,12 +165,19 @@ impl Outcome {
 
     /// Returns whether the public name answers, but not to this machine's address.
     pub(crate) fn is_refused(&self) -> bool {
-        self.checks.iter().any(|check| check.is_refused)
+        let mut failed = self.checks.iter().filter(|check| !check.passed);
+        !self.passed && failed.all(|check| check.is_refused)
     }
 
-    /// Returns the check that failed, as an error.
+    /// Returns whether the cluster has no public name to test.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.checks.is_empty()
+    }
+
+    /// Returns the check that failed, as an error. A refusal of this machine is the least of them.
     pub fn failure(&self) -> Option<Error> {
-        let check = self.checks.iter().find(|check| !check.passed)?;
+        let failed = self.checks.iter().filter(|check| !check.passed);
+        let check = failed.min_by_key(|check| check.is_refused)?;
         let error = Error::new(format!(
             "the smoke test of `{}` failed at `{}`: {}",
             self.cluster, check.name, check.detail
@@ -202,19 +204,22 @@ impl Report for Outcome {
                 &format!("the user `smoke-test` still exists: {error}"),
             ]);
         }
-        let verdict = match (self.passed, self.has_inferadb) {
-            (true, true) => "serves InferaDB",
-            (true, false) => "accepts connections",
+        if self.is_empty() {
+            return format!(
+                "{} has no app with `hosts`, so nothing was tested\n",
+                self.cluster
+            );
+        }
+        let verdict = match (self.passed, &self.url) {
+            (true, Some(_)) => "serves InferaDB",
+            (true, None) => "serves your apps",
             (false, _) if self.is_cut_short() => {
                 "refuses this machine, so only /healthz was tested"
             }
             (false, _) => "failed the smoke test",
         };
-        format!(
-            "{}\n{} {verdict} at {}\n",
-            table.text(),
-            self.cluster,
-            self.url
-        )
+        let place = self.url.as_ref().map(|url| format!(" at {url}"));
+        let place = place.unwrap_or_default();
+        format!("{}\n{} {verdict}{place}\n", table.text(), self.cluster)
     }
 }

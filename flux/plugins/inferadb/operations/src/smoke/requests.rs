@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::Target;
 use super::client::{Client, Credentials, Response};
-use crate::duration::{short, until};
 use crate::output::one_line;
 use crate::secret::Secret;
 
@@ -30,7 +29,7 @@ impl<'a> Session<'a> {
         let (cookie, token) = Default::default();
         Ok(Self {
             target,
-            client: Client::new(target)?,
+            client: Client::new(target.inferadb()?)?,
             password: Secret::random(32),
             cookie,
             token,
@@ -41,20 +40,13 @@ impl<'a> Session<'a> {
 
     /// Continues as the same user in another region.
     pub(super) fn move_to(&mut self, target: &'a Target) -> Result<()> {
-        self.client = Client::new(target)?;
+        self.client = Client::new(target.inferadb()?)?;
         self.target = target;
         Ok(())
     }
 
     pub(super) async fn tls(&self) -> Result<String> {
-        Ok(match self.client.handshake().await? {
-            Some(expiry) => format!(
-                "trusted by {}, expires in {}",
-                self.target.trust_source,
-                short(until(expiry))
-            ),
-            None => "not used".to_owned(),
-        })
+        self.client.certificate().await
     }
 
     pub(super) async fn region(&self) -> Result<String> {

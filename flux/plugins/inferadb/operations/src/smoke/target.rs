@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use http::Uri;
 use http::uri::{Authority, Scheme};
+use inferadb_environment::settings::name_for;
 use inferadb_terminal::error::{Error, Result};
 use rustls::RootCertStore;
 
@@ -15,7 +16,7 @@ use crate::kubernetes::{Kubernetes, Object, kinds};
 /// The only issuer whose certificates clients trust by themselves.
 const PUBLIC_ISSUER: &str = "letsencrypt-production";
 const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
-const GATEWAY_SECRET: &str = "public-tls";
+const INFERADB_SECRET: &str = "public-tls";
 const HTTPS_PORT: u16 = 443;
 const HTTP_PORT: u16 = 80;
 
@@ -36,9 +37,16 @@ pub struct TargetArgs {
     pub ca_file: Option<PathBuf>,
 }
 
-/// The endpoint of a cluster.
+/// What to test in a cluster.
 pub struct Target {
     pub(super) cluster: Cluster,
+    pub(super) inferadb: Option<Endpoint>,
+    /// Each host of the user's apps, with the name of its app.
+    pub(super) apps: Vec<(String, Endpoint)>,
+}
+
+/// One public name.
+pub(super) struct Endpoint {
     pub(super) url: Origin,
     /// Where the connection goes.
     pub(super) address: Origin,
@@ -55,6 +63,16 @@ pub(super) struct Origin {
 }
 
 impl Origin {
+    /// Returns the URL of one of a cluster's names.
+    fn of(cluster: &Cluster, host: String) -> Self {
+        let mut ports = cluster.provider_type.descriptor().ingress_ports.iter();
+        Self {
+            is_tls: true,
+            host,
+            port: ports.find_map(|&(port, on_host)| (port == HTTPS_PORT).then_some(on_host)),
+        }
+    }
+
     /// Returns the host without the brackets of an IPv6 address.
     pub(super) fn name(&self) -> &str {
         self.host.trim_matches(['[', ']'])
@@ -83,24 +101,67 @@ impl std::fmt::Display for Origin {
 }
 
 impl Target {
-    /// Finds the endpoint. It only needs the provider and the Kubernetes API if the cluster's
-    /// issuer is not public.
+    /// Finds InferaDB's endpoint. It only needs the provider and the Kubernetes API if the issuer of
+    /// its certificate is not public.
     pub async fn of(cluster: &Cluster, args: &TargetArgs) -> Result<Self> {
         let url = args.url.as_ref().map(|url| Origin {
             is_tls: url.scheme() == Some(&Scheme::HTTPS),
             host: url.host().unwrap_or_default().to_owned(),
             port: url.port_u16(),
         });
+        let is_public = cluster.setting("TLS_ISSUER") == Some(PUBLIC_ISSUER);
+        let inferadb = if cluster.has_inferadb() {
+            let secret = (!is_public).then_some(INFERADB_SECRET);
+            Some(Endpoint::find(cluster, args, url, secret).await?)
+        } else {
+            None
+        };
+        Ok(Self {
+            cluster: cluster.clone(),
+            inferadb,
+            apps: Vec::new(),
+        })
+    }
+
+    /// Also finds the endpoints of the user's apps. A recovery of the database does not test them,
+    /// because it must end even if one is broken.
+    pub async fn with_apps(cluster: &Cluster, args: &TargetArgs) -> Result<Self> {
+        let mut target = Self::of(cluster, args).await?;
+        for (app, hosts) in cluster.app_hosts()? {
+            // Only Docker has no domain for Let's Encrypt.
+            let secret = cluster.is_on_docker().then(|| format!("app-{app}-tls"));
+            for host in hosts {
+                let url = Some(Origin::of(cluster, name_for(&host)));
+                let endpoint = Endpoint::find(cluster, args, url, secret.as_deref()).await?;
+                target.apps.push((app.clone(), endpoint));
+            }
+        }
+        Ok(target)
+    }
+
+    pub(super) fn inferadb(&self) -> Result<&Endpoint> {
+        let missing = || Error::new(format!("{} does not run InferaDB", self.cluster.name));
+        self.inferadb.as_ref().ok_or_else(missing)
+    }
+}
+
+impl Endpoint {
+    /// `secret` has the certificate, unless clients trust its issuer. Without `url`, this is
+    /// InferaDB's public name.
+    async fn find(
+        cluster: &Cluster,
+        args: &TargetArgs,
+        url: Option<Origin>,
+        secret: Option<&str>,
+    ) -> Result<Self> {
         let is_complete = url
             .as_ref()
             .is_some_and(|url| !url.is_tls || args.ca_file.is_some());
-        let gateway = if is_complete || cluster.setting("TLS_ISSUER") == Some(PUBLIC_ISSUER) {
-            None
-        } else {
-            let gateway = Gateway::read(cluster).await;
-            Some(gateway.map_err(|error| {
+        let gateway = match secret.filter(|_| !is_complete) {
+            Some(secret) => Some(Gateway::read(cluster, secret).await.map_err(|error| {
                 error.context(format!("cannot read the CA of `{}`", cluster.name))
-            })?)
+            })?),
+            None => None,
         };
         let url = url.map_or_else(|| public_url(cluster, gateway.as_ref()), Ok)?;
         let (host, port) = match &args.connect_to {
@@ -151,7 +212,6 @@ impl Target {
             );
         }
         Ok(Self {
-            cluster: cluster.clone(),
             url,
             address,
             trusted,
@@ -174,14 +234,7 @@ fn public_url(cluster: &Cluster, gateway: Option<&Gateway>) -> Result<Origin> {
         ))
         .next("Pass `--url`."));
     };
-    let host_ports = cluster.provider_type.descriptor().ingress_ports;
-    Ok(Origin {
-        is_tls: true,
-        host: format!("{record}.{zone}"),
-        port: host_ports
-            .iter()
-            .find_map(|&(port, on_host)| (port == HTTPS_PORT).then_some(on_host)),
-    })
+    Ok(Origin::of(cluster, format!("{record}.{zone}")))
 }
 
 /// What only the cluster knows about its gateway.
@@ -193,10 +246,10 @@ struct Gateway {
 }
 
 impl Gateway {
-    async fn read(cluster: &Cluster) -> Result<Self> {
+    async fn read(cluster: &Cluster, secret: &str) -> Result<Self> {
         let api = Kubernetes::connect(cluster).await?;
         let secret = api
-            .get(kinds::SECRET, Some(GATEWAY_NAMESPACE), GATEWAY_SECRET)
+            .get(kinds::SECRET, Some(GATEWAY_NAMESPACE), secret)
             .await?
             .ok_or_else(|| {
                 Error::new("the gateway has no certificate yet").next(format!(

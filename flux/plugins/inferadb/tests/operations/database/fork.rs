@@ -65,7 +65,9 @@ impl Fork {
             people.join(",")
         );
         workspace.run(&init).exits(0);
-        workspace.run("init production --region sfo3").exits(0);
+        workspace
+            .run("init production --with tailscale --region sfo3")
+            .exits(0);
         Self::push(workspace, "prod", 2)
     }
 

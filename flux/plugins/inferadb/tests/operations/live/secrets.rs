@@ -20,8 +20,8 @@ const MANIFESTS: &[&str] = &[
     "database/base/certificates.yaml",
     "database/base/cluster.yaml",
     "database/base/status.yaml",
-    "infrastructure/shared/foundationdb-ca/external-secret.yaml",
-    "infrastructure/base/configs/foundationdb-operator/certificates.yaml",
+    "optional/inferadb/with-cloud/configs/foundationdb-ca.yaml",
+    "optional/inferadb/configs/foundationdb-operator/certificates.yaml",
 ];
 /// Text that is in every secret.
 const SECRET: [&str; 2] = ["planted", "PRIVATE KEY"];

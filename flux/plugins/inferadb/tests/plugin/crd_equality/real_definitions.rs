@@ -138,7 +138,7 @@ fn without_reason(message: &str) -> &str {
 }
 
 #[test]
-#[ignore = "needs kustomize, crd-oracle, schemas"]
+#[ignore = "slow, needs kustomize, crd-oracle, schemas"]
 fn validates_generated_objects_like_an_api_server() {
     let seed = seed(1);
     let cases = cases(seed);

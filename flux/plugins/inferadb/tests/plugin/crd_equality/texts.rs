@@ -310,7 +310,7 @@ fn variations(value: &str, random: &mut Random) -> BTreeSet<String> {
 const VARIATIONS: usize = 12;
 
 #[test]
-#[ignore = "needs kustomize, crd-oracle"]
+#[ignore = "slow, needs kustomize, crd-oracle"]
 fn formats_patterns_and_functions_behave_like_in_an_api_server() {
     let seed = seed(1);
     let mut random = Random::new(seed);

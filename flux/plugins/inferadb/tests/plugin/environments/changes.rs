@@ -91,7 +91,7 @@ fn a_default_and_the_deployed_value_are_always_accepted() {
     let user = running();
     user.init(
         "qa --set cluster_prefix=qa --set home=null --set bucket_prefix=idb-123456789012 \
-         --set inferadb=true --set regions.fra1.disk_encryption=false \
+         --with monitoring --set regions.fra1.disk_encryption=false \
          --set regions.fra1.control_plane.disk_size=50",
     );
     for size in ["6400Gi", "64Gi"] {
@@ -164,50 +164,48 @@ fn the_report_needs_no_credentials_and_shows_keys_nodes_objects_access_and_cost(
 #[test]
 #[ignore = "slow, needs kustomize, charts, schemas"]
 fn while_the_public_name_changes_each_route_serves_both() {
-    for options in ["", "--no-inferadb"] {
-        let user = User::new();
-        let answers = user.answers("production");
-        user.init(&format!("qa {answers} --region eu-central-1 {options}"));
-        user.repo.commit();
-        let record = "environments/qa.applied/fra1.yaml";
-        let overlap = "overlap: { dns_record: [authz] }\n";
-        user.repo.write(record, &(user.read(record) + overlap));
-        user.init("qa");
-        user.validates();
+    let user = User::new();
+    let answers = user.answers("production");
+    user.init(&format!("qa {answers} --region eu-central-1"));
+    user.repo.commit();
+    let record = "environments/qa.applied/fra1.yaml";
+    let overlap = "overlap: { dns_record: [authz] }\n";
+    user.repo.write(record, &(user.read(record) + overlap));
+    user.init("qa");
+    user.validates();
 
-        let objects = user.objects("qa-fra1");
-        let names = ["api.example.com", "authz.example.com"];
-        let certificate = objects.get("Certificate", "public");
-        assert_eq!(certificate["spec"]["dnsNames"], serde_json::json!(names));
-        let listeners = &objects.get("Gateway", "public")["spec"]["listeners"];
-        assert_eq!(
-            [&listeners[1]["hostname"], &listeners[2]["hostname"]],
-            names
+    let objects = user.objects("qa-fra1");
+    let names = ["api.example.com", "authz.example.com"];
+    let certificate = objects.get("Certificate", "public");
+    assert_eq!(certificate["spec"]["dnsNames"], serde_json::json!(names));
+    let listeners = &objects.get("Gateway", "public")["spec"]["listeners"];
+    assert_eq!(
+        [&listeners[1]["hostname"], &listeners[2]["hostname"]],
+        names
+    );
+    assert_eq!(listeners[1]["allowedRoutes"], listeners[2]["allowedRoutes"]);
+    let mut routes = 0;
+    for object in &objects.0 {
+        let (parents, hosts) = match object["kind"].as_str().unwrap() {
+            "HTTPRoute" | "GRPCRoute" => {
+                (&object["spec"]["parentRefs"], &object["spec"]["hostnames"])
+            }
+            "Canary" => (
+                &object["spec"]["service"]["gatewayRefs"],
+                &object["spec"]["service"]["hosts"],
+            ),
+            _ => continue,
+        };
+        let uses = |listener: &Value| {
+            let mut parents = parents.as_array().unwrap().iter();
+            parents.any(|parent| parent["sectionName"] == listener["name"])
+        };
+        assert_eq!(uses(&listeners[1]), uses(&listeners[2]), "{object}");
+        assert!(
+            hosts.is_null() || *hosts == serde_json::json!(names),
+            "{object}"
         );
-        assert_eq!(listeners[1]["allowedRoutes"], listeners[2]["allowedRoutes"]);
-        let mut routes = 0;
-        for object in &objects.0 {
-            let (parents, hosts) = match object["kind"].as_str().unwrap() {
-                "HTTPRoute" | "GRPCRoute" => {
-                    (&object["spec"]["parentRefs"], &object["spec"]["hostnames"])
-                }
-                "Canary" => (
-                    &object["spec"]["service"]["gatewayRefs"],
-                    &object["spec"]["service"]["hosts"],
-                ),
-                _ => continue,
-            };
-            let uses = |listener: &Value| {
-                let mut parents = parents.as_array().unwrap().iter();
-                parents.any(|parent| parent["sectionName"] == listener["name"])
-            };
-            assert_eq!(uses(&listeners[1]), uses(&listeners[2]), "{object}");
-            assert!(
-                hosts.is_null() || *hosts == serde_json::json!(names),
-                "{object}"
-            );
-            routes += 1;
-        }
-        assert!(routes > 1);
+        routes += 1;
     }
+    assert!(routes > 1);
 }

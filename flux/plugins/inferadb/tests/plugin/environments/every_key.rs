@@ -186,7 +186,8 @@ fn assert_every_key(home: &str, inits: &[&str]) {
         user.init(&format!(
             "qa --profile production --domain example.com --image-repository ghcr.io/acme \
              --image-signer https://github.com/acme/sign --git-url https://github.com/acme/deploy.git \
-             --allowed-client-cidrs 198.51.100.7/32 {options}"
+             --allowed-client-cidrs 198.51.100.7/32 --with tailscale \
+             --set apps.shop.hosts=[shop.example.com] {options}"
         ));
     }
     let file: Value = serde_saphyr::from_str(VALUES).unwrap();

@@ -1,9 +1,13 @@
 # For a key whose schema gives no other valid value: edits to try, each with the keys that must change with it. `.` is the key itself.
 values:
   release: &release [{ .: { version: 0.2.0, git: "https://git.example.com/deploy.git", commit: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa } }]
-  inferadb:
-    - { .: false, regions.fra1.worker_pools.database: null, regions.par1.worker_pools.database: null }
-    - { .: false, regions.fra1.worker_pools.database: null, regions.ams1.worker_pools.database: null }
+  components: [{ .: [monitoring, dashboards, logs, traces, long-term-metrics, canaries, policies, rate-limits, tailscale, inferadb] }]
+  apps: [{ .: { other: { hosts: [other.example.com] } } }]
+  apps.*.hosts: [{ .: [www.example.com] }]
+  alerts.email.smtp_port: [{ .: 2525 }]
+  alerts.email.smtp_host: [{ .: smtp.example.org }]
+  alerts.email.from: [{ .: a@example.org }]
+  alerts.email.to: [{ .: b@example.org }]
   state_encryption: [{ .: true, ci.tool: tofu }]
   delegations: [{ .: { dev.example.com: [ns.example.net] } }]
   oidc.issuer_url: [{ .: "https://login.example.org" }]

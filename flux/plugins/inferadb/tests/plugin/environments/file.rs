@@ -94,7 +94,7 @@ fn refuses_values_that_would_mean_something_else() {
         ("image_repository", json!("ghcr.io")),
         ("image_repository", json!("example/team")),
         ("image_repository", json!("ghcr.io/a', 'docker.io")),
-        ("apps.registries", json!(["docker.io"])),
+        ("apps.shop.registries", json!(["docker.io"])),
         ("image_tags.engine", json!("v1,ghcr.io/a/b:c")),
         ("image_signer", json!("")),
         ("image_signer", json!("https://github.com/example/*")),

@@ -12,7 +12,7 @@ fn options(user: &User, profile: &str) -> String {
         ""
     } else {
         "--domain example.com --image-signer https://github.com/acme/sign \
-         --set apps.namespaces=[shop]"
+         --set apps.shop.port=80"
     };
     format!(
         "--profile {profile} --cloud gcp --region europe-west3 --set release={} \
@@ -31,7 +31,7 @@ fn nothing_refers_to_aws_and_pods_have_identities() {
     user.init("qa --region europe-west4");
     user.init(&format!("try {}", options(&user, "trial")));
     user.edit(
-        "apps/qa/kustomization.yaml",
+        "apps/qa/shop/kustomization.yaml",
         "resources: []",
         "configMapGenerator: [{name: app, namespace: shop}]",
     );

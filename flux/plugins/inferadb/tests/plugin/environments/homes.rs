@@ -11,7 +11,7 @@ fn options(user: &User, profile: &str, people: &[&str]) -> String {
     let full = if profile == "trial" {
         ""
     } else {
-        "--domain example.com --image-signer https://github.com/acme/sign --set apps.namespaces=[shop]"
+        "--domain example.com --image-signer https://github.com/acme/sign --set apps.shop.port=80"
     };
     format!(
         "--profile {profile} --cloud digitalocean --region fra1 --set release={} \
@@ -38,10 +38,10 @@ fn the_first_network_is_not_one_that_its_region_reserves() {
 fn on_digitalocean_nothing_refers_to_aws() {
     let user = User::new();
     user.init(&format!("qa {}", options(&user, "production", &PEOPLE)));
-    user.init("qa --region ams3");
+    user.init("qa --region ams3 --with tailscale");
     user.init(&format!("try {}", options(&user, "trial", &PEOPLE[..1])));
     user.edit(
-        "apps/qa/kustomization.yaml",
+        "apps/qa/shop/kustomization.yaml",
         "resources: []",
         "configMapGenerator: [{name: app, namespace: shop}]",
     );
@@ -66,11 +66,12 @@ fn on_digitalocean_nothing_refers_to_aws() {
             let text = object.to_string();
             assert!(!marks.iter().any(|it| text.contains(it)), "{text}");
         }
-        // No app can read the store.
-        assert_eq!(objects.of_kind("ClusterSecretStore").len(), 1);
     }
 
     let objects = user.objects("qa-fra1");
+    // An app can only read its own key of the store.
+    let rules = &objects.get("Role", "apps-shop")["rules"];
+    assert_eq!(rules[0]["resourceNames"], serde_json::json!(["apps-shop"]));
     let solver = &objects.get("ClusterIssuer", "letsencrypt-production")["spec"]["acme"]["solvers"];
     let token = &solver[0]["dns01"]["digitalocean"]["tokenSecretRef"]["name"];
     objects.get("ExternalSecret", token.as_str().unwrap());

@@ -22,7 +22,7 @@ fn each_key_reaches_an_object() {
         .collect();
     user.init(&format!("qa --force{options}"));
     user.edit(
-        "apps/qa/kustomization.yaml",
+        "apps/qa/shop/kustomization.yaml",
         "resources: []",
         "configMapGenerator: [{name: app, namespace: shop}]",
     );
@@ -48,8 +48,8 @@ fn each_key_that_terraform_leaves_to_flux_has_a_case() {
     let file: Value = serde_saphyr::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
     let keys = file["elsewhere"]["the plugin's tests of Flux objects"].clone();
     let mut pending: Vec<String> = serde_json::from_value(keys).unwrap();
-    // It excludes the others, so `own_apps` tests it.
-    pending.retain(|key| key != "inferadb");
+    // They have their own tests.
+    pending.retain(|key| key != "components" && key != "apps");
     while let Some(key) = pending.pop() {
         let schema = key
             .split('.')

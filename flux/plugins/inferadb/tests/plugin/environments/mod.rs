@@ -1,7 +1,9 @@
 //! A user's own repository: what `init` writes, and what Flux builds from it with a release.
 
+mod app_alerts;
 mod changes;
 mod committed;
+mod components;
 mod etcd_snapshots;
 mod every_key;
 mod file;

@@ -16,7 +16,8 @@ fn follow_guide(user: &User) -> String {
             let (path, content) = file.split_once('\n').unwrap();
             user.repo.write(path, content);
         }
-        for command in block.strip_prefix("console\n").unwrap_or_default().lines() {
+        let commands = block.strip_prefix("console\n").unwrap_or_default();
+        for command in commands.replace("\\\n", "").lines() {
             let command = command
                 .strip_prefix("$ flux inferadb ")
                 .unwrap()
@@ -30,9 +31,14 @@ fn follow_guide(user: &User) -> String {
     output
 }
 
+const CREATE: &str = "create app shop --image nginxinc/nginx-unprivileged:1.29 --port 8080";
+
+/// What a first app usually looks like.
+const WEB: &str = include_str!("first-app.yaml");
+
 #[test]
 #[ignore = "needs kustomize, charts, schemas"]
-fn the_guide_adds_an_app_with_a_route_a_secret_and_a_policy() {
+fn the_guide_adds_an_app_beside_inferadb() {
     let user = User::with("staging");
     user.init("qa --private-registry");
     let diff = follow_guide(&user);
@@ -44,16 +50,39 @@ fn the_guide_adds_an_app_with_a_route_a_secret_and_a_policy() {
             .all(|part| line.contains(part))
     };
     assert!(diff.lines().any(is_connection), "{diff}");
+    // It is merged, but not applied.
+    assert!(
+        !json!(user.objects("qa-fra1").0)
+            .to_string()
+            .contains("shop")
+    );
 
     user.deploy();
     user.validates();
     let objects = user.objects("qa-fra1");
-    let listener = &objects.get("Gateway", "public")["spec"]["listeners"][1];
-    let selector = &listener["allowedRoutes"]["namespaces"]["selector"];
+    let listeners = objects.get("Gateway", "public")["spec"]["listeners"].as_array();
+    for listener in listeners.unwrap() {
+        let is_own = ["example.com", "www.example.com"]
+            .iter()
+            .any(|it| listener["hostname"] == *it);
+        assert_eq!(
+            listener["allowedRoutes"].to_string().contains("shop"),
+            is_own,
+            "{listener}"
+        );
+    }
+    let certificate = &objects.get("Certificate", "app-shop")["spec"];
     assert_eq!(
-        selector["matchExpressions"][0]["values"],
-        json!(["inferadb", "shop"])
+        certificate["dnsNames"],
+        json!(["example.com", "www.example.com"])
     );
+    assert_eq!(certificate["issuerRef"]["name"], "letsencrypt-production");
+    let solver = &objects.get("ClusterIssuer", "letsencrypt-production")["spec"]["acme"]["solvers"];
+    assert!(solver[0]["dns01"]["route53"].is_object(), "{solver}");
+    let root = user.read("terraform/environments/qa/fra1/main.tf");
+    for text in [r#""api""#, r#""@""#, r#""www""#, r#""/healthz/shop""#] {
+        assert!(root.contains(text), "{text}: {root}");
+    }
     let store = &objects.get("ClusterSecretStore", "apps-shop")["spec"];
     assert_eq!(store["provider"]["aws"]["prefix"], "inferadb/qa/apps/shop/");
     assert_eq!(store["conditions"], json!([{"namespaces": ["shop"]}]));
@@ -73,48 +102,141 @@ fn the_guide_adds_an_app_with_a_route_a_secret_and_a_policy() {
 
 #[test]
 #[ignore = "needs kustomize, charts, schemas"]
-fn inferadb_can_be_left_out() {
-    for (profile, cluster) in [("dev", "qa-local"), ("production", "qa-nyc1")] {
-        let user = User::new();
-        user.init(&format!("qa {} --no-inferadb", user.answers(profile)));
-        // Otherwise `validate` reports that the signature policy matches no image.
-        user.init("qa --image-repository ghcr.io/stefanprodan");
-        user.repo.commit();
-        follow_guide(&user);
-        let objects = user.objects(cluster);
-        for object in objects
-            .0
-            .iter()
-            .filter(|object| object["metadata"]["namespace"] == "inferadb")
-        {
-            let workloads = [
-                "Deployment",
-                "HelmRelease",
-                "FoundationDBCluster",
-                "ExternalSecret",
-            ];
-            assert!(
-                !workloads.iter().any(|kind| object["kind"] == *kind),
-                "{object}"
-            );
-        }
-        // `bootstrap` does not create it, so `configs` would wait forever.
+fn a_new_app_runs_on_docker_without_any_component() {
+    let user = User::new();
+    let release = user.release();
+    let next = user.init(&format!(
+        "qa --profile dev --set release={release} --components"
+    ));
+    assert!(next.contains("create app"), "{next}");
+    user.succeeds(&format!("{CREATE} --host shop.localhost"));
+    user.validates();
+    let objects = user.objects("qa-local");
+    let issuer = &objects.get("Certificate", "app-shop")["spec"]["issuerRef"]["name"];
+    assert!(objects.get("ClusterIssuer", issuer.as_str().unwrap())["spec"]["ca"].is_object());
+    let pod = &objects.get("Deployment", "shop")["spec"]["template"]["spec"];
+    assert_eq!(
+        pod["containers"][0]["image"],
+        "docker.io/nginxinc/nginx-unprivileged:1.29"
+    );
+}
+
+#[test]
+#[ignore = "needs kustomize, charts, schemas"]
+fn validate_says_why_an_app_would_not_run_or_get_no_requests() {
+    let user = User::new();
+    let app = r#"--set apps.shop={"hosts":["shop.example.com"],"service":"web"}"#;
+    user.init_for_apps(
+        "production",
+        "digitalocean",
+        &format!("--no-inferadb {app}"),
+    );
+    user.repo.remove("apps/qa/shop/kustomization.yaml");
+    let findings = |text: &str| {
+        user.repo.write("apps/qa/shop/web.yaml", text);
+        user.validate().out
+    };
+    insta::assert_snapshot!(findings(WEB));
+    let objects = user.objects("qa-fra1");
+    assert!(objects.get("HelmRelease", "flagger")["spec"]["values"]["namespace"].is_null());
+
+    let policy = "---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: { name: web }\n\
+                  spec: { podSelector: {}, ingress: [{ ports: [{ port: 81 }] }] }\n";
+    let cors = "---\napiVersion: gateway.envoyproxy.io/v1alpha1\nkind: SecurityPolicy\n\
+                metadata: { name: web }\nspec: { cors: {}, targetRefs: [{ group: \
+                gateway.networking.k8s.io, kind: HTTPRoute, name: web }] }\n";
+    let certificate = "---\napiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: { name: a }\n\
+                       spec: { secretName: a, issuerRef: { name: self-signed, kind: ClusterIssuer } }\n";
+    let closed = "no network policy lets the gateway";
+    assert!(!findings(&(WEB.to_owned() + &policy.replace("81", "80"))).contains(closed));
+    for (text, message) in [
+        (WEB.to_owned() + policy, closed),
+        (
+            WEB.to_owned() + cors,
+            "would replace `allowed_client_cidrs`",
+        ),
+        (WEB.to_owned() + certificate, "may not deploy a Certificate"),
+        (
+            WEB.replace("shop.example", "api.example"),
+            "does not serve `api.example.com`",
+        ),
+        (
+            WEB.replace("name: web", "name: www"),
+            "the health check asks port 80",
+        ),
+        (
+            WEB.replace("web, port: 80", "web, port: 81"),
+            "no Service `web` with the port 81",
+        ),
+    ] {
+        let found = findings(&text);
+        assert!(found.contains(message), "{message}: {found}");
+    }
+}
+
+#[test]
+fn no_app_can_take_a_name_that_is_not_its_own() {
+    let user = User::with("production");
+    user.init(r#"qa --set apps.shop.hosts=["example.com","*.shop.example.com"]"#);
+    for (hosts, message) in [
+        ("example.com", "overlaps with `example.com` of `"),
+        ("a.b.shop.example.com", "overlaps with `"),
+        (
+            "*.example.com",
+            "overlaps with `api.example.com` of `inferadb`",
+        ),
+        (
+            "api.example.com",
+            "overlaps with `api.example.com` of `inferadb`",
+        ),
+        ("example.org", "is not within `example.com`"),
+        ("myexample.com", "is not within `example.com`"),
+        (
+            "*.blog.example.com,a.blog.example.com",
+            "Let's Encrypt refuses",
+        ),
+        ("a.*.example.com", "is invalid"),
+    ] {
+        let hosts = json!(hosts.split(',').collect::<Vec<_>>());
+        user.refuses(&format!("qa --set apps.blog.hosts={hosts}"), message);
+    }
+    user.refuses("qa --set apps.monitoring.port=1", "belongs to the platform");
+    let trial = User::with("trial");
+    trial.refuses("qa --set apps.blog.hosts=[example.com]", "Set `domain`");
+}
+
+#[test]
+fn create_app_writes_nothing_that_would_not_work() {
+    let user = User::with("dev");
+    user.succeeds(&format!("{CREATE} --host shop.localhost"));
+    let before = user.files();
+    for (arguments, message) in [
+        (
+            "shop --image nginx:1 --host a.localhost",
+            "already has the app",
+        ),
+        ("blog --image nginx --host a.localhost", "Add the tag"),
+        (
+            "blog --image nginx:latest --host a.localhost",
+            "Add the tag",
+        ),
+        ("blog --image nginx:1 --host shop.localhost", "overlaps"),
+        (
+            "blog --image nginx:1 --host a.localhost --health ready",
+            "is invalid",
+        ),
+        ("../blog --image nginx:1 --host a.localhost", "invalid key"),
+        (
+            "blog --image nginx:1 --host a.localhost --env other",
+            "one of: qa",
+        ),
+    ] {
+        let ran = user.run(&format!("create app {arguments} --port 80"));
         assert!(
-            !json!(objects.of_kind("ExternalSecret"))
-                .to_string()
-                .contains("foundationdb-ca")
+            ran.code == 2 && ran.err.contains(message),
+            "{arguments}: {ran:?}"
         );
-        assert!(
-            !objects
-                .get("HTTPRoute", "health-check")
-                .to_string()
-                .contains("backendRefs")
-        );
-        assert!(
-            !user.environment().regions()[0]
-                .worker_pools
-                .contains_key("database")
-        );
+        assert!(user.files() == before, "{arguments} changed files");
     }
 }
 

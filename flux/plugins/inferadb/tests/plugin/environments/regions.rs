@@ -5,7 +5,7 @@ use serde_json::json;
 use super::user::User;
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas"]
+#[ignore = "slow, needs kustomize, charts, schemas"]
 fn further_regions_on_any_cloud_are_standbys_of_the_same_size() {
     let user = User::with("production");
     user.init("qa --set regions.fra1.worker_pools.general.count=7");

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use test_support::folders::entries;
 use test_support::{charts, repository};
 
+use super::homes::PEOPLE;
 use crate::repo::{Ran, Repo};
 
 const RELEASE_URL: &str = "https://git.example.com/product.git";
@@ -72,6 +73,29 @@ impl User {
         )
     }
 
+    /// Creates `qa` without InferaDB's images. Its region is `fra1`, and its domain `example.com`.
+    pub(super) fn init_for_apps(&self, profile: &str, home: &str, options: &str) -> String {
+        let account = match home {
+            "aws" => {
+                "--region eu-central-1 --account 123456789012 --email a@example.com".to_owned()
+            }
+            "gcp" => "--region europe-west3 --gcp-project acme-qa --gcp-project-number \
+                      111111111111 --email a@example.com"
+                .to_owned(),
+            _ => format!(
+                "--region fra1 --digitalocean-team 00000000-4a17-4e24-8b7c-20ca6c9fc25b \
+                 --secret-recipients {}",
+                PEOPLE.join(",")
+            ),
+        };
+        self.init(&format!(
+            "qa --profile {profile} --cloud {home} {account} --set release={} --domain example.com \
+             --git-url https://git.example.com/deploy.git --admin-cidrs 203.0.113.0/24 \
+             --allowed-client-cidrs 0.0.0.0/0 --yes {options}",
+            self.release()
+        ))
+    }
+
     /// Returns a command for the plugin. Git reaches the product through a shell in place of SSH.
     fn command(&self, line: &str) -> Command {
         let words: Vec<&str> = line.split_whitespace().collect();
@@ -120,6 +144,11 @@ impl User {
     /// Asserts that all rules hold, with the schemas of this machine in place of downloads.
     #[track_caller]
     pub(super) fn validates(&self) {
+        let ran = self.validate();
+        assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
+    }
+
+    pub(super) fn validate(&self) -> Ran {
         let gateway = entries(&charts())
             .into_iter()
             .find(|path| path.to_string_lossy().contains("/gateway-helm-"))
@@ -128,8 +157,7 @@ impl User {
         validate
             .arg(gateway.join("charts/crds/crds/generated"))
             .env("INFERADB_SCHEMA_DIR", test_support::schemas());
-        let ran = Ran::new(&validate.output().unwrap());
-        assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
+        Ran::new(&validate.output().unwrap())
     }
 
     /// Returns the objects of a cluster.

@@ -55,7 +55,7 @@ fn builds_this_repository_like_flux() {
 }
 
 #[test]
-#[ignore = "needs kustomize, flux-oracle"]
+#[ignore = "slow, needs kustomize, flux-oracle"]
 fn builds_generated_kustomizations_like_flux() {
     let (built, failed) = compare_generated(300, true);
     assert!(

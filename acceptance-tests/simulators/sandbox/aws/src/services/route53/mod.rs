@@ -41,6 +41,9 @@ pub(crate) const REVIEWED: &[&str] = &[
 /// Maximum number of tags on a health check or hosted zone, and in a call.
 const MAX_TAGS: usize = 10;
 
+/// Maximum number of records in a hosted zone.
+const MAX_RECORDS: usize = 10_000;
+
 const NAMESPACE: &str = "https://route53.amazonaws.com/doc/2013-04-01/";
 
 /// Creates a public hosted zone in the sandbox's own account.
@@ -169,8 +172,10 @@ fn key(record: &Element) -> Key {
     )
 }
 
+/// Returns a name with a trailing dot, and with `*` instead of its escape code.
 fn absolute(name: &str) -> String {
-    format!("{}.", name.trim_end_matches('.').to_ascii_lowercase())
+    let name = name.trim_end_matches('.').replace("\\052", "*");
+    format!("{}.", name.to_ascii_lowercase())
 }
 
 /// Returns the content of a record set in a comparable form.
@@ -211,7 +216,7 @@ async fn records(
     account: &str,
     target: &str,
 ) -> Result<Vec<Element>, AwsError> {
-    let target = format!("{target}?maxitems=300");
+    let target = format!("{target}?maxitems={MAX_RECORDS}");
     let tree = cloud
         .moto
         .rest(
@@ -261,7 +266,6 @@ async fn change(cloud: &Cloud, request: &Request, account: &str) -> Result<Respo
     if !response.is_ok() {
         return Ok(response);
     }
-    restore(cloud, request, account, &target, &expected).await?;
     let id = response
         .tree()
         .at(&["ChangeInfo", "Id"])
@@ -301,6 +305,7 @@ fn apply(records: &mut Vec<Element>, action: &str, record: &Element, errors: &mu
         }
         ("UPSERT", Some(index)) => records[index] = record.clone(),
         _ => {
+            errors.extend(cname_conflict(records, &own));
             let same_name = records.iter().filter(|other| {
                 let other = key(other);
                 other.0 == own.0 && other.1 == own.1
@@ -326,6 +331,28 @@ fn apply(records: &mut Vec<Element>, action: &str, record: &Element, errors: &mu
             records.push(record.clone());
         }
     }
+}
+
+/// A CNAME record shares its name with no other type. So the apex, which has the SOA record, cannot
+/// have one (Developer Guide, "CNAME record type").
+fn cname_conflict(records: &[Element], (name, kind, _): &Key) -> Option<String> {
+    let others = records.iter().map(key);
+    let others: Vec<Key> = others
+        .filter(|other| other.0 == *name && other.1 != *kind)
+        .collect();
+    let has = |kind: &str| others.iter().any(|other| other.1 == kind);
+    let reason = if kind == "CNAME" && has("SOA") {
+        "at apex"
+    } else if kind == "CNAME" && !others.is_empty() {
+        "as it conflicts with other records with the same DNS name"
+    } else if has("CNAME") {
+        "because a conflicting RRSet of type CNAME with the same DNS name already exists"
+    } else {
+        return None;
+    };
+    Some(format!(
+        "RRSet of type {kind} with DNS name {name} is not permitted {reason}"
+    ))
 }
 
 /// Validates a record set on its own.
@@ -395,39 +422,6 @@ fn check_alias(cloud: &Cloud, alias: &Element, kind: &str) -> Result<(), AwsErro
         }
         _ => refused("that target was not found"),
     }
-}
-
-/// Restores record sets that must remain: moto deletes all with the same set identifier.
-async fn restore(
-    cloud: &Cloud,
-    request: &Request,
-    account: &str,
-    target: &str,
-    expected: &[Element],
-) -> Result<(), AwsError> {
-    let now: BTreeSet<Key> = records(cloud, request, account, target)
-        .await?
-        .iter()
-        .map(key)
-        .collect();
-    for record in expected.iter().filter(|record| !now.contains(&key(record))) {
-        let change = Element::new("Change")
-            .leaf("Action", "UPSERT")
-            .node(record.clone());
-        let batch = Element::new("ChangeBatch").node(Element::new("Changes").node(change));
-        let body = with_namespace(Element::new("ChangeResourceRecordSetsRequest").node(batch));
-        cloud
-            .moto
-            .rest(
-                "route53",
-                caller(request, account),
-                Method::POST,
-                target,
-                body.document(),
-            )
-            .await?;
-    }
-    Ok(())
 }
 
 fn id_of(id: &str) -> String {

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::Method;
-use sandbox_core::https_probe;
 use sandbox_core::xml::Element;
+use sandbox_core::{dns_names, https_probe};
 
+use super::{MAX_RECORDS, absolute};
 use crate::cloud::Cloud;
 use crate::error::Error;
 use crate::moto::Caller;
@@ -21,7 +22,7 @@ const LIMIT: Duration = Duration::from_secs(2);
 /// Source: Route 53 Developer Guide, "How Amazon Route 53 chooses records when health checking is
 /// configured".
 pub(crate) async fn resolve(cloud: &Arc<Cloud>, name: &str) -> Result<Vec<Ipv4Addr>, Error> {
-    let name = format!("{}.", name.trim_end_matches('.'));
+    let name = absolute(name);
     let mut ranked = Vec::new();
     for record in records(cloud, &name).await? {
         // Health comes before weight. If no record is healthy, all count as healthy.
@@ -36,7 +37,7 @@ pub(crate) async fn resolve(cloud: &Arc<Cloud>, name: &str) -> Result<Vec<Ipv4Ad
     Ok(chosen.flat_map(|(_, record)| addresses(record)).collect())
 }
 
-/// Returns the A records of a name in the sandbox's own account.
+/// Returns the A records that answer for a name in the sandbox's own account.
 async fn records(cloud: &Cloud, name: &str) -> Result<Vec<Element>, Error> {
     let zones = get(cloud, "/2013-04-01/hostedzone", "ListHostedZones").await?;
     let mut result = Vec::new();
@@ -47,18 +48,13 @@ async fn records(cloud: &Cloud, name: &str) -> Result<Vec<Element>, Error> {
             .next()
             .unwrap_or_default()
             .to_owned();
-        let path = format!("/2013-04-01/hostedzone/{id}/rrset?maxitems=300");
+        let path = format!("/2013-04-01/hostedzone/{id}/rrset?maxitems={MAX_RECORDS}");
         let sets = get(cloud, &path, "ListResourceRecordSets").await?;
-        let matches = |set: &&Element| {
-            set.text_of("Name").eq_ignore_ascii_case(name) && set.text_of("Type") == "A"
-        };
-        result.extend(
-            sets.all("ResourceRecordSet")
-                .into_iter()
-                .filter(matches)
-                .cloned(),
-        );
+        result.extend(sets.all("ResourceRecordSet").into_iter().cloned());
     }
+    let name_of = |set: &Element| absolute(set.text_of("Name"));
+    let source = dns_names::source(name, &result.iter().map(name_of).collect::<Vec<_>>());
+    result.retain(|set| name_of(set) == source && set.text_of("Type") == "A");
     Ok(result)
 }
 

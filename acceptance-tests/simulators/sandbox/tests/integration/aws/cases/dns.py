@@ -3,7 +3,6 @@
 from cloud import *
 
 ZONE = route53.list_hosted_zones_by_name(DNSName="inferadb.com")["HostedZones"][0]["Id"]
-# moto deletes all records with an identifier, until the sandbox restores them. Concurrent cases must not share one.
 IDENTIFIER = unique("nyc1")
 
 
@@ -80,6 +79,22 @@ def deleting_a_record_keeps_other_types_with_the_same_identifier():
     _change("CREATE", Type="AAAA", ResourceRecords=[{"Value": "2001:db8::1"}])
     _change("DELETE")
     assert _records() == [("AAAA", IDENTIFIER)]
+
+
+def returns_a_wildcard_as_an_escape_code():
+    name = f"{unique('shop')}.inferadb.com."
+    _change("CREATE", Name=f"*.{name}")
+    records = route53.list_resource_record_sets(HostedZoneId=ZONE)["ResourceRecordSets"]
+    assert [record["Name"] for record in records if record["Name"].endswith(name)] == [rf"\052.{name}"]
+    assert "already exists" in expect_error("InvalidChangeBatch", _change, "CREATE", Name=f"*.{name}")
+    _change("DELETE", Name=rf"\052.{name}")
+
+
+def a_cname_record_shares_its_name_with_nothing():
+    cname = {"Type": "CNAME", "ResourceRecords": [{"Value": "example.com"}]}
+    assert "at apex" in expect_error("InvalidChangeBatch", _change, "CREATE", Name="inferadb.com", **cname)
+    _change("CREATE", **cname)
+    assert "conflicting" in expect_error("InvalidChangeBatch", _change, "CREATE")
 
 
 def rejects_a_second_primary_record():

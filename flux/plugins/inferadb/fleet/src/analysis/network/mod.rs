@@ -8,6 +8,7 @@ mod access;
 mod cilium;
 mod default_deny;
 mod endpoints;
+mod ingress;
 mod inventory;
 mod kinds;
 mod kubernetes;
@@ -27,6 +28,7 @@ use crate::kubernetes::object::{Object, ObjectId};
 use access::Group;
 pub(crate) use default_deny::DefaultDeny;
 use endpoints::Endpoint;
+pub use ingress::admits_ingress;
 use inventory::Inventory;
 
 /// Lines of a summary for each effect.

@@ -70,7 +70,7 @@ fn errors(cluster: &ClusterStatus) -> impl Iterator<Item = &Problem> {
     problems.filter(|problem| problem.severity == Severity::Error)
 }
 
-/// Returns the Kustomizations that have never been ready, such as those without an optional secret.
+/// Returns the Kustomizations that have never been ready, such as those without their images.
 /// Failing and suspended ones only count if the release stays: a release that a standby has not
 /// applied is untested.
 pub(super) fn stuck(kustomizations: &[Object], changes_release: bool) -> BTreeSet<String> {

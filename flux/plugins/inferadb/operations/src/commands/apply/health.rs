@@ -219,11 +219,12 @@ impl<'a> Health<'a> {
             // The public name can have changed with a commit of this apply.
             let fleet = self.deployment.fetch_branch().await?.fleet().await?;
             let active = fleet.active(self.deployment.name())?;
-            let target = Target::of(active, self.target).await?;
+            let target = Target::with_apps(active, self.target).await?;
             let outcome = smoke::run_until_it_passes(&target, timeout).await?;
             Ok(match outcome.failure() {
                 Some(error) if outcome.is_refused() => PublicName::Refuses(error),
                 Some(error) => PublicName::Fails(error),
+                None if outcome.is_empty() => PublicName::Works,
                 None => {
                     Step::done(&format!("{} passes the smoke test", active.name));
                     PublicName::Works

@@ -14,8 +14,8 @@ use crate::progress::{Poll, Step, wait_until};
 /// Creates the record with the name in the file, if the home's record belongs to no root module.
 pub(super) async fn create_record(deployment: &Deployment) -> Result<()> {
     let name = &deployment.settings().dns_record;
-    match DnsRecord::of(deployment.fleet.active(deployment.name())?) {
-        Some(record) => record.named(name).create(&deployment.provider).await,
+    match DnsRecord::named(deployment.fleet.active(deployment.name())?, name) {
+        Some(record) => record.create(&deployment.provider).await,
         None => Ok(()),
     }
 }
@@ -27,8 +27,8 @@ pub(super) async fn delete_records(
     overlap: &Overlap,
 ) -> Result<()> {
     for name in overlap.dns_record.iter().filter(|_| !cluster.is_standby()) {
-        if let Some(record) = DnsRecord::of(cluster) {
-            record.named(name).delete(&deployment.provider).await?;
+        if let Some(record) = DnsRecord::named(cluster, name) {
+            record.delete(&deployment.provider).await?;
         }
     }
     Ok(())
@@ -46,8 +46,10 @@ pub(super) async fn wait_for_images(
         return Ok(());
     }
     let settings = deployment.settings();
-    let own = settings.apps.iter().flat_map(|apps| &apps.registries);
-    let allowed: Vec<&String> = own.chain([&settings.image_repository]).collect();
+    let allowed: Vec<&String> = settings
+        .app_registries()
+        .chain(&settings.image_repository)
+        .collect();
     let is_in = |image: &str, repository: &String| image.starts_with(&format!("{repository}/"));
     let is_old = |image: &&str| {
         overlap.image_repository.iter().any(|old| is_in(image, old))

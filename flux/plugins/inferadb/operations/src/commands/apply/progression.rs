@@ -248,6 +248,9 @@ impl<'a> Progression<'a> {
                 if !in_use.dns_record.is_empty() {
                     overlap::create_record(deployment).await?;
                 }
+                let unused = deployment.unused_in_home(cluster).await?;
+                unused.delete_records(deployment).await?;
+                unused.delete_keys_and_telemetry(deployment).await?;
                 format!("Apply the changes of {name}")
             }
             Stage::CleanUp => {

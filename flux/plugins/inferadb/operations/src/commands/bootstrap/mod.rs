@@ -261,6 +261,6 @@ async fn smoke_test(
             .connect_to
             .or_else(|| format!("127.0.0.1:{port}").parse().ok());
     }
-    let target = Target::of(cluster, &options).await?;
+    let target = Target::with_apps(cluster, &options).await?;
     smoke::run_until_it_passes(&target, smoke::SETTLE_TIMEOUT.min(args.timeout)).await
 }

@@ -65,7 +65,10 @@ fn find(settings: &Settings) -> Option<(String, String)> {
                 .is_ok_and(|manifest| manifest.is_some())
         })
     };
-    let own = format!("{}/stand-in", settings.image_repository);
-    let repository = [own, PUBLISHED.to_owned()].into_iter().find(is_complete)?;
+    let own = settings
+        .image_repository
+        .iter()
+        .map(|it| format!("{it}/stand-in"));
+    let repository = own.chain([PUBLISHED.to_owned()]).find(is_complete)?;
     Some((repository, tag))
 }

@@ -92,7 +92,8 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let at_home = deployment.leftovers(&clusters).await?;
     drop(step);
 
-    let resources = at_home.count() + deletions.iter().map(Deletion::resources).sum::<usize>();
+    let resources =
+        at_home.objects().len() + deletions.iter().map(Deletion::resources).sum::<usize>();
     let is_on_docker = deployment.is_on_docker();
     if resources > 0
         || retirement.as_ref().is_some_and(Retirement::has_changes)
@@ -102,7 +103,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             .iter()
             .map(|cluster| cluster.name.as_str())
             .collect();
-        let data = if deployment.settings().inferadb {
+        let data = if deployment.settings().has_inferadb() {
             "the database and all volumes"
         } else {
             "all volumes"
@@ -120,7 +121,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             dev_registry::delete(&deployment).await?;
         }
         let delete = Box::pin(async {
-            at_home.delete_record(&deployment).await?;
+            at_home.delete_records(&deployment).await?;
             for deletion in deletions {
                 deletion.apply(&deployment, args.delete_backups).await?;
             }

@@ -1,7 +1,8 @@
 //! The options of `init`, and the keys that they set.
 
 use clap::{Args, ValueEnum};
-use inferadb_environment::{Draft, Home, NewRegion, Profile, SERVICES, Size};
+use inferadb_environment::settings::PrivateNetwork;
+use inferadb_environment::{Component, Draft, Home, NewRegion, Profile, SERVICES, Size};
 use inferadb_go_compat::yaml;
 use inferadb_terminal::error::{Error, Result};
 use serde_json::{Value as Json, json};
@@ -32,6 +33,9 @@ use crate::terraform::Tool;
   flux inferadb init qa --profile staging --cloud aws --region eu-central-1 \\
     --domain qa.example.com --email ops@example.com --allowed-client-cidrs 203.0.113.0/24 \\
     --image-repository ghcr.io/example --image-tag v1.0.0
+
+  # Create the smallest environment for your own apps
+  flux inferadb init trial --cloud digitalocean --domain example.com --components monitoring
 
   # Add a standby in Ireland
   flux inferadb init qa --region eu-west-1
@@ -91,13 +95,13 @@ pub struct InitArgs {
     /// Whether clusters refuse unsigned images [default: true in the profile production]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     require_signatures: Option<bool>,
-    /// CIDR blocks allowed to reach InferaDB
+    /// CIDR blocks allowed to reach InferaDB and your apps
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     allowed_client_cidrs: Vec<String>,
     /// Email address for budget alerts
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
-    /// Domain that you delegate to the environment. A trial has none
+    /// Domain that you delegate to the environment. A trial needs it only for your own apps
     #[arg(long)]
     domain: Option<String>,
     /// Size of production's database. Choose it before `bootstrap`
@@ -110,12 +114,19 @@ pub struct InitArgs {
     /// DigitalOcean
     #[arg(long)]
     no_public_endpoint: bool,
-    /// Create no Tailscale subnet routers. Needs `--admin-cidrs`
+    /// Optional parts of the clusters, instead of those that the profile proposes. Without a value,
+    /// there are none
+    #[arg(long, value_name = "COMPONENT", value_delimiter = ',', num_args = 0..=1, hide_possible_values = true)]
+    components: Option<Vec<Component>>,
+    /// Components to add
+    #[arg(long, value_name = "COMPONENT", value_delimiter = ',')]
+    with: Vec<Component>,
+    /// Leave out the component tailscale. Needs `--admin-cidrs`
     #[arg(long)]
     no_tailscale: bool,
-    /// Leave out InferaDB and its database, to run only your own apps
+    /// Leave out the components inferadb and rate-limits, to run only your own apps
     #[arg(long)]
-    pub(super) no_inferadb: bool,
+    no_inferadb: bool,
     /// Where the generated workflows run [default: github or gitlab, if the repository is on
     /// github.com or gitlab.com]
     #[arg(long, value_name = "SERVICE")]
@@ -149,6 +160,28 @@ enum CiService {
 }
 
 impl InitArgs {
+    /// Sets `components`. That comes first, because it decides which nodes a region gets.
+    pub(super) fn choose_components(&self, draft: &mut Draft) -> Result<()> {
+        // A single region with public APIs has no use for a tailnet, so it needs no account there.
+        let cloud = self.region.cloud.or(self.home.map(Home::cloud));
+        let is_public = draft.is_new() && cloud.is_some_and(|it| PrivateNetwork::on(it).is_none());
+        let mut unwanted = Vec::new();
+        if self.no_tailscale || is_public && self.components.is_none() {
+            unwanted.push(Component::Tailscale);
+        }
+        if self.no_inferadb {
+            unwanted.extend([Component::InferaDb, Component::RateLimits]);
+        }
+        let mut components = match &self.components {
+            Some(components) => components.iter().copied().collect(),
+            None if unwanted.is_empty() && self.with.is_empty() => return Ok(()),
+            None => draft.components()?,
+        };
+        components.retain(|component| !unwanted.contains(component));
+        components.extend(&self.with);
+        Ok(draft.set_components(&components)?)
+    }
+
     /// Sets the keys for which an option was passed.
     pub(super) fn apply_to(&self, draft: &mut Draft) -> Result<()> {
         for (key, value) in self.values().filter(|(_, value)| !value.is_null()) {
@@ -238,7 +271,6 @@ impl InitArgs {
                 "public_endpoint",
                 json!(self.no_public_endpoint.then_some(false)),
             ),
-            ("tailscale", json!(self.no_tailscale.then_some(false))),
         ];
         values.into_iter()
     }

@@ -7,7 +7,7 @@ mod report;
 use std::path::Path;
 
 use clap::ValueEnum as _;
-use inferadb_environment::{Draft, Environment, NewRegion, Profile, Release};
+use inferadb_environment::{Draft, Environment, Home, NewRegion, Profile, Release};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_note, print_warning};
@@ -24,9 +24,7 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     let root = args.repository.root()?;
     let previous = open(&root, args).await?;
     let mut draft = previous.clone();
-    if args.no_inferadb {
-        draft.remove_inferadb()?;
-    }
+    args.choose_components(&mut draft)?;
     if let Some(home) = args.home {
         draft.set("home", json!(home))?;
     }
@@ -52,6 +50,13 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     let removals = preview::removals(&environment);
     for warning in environment.pending_warnings().into_iter().chain(removals) {
         print_warning(&warning);
+    }
+    if added.is_some() && cannot_fail_over(&environment) {
+        print_warning(
+            "this home's DNS has no health checks, and only a failover of InferaDB moves its records. \
+             So your apps get requests only in the active region. For DNS failover, create the \
+             environment with `--home aws`",
+        );
     }
     if *previous.get("ci") != ci {
         explain_ci(&environment);
@@ -104,7 +109,7 @@ async fn open(root: &Path, args: &InitArgs) -> Result<Draft> {
 
 /// Lets the regions that have no cluster follow the file at once. Flux reads a branch, so none runs
 /// from files that were never committed.
-async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) -> Result<()> {
+pub(super) async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) -> Result<()> {
     let copy = draft.clone();
     let environment = blocking(move || Ok(copy.environment()?)).await?;
     let checkout = Checkout {
@@ -173,6 +178,12 @@ async fn confirm_deletions(
         prompt::confirm(&format!("Delete the files of {region}?"), is_approved).await?;
     }
     Ok(())
+}
+
+fn cannot_fail_over(environment: &Environment) -> bool {
+    environment.permanent_regions().count() > 1
+        && environment.home().is_some_and(Home::rewrites_dns)
+        && !(environment.settings().has_inferadb() && environment.settings().apps.is_empty())
 }
 
 fn explain_ci(environment: &Environment) {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use inferadb_environment::{Environment, Profile, Region};
+use inferadb_environment::{Component, Environment, Profile, Region};
 use serde::Serialize;
 
 use crate::output::Report;
@@ -39,6 +39,13 @@ impl Outcome {
 fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> {
     let name = environment.name();
     let settings = environment.settings();
+    let is_new = added.is_some() && environment.regions().len() == 1;
+    if is_new && !settings.has_inferadb() && settings.apps.is_empty() {
+        return vec![format!(
+            "Next, add an app: `flux inferadb create app NAME --env {name} --image IMAGE --port PORT \
+             --host HOST`."
+        )];
+    }
     if settings.profile == Profile::Dev {
         return vec![format!("Next, run `flux inferadb bootstrap {name}`.")];
     }
@@ -58,7 +65,7 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
     }
     let region = &added.name;
     let mut steps = Vec::new();
-    if settings.has_tailscale() {
+    if settings.has(Component::Tailscale) {
         steps.push(format!(
             "Add the CIDR blocks of {region} to the tailnet's policy: docs/deploy/tailnet-policy.md"
         ));
@@ -67,7 +74,11 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
         steps.push(format!("Commit and push the files, and run `flux inferadb apply {name}` for the drill's state bucket."));
         return steps;
     }
-    if settings.profile == Profile::Production {
+    if settings
+        .alerts
+        .as_ref()
+        .is_some_and(|alerts| alerts.heartbeat)
+    {
         steps.push(format!(
             "Create the heartbeat check of {region}: docs/operate/observability.md"
         ));
@@ -77,7 +88,7 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
     } else {
         format!("Create the regions with `flux inferadb bootstrap {name} --push`.")
     });
-    if settings.inferadb {
+    if settings.has_inferadb() {
         steps.push(format!(
             "Start its replication with `flux inferadb failback {name} --region {region}`."
         ));

@@ -58,6 +58,14 @@ impl Deployment {
         }
     }
 
+    /// Finds what the plugin has created for a region, and the file no longer asks for.
+    pub(crate) async fn unused_in_home<'a>(&self, cluster: &'a Cluster) -> Result<Leftovers<'a>> {
+        match self.environment.home() {
+            None | Some(Home::Aws | Home::Gcp) => Ok(Leftovers::default()),
+            Some(Home::DigitalOcean) => Leftovers::unused(self, cluster).await,
+        }
+    }
+
     /// Returns the home's regions in which the environment can have buckets, including those of
     /// regions that have left its file.
     pub(super) fn places(&self) -> BTreeSet<&str> {

@@ -17,6 +17,7 @@ use super::model::ClusterStatus;
 use super::snapshot::Snapshot;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object};
+use crate::preview::PAGES_NOBODY;
 pub(super) use nodes::report_machines;
 
 pub(super) fn diagnose(
@@ -35,6 +36,12 @@ pub(super) fn diagnose(
     }
     gateway::diagnose(snapshot, status);
     controllers::diagnose_appliers(snapshot, status);
+    if cluster
+        .annotation(inferadb_environment::PAGES_NOBODY)
+        .is_some()
+    {
+        status.warning("Alerts", PAGES_NOBODY);
+    }
     match &snapshot.monitoring {
         Ok(Some(monitoring)) => monitoring.report(status),
         Ok(None) => {}

@@ -1,12 +1,16 @@
-//! The buckets and keys that follow from an environment's file.
+//! The buckets, keys and records that follow from an environment's file.
 
 use std::collections::BTreeSet;
 
 use clouds::{BucketSpec, Grants};
+use inferadb_environment::settings::RetentionDays;
 use inferadb_environment::terraform::region_backend;
-use inferadb_environment::{Environment, Home, Region, TELEMETRY};
+use inferadb_environment::{Environment, Home, Region};
 use serde_json::{Value as Json, json};
 
+use crate::deployment::Deployment;
+use crate::dns_record::DnsRecord;
+use crate::inventory::Cluster;
 use crate::provider::{HomeRegion, NewKey, Provider};
 use crate::secret_store::Properties;
 
@@ -90,8 +94,7 @@ pub(super) fn buckets(environment: &Environment, region: &Region) -> Vec<Bucket>
         buckets.push(states);
     }
     let days = settings.observability_retention_days.iter();
-    let days = days.flat_map(|days| [days.logs, days.traces, days.metrics]);
-    for (program, days) in TELEMETRY.into_iter().zip(days) {
+    for (program, days) in days.flat_map(RetentionDays::by_program) {
         if let Some(it) = environment.telemetry_bucket(region, program) {
             let mut telemetry = bucket(Content::Telemetry, it.name, it.region);
             telemetry.spec.retention_days = Some(days.saturating_add(MARGIN_DAYS));
@@ -114,12 +117,15 @@ pub(super) fn keys(
         grants: Grants::from([(bucket, "readwrite".to_owned())]),
         hosts: BTreeSet::new(),
     };
-    let telemetry = TELEMETRY.into_iter().filter_map(|program| {
-        Some(key(
-            program,
-            environment.telemetry_bucket(region, program)?.name,
-        ))
-    });
+    let days = environment.settings().observability_retention_days.iter();
+    let telemetry = days
+        .flat_map(RetentionDays::by_program)
+        .filter_map(|(program, _)| {
+            Some(key(
+                program,
+                environment.telemetry_bucket(region, program)?.name,
+            ))
+        });
     let mut keys: Vec<Key> = telemetry.collect();
     let store_of = |region| {
         environment
@@ -137,4 +143,15 @@ pub(super) fn keys(
         keys.push(backup);
     }
     keys
+}
+
+/// Returns the records that should point to the active region. InferaDB's has its deployed name,
+/// because a new one must wait until the gateways serve it.
+pub(super) fn records<'a>(deployment: &Deployment, cluster: &'a Cluster) -> Vec<DnsRecord<'a>> {
+    let apps = deployment.settings().app_records();
+    let apps = apps.filter_map(|(name, _)| DnsRecord::named(cluster, name));
+    DnsRecord::of_inferadb(cluster)
+        .into_iter()
+        .chain(apps)
+        .collect()
 }

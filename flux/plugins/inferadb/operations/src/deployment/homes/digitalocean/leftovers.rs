@@ -1,93 +1,156 @@
-//! What the home has of some regions, for `destroy`.
+//! What the home has of some regions and no longer needs, for `destroy` and `apply`.
 
 use clouds::BucketKey;
+use inferadb_environment::{Bucket, Component, Home};
 use inferadb_terminal::error::Result;
 
-use super::desired::{self, Bucket, Content};
+use super::desired;
 use crate::deployment::Deployment;
 use crate::dns_record::{DnsRecord, Target};
 use crate::inventory::Cluster;
 use crate::progress::Step;
+use crate::provider::HomeRegion;
 
 /// What the plugin has created in the home for some regions. It is empty if Terraform manages the
 /// home.
 #[derive(Default)]
 pub(crate) struct Leftovers<'a> {
-    /// The record, if it points to one of the regions.
-    record: Option<DnsRecord<'a>>,
+    /// The records that point to one of the regions.
+    records: Vec<DnsRecord<'a>>,
     keys: Vec<BucketKey>,
     telemetry: Vec<Bucket>,
 }
 
 impl<'a> Leftovers<'a> {
+    /// Finds all that goes with these regions.
     pub(crate) async fn find(deployment: &Deployment, clusters: &[&'a Cluster]) -> Result<Self> {
-        let Deployment {
-            environment,
-            provider,
-            ..
-        } = deployment;
         let mut found = Self::default();
         let mut key_names = Vec::new();
         for cluster in clusters {
-            let region = deployment.region(cluster)?;
-            key_names.extend(
-                desired::keys(environment, region, &|_| true)
-                    .into_iter()
-                    .map(|it| it.name),
+            let keys = desired::keys(
+                &deployment.environment,
+                deployment.region(cluster)?,
+                &|_| true,
             );
-            for bucket in desired::buckets(environment, region) {
-                if bucket.content == Content::Telemetry
-                    && bucket
-                        .cloud(provider)
-                        .buckets()
-                        .await?
-                        .contains(&bucket.spec.name)
-                {
-                    found.telemetry.push(bucket);
-                }
-            }
-            if let Some(record) = DnsRecord::of(cluster)
-                && record.target(provider).await? == Target::Cluster
-            {
-                found.record = Some(record);
-            }
+            key_names.extend(keys.into_iter().map(|key| key.name));
+            found.add_telemetry(deployment, cluster, |_| true).await?;
+            // An apply creates the records of new apps before a region has deployed them.
+            let mut records = desired::records(deployment, cluster);
+            records.extend(removed_records(deployment, cluster)?);
+            found.add_records(deployment, records).await?;
         }
-        if !key_names.is_empty() {
-            found.keys = desired::team(provider, environment).keys().await?;
-            found.keys.retain(|key| key_names.contains(&key.name));
-        }
-        Ok(found)
+        found.with_keys(deployment, key_names).await
     }
 
-    /// Returns the number of objects that go with the regions.
-    pub(crate) fn count(&self) -> usize {
-        self.record.iter().count() + self.keys.len() + self.telemetry.len()
+    /// Finds what a region has of the components and hosts that have left the file.
+    pub(crate) async fn unused(deployment: &Deployment, cluster: &'a Cluster) -> Result<Self> {
+        let mut found = Self::default();
+        let has_left = |component| !deployment.settings().has(component);
+        found.add_telemetry(deployment, cluster, has_left).await?;
+        found
+            .add_records(deployment, removed_records(deployment, cluster)?)
+            .await?;
+        found.with_keys(deployment, Vec::new()).await
+    }
+
+    async fn add_telemetry(
+        &mut self,
+        deployment: &Deployment,
+        cluster: &Cluster,
+        is_selected: impl Fn(Component) -> bool,
+    ) -> Result<()> {
+        let region = deployment.region(cluster)?;
+        for (component, _, program) in Component::WITH_BUCKETS {
+            if let Some(bucket) = deployment.environment.telemetry_bucket(region, program)
+                && is_selected(component)
+                && place_of(deployment, &bucket)
+                    .buckets()
+                    .await?
+                    .contains(&bucket.name)
+            {
+                self.telemetry.push(bucket);
+            }
+        }
+        Ok(())
+    }
+
+    async fn add_records(
+        &mut self,
+        deployment: &Deployment,
+        records: Vec<DnsRecord<'a>>,
+    ) -> Result<()> {
+        for record in records {
+            if record.target(&deployment.provider).await? == Target::Cluster {
+                self.records.push(record);
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the keys with these names, and those of the buckets, which have their names.
+    async fn with_keys(mut self, deployment: &Deployment, mut names: Vec<String>) -> Result<Self> {
+        names.extend(self.telemetry.iter().map(|bucket| bucket.name.clone()));
+        if !names.is_empty() {
+            let team = desired::team(&deployment.provider, &deployment.environment);
+            self.keys = team.keys().await?;
+            self.keys.retain(|key| names.contains(&key.name));
+        }
+        Ok(self)
+    }
+
+    /// Describes each object, as a plan does.
+    pub(crate) fn objects(&self) -> Vec<String> {
+        let records = self
+            .records
+            .iter()
+            .map(|it| format!("DNS record {}", it.fqdn()));
+        let keys = self.keys.iter().map(|it| format!("Spaces key {}", it.name));
+        let buckets = self.telemetry.iter();
+        let buckets =
+            buckets.map(|it| format!("bucket {} in {}, with its data", it.name, it.region));
+        records.chain(keys).chain(buckets).collect()
     }
 
     /// Call this before the regions are deleted. Afterwards, another team can get their IP
     /// addresses, and with them the clients.
-    pub(crate) async fn delete_record(&self, deployment: &Deployment) -> Result<()> {
-        match &self.record {
-            Some(record) => record.delete(&deployment.provider).await,
-            None => Ok(()),
+    pub(crate) async fn delete_records(&self, deployment: &Deployment) -> Result<()> {
+        for record in &self.records {
+            record.delete(&deployment.provider).await?;
         }
+        Ok(())
     }
 
-    /// Call it after the regions are deleted.
+    /// Call it once nothing uses the buckets.
     pub(crate) async fn delete_keys_and_telemetry(&self, deployment: &Deployment) -> Result<()> {
         let team = desired::team(&deployment.provider, &deployment.environment);
         for key in &self.keys {
             team.delete_key(&key.id).await?;
         }
         for bucket in &self.telemetry {
-            let name = &bucket.spec.name;
+            let name = &bucket.name;
             let step = Step::start(format!("Deleting the bucket {name}"));
-            bucket
-                .cloud(&deployment.provider)
-                .delete_bucket(name)
-                .await?;
+            place_of(deployment, bucket).delete_bucket(name).await?;
             step.finish(format!("Deleted the bucket {name}"));
         }
         Ok(())
     }
+}
+
+fn place_of<'d>(deployment: &'d Deployment, bucket: &Bucket) -> HomeRegion<'d> {
+    HomeRegion::new(&deployment.provider, Home::DigitalOcean, &bucket.region)
+}
+
+/// Returns the records of the hosts that a cluster has deployed, and the file no longer has.
+fn removed_records<'a>(
+    deployment: &Deployment,
+    cluster: &'a Cluster,
+) -> Result<Vec<DnsRecord<'a>>> {
+    let mut records = DnsRecord::of_apps(cluster)?;
+    let settings = deployment.settings();
+    let is_kept = |name: &str| {
+        settings.app_records().any(|(kept, _)| kept == name)
+            || settings.has_inferadb() && settings.dns_record == name
+    };
+    records.retain(|record| !is_kept(record.name()));
+    Ok(records)
 }

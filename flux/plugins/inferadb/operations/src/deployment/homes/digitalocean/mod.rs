@@ -29,11 +29,11 @@ pub(super) fn places() -> BTreeSet<&'static str> {
     regions.map(|it| (descriptor.bucket_region)(it)).collect()
 }
 
-/// Creates the keys for the regions' backup stores, and the public record.
+/// Creates the keys for the regions' backup stores, and the public records.
 pub(super) async fn complete_regions(deployment: &Deployment) -> Result<()> {
     let keys = KeyPlan::new(deployment).await?;
     keys.without_revocations().apply(deployment).await?;
-    plan::create_record(deployment).await
+    plan::create_records(deployment).await
 }
 
 pub(super) async fn remainders(deployment: &Deployment) -> Result<Vec<Remainder>> {

@@ -6,8 +6,9 @@ use inferadb_terminal::error::{Error, Result};
 
 use super::desired::{self, Bucket, Content};
 use super::keys::KeyPlan;
+use super::leftovers::Leftovers;
 use crate::deployment::Deployment;
-use crate::dns_record::{DnsRecord, Target};
+use crate::dns_record::Target;
 use crate::output::count;
 use crate::progress::Step;
 
@@ -19,7 +20,9 @@ pub(crate) struct HomePlan {
     /// The buckets of all states, also those that stay as they are.
     state_buckets: Vec<Bucket>,
     zone: Option<String>,
-    record: Option<String>,
+    records: Vec<String>,
+    /// What has left the file. It is deleted with the change of its region.
+    unused: Vec<String>,
     keys: KeyPlan,
     pub(crate) warnings: Vec<String>,
 }
@@ -30,6 +33,10 @@ impl HomePlan {
         plan.compare_buckets(deployment).await?;
         plan.keys = KeyPlan::new(deployment).await?;
         plan.compare_dns(deployment).await?;
+        for cluster in deployment.clusters()? {
+            plan.unused
+                .extend(Leftovers::unused(deployment, cluster).await?.objects());
+        }
         Ok(plan)
     }
 
@@ -60,18 +67,17 @@ impl HomePlan {
         if deployment.zone().await?.is_none() {
             self.zone = deployment.domain().map(str::to_owned);
         }
-        let Some(record) = DnsRecord::of(active) else {
-            return Ok(());
-        };
-        match record.target(provider).await? {
-            Target::Cluster => {}
-            Target::Missing => self.record = Some(record.fqdn()),
-            Target::Other(value) => self.warnings.push(format!(
-                "{} points to {value}, which is not the ingress of {}. Run `git pull`. If that \
+        for record in desired::records(deployment, active) {
+            match record.target(provider).await? {
+                Target::Cluster => {}
+                Target::Missing => self.records.push(record.fqdn()),
+                Target::Other(value) => self.warnings.push(format!(
+                    "{} points to {value}, which is not the ingress of {}. Run `git pull`. If that \
                  region is still the active one, delete the record and apply again.",
-                record.fqdn(),
-                active.name
-            )),
+                    record.fqdn(),
+                    active.name
+                )),
+            }
         }
         Ok(())
     }
@@ -90,7 +96,7 @@ impl HomePlan {
             }
         });
         let zone = self.zone.iter().map(|it| format!("DNS zone {it}"));
-        let record = self.record.iter().map(|it| format!("DNS record {it}"));
+        let record = self.records.iter().map(|it| format!("DNS record {it}"));
         let keys = self
             .keys
             .new
@@ -101,10 +107,11 @@ impl HomePlan {
         buckets
             .chain(zone.chain(record).chain(keys).map(|it| ("create", it)))
             .chain(unused.map(|it| ("revoke", it)))
+            .chain(self.unused.iter().map(|it| ("delete", it.clone())))
             .collect()
     }
 
-    /// The record stays missing until the active region exists.
+    /// The records stay missing until the active region exists.
     pub(crate) async fn apply(self, deployment: &Deployment) -> Result<()> {
         let provider = &deployment.provider;
         let team = desired::team(provider, &deployment.environment);
@@ -122,7 +129,7 @@ impl HomePlan {
         if let Some(zone) = &self.zone {
             team.create_zone(zone).await?;
         }
-        step.finish(match self.changes().len() {
+        step.finish(match self.changes().len() - self.unused.len() {
             0 => "The account is up to date, and Spaces locks states".to_owned(),
             changes => format!(
                 "Applied {} of the account, and Spaces locks states",
@@ -130,8 +137,8 @@ impl HomePlan {
             ),
         });
         self.keys.apply(deployment).await?;
-        if self.record.is_some() {
-            create_record(deployment).await?;
+        if !self.records.is_empty() {
+            create_records(deployment).await?;
         }
         Ok(())
     }
@@ -148,10 +155,10 @@ fn cannot_lock(bucket: &Bucket) -> Error {
     )
 }
 
-/// Creates the public record, if it is missing and the active region exists.
-pub(super) async fn create_record(deployment: &Deployment) -> Result<()> {
-    match DnsRecord::of(deployment.fleet.active(deployment.name())?) {
-        Some(record) => record.create(&deployment.provider).await,
-        None => Ok(()),
+/// Creates the public records that are missing, if the active region exists.
+pub(super) async fn create_records(deployment: &Deployment) -> Result<()> {
+    for record in desired::records(deployment, deployment.fleet.active(deployment.name())?) {
+        record.create(&deployment.provider).await?;
     }
+    Ok(())
 }

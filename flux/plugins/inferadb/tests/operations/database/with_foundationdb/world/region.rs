@@ -86,7 +86,7 @@ impl Region {
             "kustomization.yaml",
             &format!(
                 "resources: [{tree}/database/staging, {tree}/database/roles/standby/agents]\n\
-                 components: [{tree}/database/modes/{mode}, {tree}/homes/aws/full/database]"
+                 components: [{tree}/database/modes/{mode}, {tree}/homes/aws/with-full/database]"
             ),
         );
         let manifests = workspace.shell(&format!(

@@ -1,4 +1,0 @@
-# Nothing differs on this cloud.
-apiVersion: kustomize.config.k8s.io/v1alpha1
-kind: Component
-resources: []

@@ -1,0 +1,5 @@
+# The Kustomization `secrets` decrypts the SOPS files into this namespace, before `configs` needs them.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - ../../../components/secret-store/reader

@@ -1,0 +1,14 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - dns-token.yaml
+patches:
+  - target:
+      kind: ClusterIssuer
+      name: letsencrypt-.*
+    patch: |
+      - op: add
+        path: /spec/acme/solvers/0/dns01
+        value:
+          digitalocean:
+            tokenSecretRef: { name: dns-token, key: token }

@@ -1,5 +1,0 @@
-# Turns on the gateway's traces.
-apiVersion: kustomize.config.k8s.io/v1alpha1
-kind: Component
-patches:
-  - path: tracing.yaml

@@ -1,6 +1,0 @@
-# A PodMonitor for each controller, with the rule that lets Prometheus in.
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - flagger.yaml
-  - nodes

@@ -1,0 +1,76 @@
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: kube-prometheus-stack
+  namespace: monitoring
+spec:
+  values:
+    prometheus:
+      prometheusSpec:
+        additionalAlertRelabelConfigs:
+          - target_label: role
+            replacement: ${DATABASE_ROLE}
+    alertmanager:
+      enabled: true
+      alertmanagerSpec:
+        priorityClassName: infrastructure
+        automountServiceAccountToken: false
+        resources:
+          requests:
+            cpu: 10m
+            memory: 64Mi
+          limits:
+            memory: 256Mi
+        # Each receiver adds its Secret. Alertmanager reads the files for each notification, so it starts without them.
+        volumes: []
+        volumeMounts: []
+      config:
+        route:
+          receiver: notify
+          group_by: [cluster, alertname]
+          group_wait: 30s
+          group_interval: 5m
+          repeat_interval: 12h
+          routes:
+            - receiver: heartbeat
+              matchers: ['alertname = "Watchdog"']
+              group_wait: 0s
+              group_interval: 30s
+              repeat_interval: 50s
+            # A standby serves no clients. Its probe is about the active region.
+            - receiver: notify
+              matchers: ['role = "standby"', 'incident = "serving"', 'alertname != "PublicEndpointDown"']
+            # PagerDuty opens one incident for a group. Both regions see these, and send the same key.
+            - receiver: page
+              matchers: ['severity = "critical"', 'incident =~ "serving|replication|database-ca|app-.+"']
+              group_by: [environment, incident]
+              repeat_interval: 30m # reopens it if only the other region has resolved it
+            - receiver: page
+              matchers: ['severity = "critical"']
+              group_by: [cluster, incident]
+              repeat_interval: 4h
+        # A cause mutes its effects. Nothing mutes failing requests or a full disk.
+        inhibit_rules:
+          - source_matchers: ['alertname = "ZoneDown"']
+            target_matchers: ['alertname =~ "NodeNotReady|TargetDown|EtcdMemberDown|FoundationDBFaultToleranceLost|.+Degraded"']
+          - source_matchers: ['alertname = "PublicEndpointDown"']
+            target_matchers: ['incident = "replication"']
+          - source_matchers: ['alertname =~ "FoundationDB(Replication.+|BackupAgentsDown|BackupBehind)"']
+            target_matchers: ['alertname = "FoundationDBMutationsPilingUp"']
+          - source_matchers: ['alertname =~ "ChecksFailing|PublicEndpointDown"']
+            target_matchers: ['alertname = "CertificateExpiring"', 'name = "public"']
+          - source_matchers: ['alertname =~ "ZoneDown|EtcdNoQuorum|EtcdRefusesWrites|KubernetesAPIDown"']
+            target_matchers: ['alertname = "ProbeMissing"']
+          - source_matchers: ['alertname = "GatewayDown"']
+            target_matchers: ['alertname = "AppDown"']
+          - source_matchers: ['sloth_severity = "page"']
+            target_matchers: ['sloth_severity = "ticket"']
+            equal: [sloth_id]
+          # If a page cannot be sent, the missing heartbeat pages.
+          - source_matchers: ['alertname = "NotificationsFailing"', 'integration =~ "email|pagerduty"']
+            target_matchers: ['alertname = "Watchdog"']
+        # The folders in ../with-* fill them, by their position.
+        receivers:
+          - name: heartbeat
+          - name: notify
+          - name: page

@@ -1,0 +1,8 @@
+# Runs canary releases.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - namespace
+  - network-policies.yaml
+  - source.yaml
+  - helmrelease.yaml

@@ -1,0 +1,40 @@
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: releases
+  namespace: monitoring
+spec:
+  groups:
+    - name: releases
+      rules:
+        # 1 if the last canary had the promoted template, and so released a Secret or a ConfigMap. Flagger does not record that.
+        - record: canary:same_template:bool
+          expr: |
+            group by (name) (kube_canary_applied_info{phase="Progressing"} and on (name, spec) kube_canary_promoted_info)
+            or 0 * group by (name) (kube_canary_applied_info{phase="Progressing"})
+        # A Canary stays `Failed` after the change is reverted. It then has the promoted template again.
+        - alert: CanaryFailed
+          expr: |
+            max by (name) (flagger_canary_status) == 2
+            unless on (name) (
+              kube_canary_applied_info and on (name, spec) kube_canary_promoted_info
+              unless on (name) last_over_time(canary:same_template:bool[30d]) == 1
+            )
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: Flagger has rolled back {{ $labels.name }}.
+            description: The old version serves all requests. Revert the commit, or correct the Secret that has changed.
+            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-release
+        - alert: CanaryStuck
+          expr: max by (name) (flagger_canary_status) == 0
+          for: 1h
+          labels:
+            severity: warning
+          annotations:
+            summary: The canary of {{ $labels.name }} has run for an hour.
+            description: Read the events of the Canary.
+            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-release

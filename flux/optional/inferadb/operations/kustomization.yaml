@@ -1,0 +1,7 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - services.yaml
+  - slos/control.yaml
+  - slos/engine.yaml
+  - slos/foundationdb.yaml

@@ -1,0 +1,9 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - alerts.yaml
+  - probe.yaml
+  - prometheus-adapter
+  - pushgateway
+patches:
+  - path: probe-module.yaml

@@ -1,0 +1,9 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - quota.yaml
+patches:
+  - path: registry-access.yaml
+    target:
+      kind: CiliumNetworkPolicy
+      name: flux

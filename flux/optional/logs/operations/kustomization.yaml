@@ -1,0 +1,17 @@
+# The home adds the credentials for the bucket.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - alerts.yaml
+  - alloy
+  - loki
+patches:
+  - path: bucket.yaml
+configMapGenerator:
+  - name: grafana-datasources
+    namespace: monitoring
+    behavior: merge
+    files:
+      - logs-datasource.yaml
+    options:
+      disableNameSuffixHash: true

@@ -1,0 +1,39 @@
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: rate-limits
+  namespace: envoy-gateway-system
+spec:
+  groups:
+    - name: rate-limits
+      rules:
+        - alert: HighRateLimitHits
+          expr: sum(rate(envoy_cluster_ratelimit_over_limit[5m])) > 100
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The gateway rejects {{ $value | humanize }} requests a second.
+            description: Its access log shows the clients with status 429.
+            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway
+        - alert: RateLimitServiceDown
+          expr: absent(up{job="envoy-gateway-system/envoy-ratelimit"} == 1)
+          for: 2m
+          labels:
+            severity: warning
+          annotations:
+            summary: No replica of the rate limit service is running in ${CLUSTER_NAME}.
+            description: All requests pass without limits. Check the Deployment envoy-ratelimit in envoy-gateway-system.
+            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway
+        - alert: RateLimitsNotEnforced
+          expr: sum(rate(envoy_cluster_ratelimit_failure_mode_allowed[5m])) > 1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value | humanize }} requests a second pass without a rate limit decision."
+            description: The rate limit service fails or is too slow. Check the Deployment valkey in envoy-gateway-system.
+            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway

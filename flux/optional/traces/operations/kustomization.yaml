@@ -1,0 +1,15 @@
+# The home adds the credentials for the bucket.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - tempo
+patches:
+  - path: bucket.yaml
+configMapGenerator:
+  - name: grafana-datasources
+    namespace: monitoring
+    behavior: merge
+    files:
+      - traces-datasource.yaml
+    options:
+      disableNameSuffixHash: true

@@ -1,0 +1,122 @@
+//! Chooses the Kustomize components of each layer: `flux/optional/README.md`.
+//!
+//! The path of a folder lists its conditions, and ends with its layer. A cluster gets
+//! `flux/optional/policies/with-monitoring/configs` if it has `policies` and `monitoring`.
+
+use inferadb_fleet::repository::tree::Tree;
+
+use crate::environment::Environment;
+use crate::settings::{Alerts, App, Component, Region};
+
+/// The conditions that hold in a cluster.
+#[derive(Clone)]
+pub(super) struct Parts {
+    /// In the order in which their patches apply.
+    conditions: Vec<String>,
+    home: Option<String>,
+    cloud: String,
+}
+
+impl Parts {
+    pub(super) fn new(environment: &Environment, region: &Region) -> Self {
+        let settings = environment.settings();
+        let profile = settings.profile;
+        let has_hosts = settings.apps_with_hosts().next().is_some();
+        let has_inferadb = settings.has_inferadb();
+        let receivers = settings.alerts.iter().flat_map(Alerts::receivers);
+        let receivers: Vec<&str> = receivers.collect();
+        let mut with_buckets = Component::WITH_BUCKETS.iter();
+        let derived = [
+            (profile.as_str(), true),
+            ("cloud", profile.is_on_cloud()),
+            ("full", profile.is_full()),
+            ("domain", settings.domain.is_some()),
+            (settings.issuer_of_inferadb(), has_inferadb),
+            (settings.issuer_of_apps(), has_hosts),
+            ("apps", !settings.apps.is_empty()),
+            ("alerts", !receivers.is_empty()),
+            (
+                "probes",
+                settings.has(Component::Monitoring)
+                    && (has_hosts || has_inferadb && profile.is_full()),
+            ),
+            (
+                "telemetry-buckets",
+                with_buckets.any(|(it, ..)| settings.has(*it)),
+            ),
+            ("subnet-routers", settings.routed_network(region).is_some()),
+            // Without a signer, InferaDB's images are reported as unsigned.
+            (
+                "signatures",
+                settings.has(Component::Policies)
+                    && (has_inferadb || settings.image_signer.is_some()),
+            ),
+            ("private-registry", settings.private_registry),
+        ];
+        let derived = derived
+            .into_iter()
+            .filter_map(|(name, holds)| holds.then_some(name));
+        let mut conditions: Vec<String> = settings
+            .components
+            .iter()
+            .map(Component::to_string)
+            .collect();
+        conditions.extend(derived.chain(receivers).map(str::to_owned));
+        // Both issuers can be the same.
+        conditions.dedup();
+        Self {
+            conditions,
+            home: environment.home().map(|home| format!("homes/{home}")),
+            cloud: format!("clouds/{}", region.cloud),
+        }
+    }
+
+    /// Returns the conditions for the layer `app` of one app.
+    pub(super) fn of_app(&self, app: &App) -> Self {
+        let mut parts = self.clone();
+        parts
+            .conditions
+            .extend((!app.hosts.is_empty()).then(|| "hosts".to_owned()));
+        parts
+    }
+
+    /// Returns the folders of a layer, relative to `flux`. Each comes after those whose objects it
+    /// may patch: the home's base, the optional parts, and what the home and the cloud adapt in them.
+    /// The cloud's base is not among them, because the component `cluster` has it.
+    pub(super) fn folders(&self, release: &Tree, layer: &str) -> Vec<String> {
+        let optional = self
+            .conditions
+            .iter()
+            .map(|name| format!("optional/{name}"));
+        let optional: Vec<String> = optional.collect();
+        let places: Vec<String> = self.home.iter().chain([&self.cloud]).cloned().collect();
+        let folders = [
+            self.home.iter().cloned().collect(),
+            optional.clone(),
+            self.below(release, &optional),
+            self.below(release, &places),
+        ];
+        let layers = folders
+            .iter()
+            .flatten()
+            .map(|folder| format!("{folder}/{layer}"));
+        layers
+            .filter(|folder| release.has_file(&format!("flux/{folder}/kustomization.yaml")))
+            .collect()
+    }
+
+    /// Returns the folders `with-CONDITION` below others. Those with fewer conditions come first.
+    fn below(&self, release: &Tree, parents: &[String]) -> Vec<String> {
+        let children = parents.iter().flat_map(|parent| {
+            let conditions = self.conditions.iter();
+            conditions.map(move |name| format!("{parent}/with-{name}"))
+        });
+        let mut children: Vec<String> = children
+            .filter(|child| release.has_folder(&format!("flux/{child}")))
+            .collect();
+        if !children.is_empty() {
+            children.extend(self.below(release, &children));
+        }
+        children
+    }
+}

@@ -1,0 +1,79 @@
+//! The names of the user's apps. No app may get the namespace or the requests of another.
+
+use crate::settings::{
+    Checked, PLATFORM_NAMESPACES, Problem, Settings, hosts_overlap, record_name, require,
+};
+
+/// A Gateway has at most 64 listeners, and the platform needs up to four.
+const MAX_HOSTS: usize = 60;
+/// Flux substitutes names without quotes, and YAML 1.1 reads no string in these.
+const YAML_WORDS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
+
+pub(super) fn check(settings: &Settings) -> Checked {
+    let inferadb = settings.zone().filter(|_| settings.has_inferadb());
+    let inferadb = inferadb.map(|zone| format!("{}.{zone}", settings.dns_record));
+    let mut taken = Vec::from_iter(inferadb.as_deref().map(|host| ("inferadb", host)));
+    for (name, app) in &settings.apps {
+        // The policies for apps would replace the platform's, and could cut off Flux itself.
+        require(
+            !name.starts_with("kube-") && !PLATFORM_NAMESPACES.contains(&name.as_str()),
+            &["apps", name],
+            format!("the namespace `{name}` belongs to the platform. Choose another name."),
+        )?;
+        for word in std::iter::once(name).chain(&app.service) {
+            require(
+                !YAML_WORDS.contains(&word.as_str()),
+                &["apps", name],
+                format!("YAML does not read `{word}` as a name. Choose another one."),
+            )?;
+        }
+        let path = ["apps", name, "hosts"];
+        for host in &app.hosts {
+            check_zone(settings, host).map_err(|why| Problem::new(&path, why))?;
+            let mut others = taken.iter().filter(|(owner, _)| owner != name);
+            if let Some((owner, other)) = others.find(|(_, other)| hosts_overlap(host, other)) {
+                let message = format!(
+                    "`{host}` overlaps with `{other}` of `{owner}`, so one could get the requests \
+                     of the other. Give each name to one app."
+                );
+                return Err(Problem::new(&path, message));
+            }
+            // Boulder, `checkWildcardOverlap`.
+            let wildcard = host.split_once('.').map(|(_, rest)| format!("*.{rest}"));
+            if let Some(wildcard) = wildcard.filter(|it| it != host && app.hosts.contains(it)) {
+                let message = format!(
+                    "`{wildcard}` includes `{host}`, and Let's Encrypt refuses a certificate for \
+                     both. Remove `{host}`."
+                );
+                return Err(Problem::new(&path, message));
+            }
+            taken.push((name, host));
+        }
+    }
+    require(
+        taken.len() <= MAX_HOSTS,
+        &["apps"],
+        format!("the gateway can serve at most {MAX_HOSTS} hosts. Use a wildcard for some."),
+    )
+}
+
+fn check_zone(settings: &Settings, host: &str) -> Result<(), String> {
+    let Some(zone) = settings.zone() else {
+        return Err(format!(
+            "`{host}` needs a DNS zone. Set `domain` before `bootstrap`."
+        ));
+    };
+    if record_name(host, zone).is_none() {
+        return Err(format!(
+            "`{host}` is not within `{zone}`, so it can get no record and no certificate. Use a \
+             name such as `www.{zone}`."
+        ));
+    }
+    let mut delegations = settings.delegations.keys();
+    match delegations.find(|subdomain| record_name(host, subdomain).is_some()) {
+        Some(subdomain) => Err(format!(
+            "`{host}` is within `{subdomain}`, which is delegated to another zone. Use another name."
+        )),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,216 @@
+//! A component that the file does not list is absent, and each works with only what it needs.
+
+use std::collections::BTreeSet;
+
+use clap::ValueEnum as _;
+use inferadb_environment::{Component, Profile};
+use serde_json::json;
+
+use super::user::{Objects, User};
+
+const APP: &str = "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com";
+const EMAIL: &str = r#"--set alerts.email={"to":"a@example.com","from":"b@example.com","smtp_host":"smtp.example.com","smtp_port":2587,"smtp_username":"b"}"#;
+
+/// Returns parts of the names of a component's objects, secrets and buckets.
+const fn marks(component: Component) -> &'static [&'static str] {
+    match component {
+        Component::Monitoring => &[
+            "prometheus-stack",
+            "PodMonitor",
+            "PrometheusRule",
+            "blackbox",
+        ],
+        Component::Dashboards => &["grafana", "thanos-query"],
+        Component::Logs => &["loki", "alloy"],
+        Component::Traces => &["tempo"],
+        Component::LongTermMetrics => &["thanos-compactor", "thanos-key"],
+        Component::NetworkFlows => &["hubble"],
+        Component::Costs => &["opencost"],
+        Component::Canaries => &["flagger", "Canary", "MetricTemplate"],
+        Component::Policies => &["kyverno", " ValidatingPolicy"],
+        Component::Scans => &["trivy"],
+        Component::RateLimits => &["valkey", "ratelimit"],
+        Component::Tailscale => &[
+            "tailscale",
+            "subnet-router",
+            "operator-oauth",
+            "cluster-secrets",
+        ],
+        Component::InferaDb => &["fdb", "foundationdb", " inferadb/", "pushgateway"],
+    }
+}
+
+fn assert_has_only(objects: &Objects, listed: &BTreeSet<Component>) {
+    let name = |object: &serde_json::Value| {
+        let metadata = &object["metadata"];
+        let name = format!(
+            " {} {}/{}",
+            object["kind"], metadata["namespace"], metadata["name"]
+        );
+        name.replace('"', "")
+    };
+    let names: Vec<String> = objects.0.iter().map(name).collect();
+    for component in Component::value_variants() {
+        let has_mark = |name: &&String| marks(*component).iter().any(|it| name.contains(it));
+        let own: Vec<&String> = names.iter().filter(has_mark).collect();
+        assert_eq!(
+            !own.is_empty(),
+            listed.contains(component),
+            "{component} in {listed:?}: {own:?}"
+        );
+    }
+}
+
+fn assert_works(home: &str, components: &BTreeSet<Component>) {
+    let user = User::new();
+    let names: Vec<String> = components.iter().map(Component::to_string).collect();
+    let images = if components.contains(&Component::InferaDb) {
+        "--image-repository ghcr.io/acme"
+    } else {
+        ""
+    };
+    let signer = if components.contains(&Component::Policies) && !images.is_empty() {
+        "--image-signer https://github.com/acme/sign"
+    } else {
+        ""
+    };
+    let options = format!("{images} {signer} --components {}", names.join(","));
+    user.init_for_apps("production", home, &options);
+    user.succeeds(APP);
+    user.validates();
+    assert_has_only(&user.objects("qa-fra1"), components);
+}
+
+fn assert_each_works(home: &str) {
+    for component in Component::value_variants() {
+        let needed = component.dependencies(Profile::Production).iter();
+        assert_works(home, &needed.chain([component]).copied().collect());
+    }
+    assert_works(home, &BTreeSet::new());
+    assert_works(home, &Component::value_variants().iter().copied().collect());
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, charts, schemas"]
+fn none_each_and_all_work_on_aws() {
+    assert_each_works("aws");
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, charts, schemas"]
+fn none_each_and_all_work_on_digitalocean() {
+    assert_each_works("digitalocean");
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, charts, schemas"]
+fn none_each_and_all_work_on_google() {
+    assert_each_works("gcp");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn production_needs_no_account_beyond_its_cloud() {
+    let user = User::new();
+    user.init_for_apps("production", "digitalocean", "--no-inferadb --no-tailscale");
+    let objects = user.objects("qa-fra1");
+    assert_has_only(&objects, &user.environment().settings().components);
+    for secret in objects.of_kind("ExternalSecret") {
+        // `bootstrap` creates the keys of the buckets.
+        let key = secret["spec"]["data"][0]["remoteRef"]["key"]
+            .as_str()
+            .unwrap();
+        assert!(key == "dns" || key.starts_with("bucket-"), "{key}");
+    }
+    user.repo.commit();
+    let plan = || user.succeeds("plan qa --offline --base HEAD");
+    assert!(plan().contains("would page nobody"), "{}", plan());
+    user.init("qa --set alerts.webhook=true");
+    assert!(!plan().contains("would page nobody"), "{}", plan());
+}
+
+#[test]
+fn a_missing_dependency_is_an_error() {
+    let user = User::new();
+    user.init_for_apps("staging", "digitalocean", "--components");
+    for (options, message) in [
+        ("--with canaries", "`canaries` needs `monitoring`"),
+        ("--with logs", "--with monitoring,dashboards"),
+        (
+            "--set alerts.webhook=true",
+            "only has an effect with the component `monitoring`",
+        ),
+        (
+            "--set observability_retention_days.logs=3",
+            "with the component `logs`",
+        ),
+        (
+            "--set components=[monitoring,dashboards,logs]",
+            "Set `observability_retention_days.logs`",
+        ),
+        (
+            "--set components=[grafana]",
+            "Use one of: monitoring, dashboards",
+        ),
+        (
+            &format!("--with monitoring {}", EMAIL.replace("2587", "587")),
+            "DigitalOcean blocks",
+        ),
+    ] {
+        user.refuses(&format!("qa {options}"), message);
+    }
+    User::with("trial").refuses(
+        "qa --with tailscale",
+        "not supported in the profile `trial`",
+    );
+
+    let user = User::new();
+    user.init_for_apps("staging", "digitalocean", "--image-repository ghcr.io/acme");
+    user.refuses(
+        "qa --region ams3",
+        "a standby copies the database through a tailnet",
+    );
+}
+
+#[test]
+fn a_component_brings_its_bucket_and_takes_it_along() {
+    let user = User::new();
+    user.init_for_apps("staging", "aws", "--components monitoring,dashboards");
+    let has_bucket = || {
+        let root = user.read("terraform/environments/qa/fra1/main.tf");
+        root.contains("observability_retention_days")
+    };
+    assert!(!has_bucket());
+    user.init("qa --with logs");
+    assert!(has_bucket());
+    let days = &user.yaml("environments/qa.yaml")["observability_retention_days"];
+    assert_eq!(*days, json!({ "logs": 30 }));
+    user.init("qa --components monitoring");
+    assert!(!has_bucket());
+}
+
+#[test]
+fn one_app_with_a_certificate_and_paging_is_affordable() {
+    for (profile, components, limit) in [
+        ("trial", "monitoring", 110.0),
+        ("production", "monitoring,canaries", 300.0),
+    ] {
+        let user = User::new();
+        user.init_for_apps(
+            profile,
+            "digitalocean",
+            &format!("--components {components} {EMAIL}"),
+        );
+        user.succeeds(APP);
+        let plan = user.succeeds("plan qa --offline --base HEAD");
+        let cost = plan
+            .split_once("about $")
+            .unwrap()
+            .1
+            .split(' ')
+            .next()
+            .unwrap();
+        println!("{profile} costs ${cost}");
+        assert!(cost.parse::<f64>().unwrap() <= limit, "{plan}");
+    }
+}
