@@ -235,7 +235,7 @@ mod tests {
         let region = |id: &str| id.parse::<RegionId>().unwrap_err().to_string();
         let member = |id: &str| MemberId::parse(id).unwrap_err().to_string();
         insta::assert_snapshot!(region("production"), @"`production` is not a valid ID. Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as `production/aws/us-east-1/nyc1`.");
-        insta::assert_snapshot!(region("production/azure/eastus/blue"), @"`production/azure/eastus/blue` is not a valid ID. `azure` is not a supported cloud. Use one of `aws`, `digitalocean`, `docker`, `gcp`.");
+        insta::assert_snapshot!(region("production/azure/eastus/blue"), @"`production/azure/eastus/blue` is not a valid ID. `azure` is not a supported cloud. Use one of `aws`, `digitalocean`, `docker`, `gcp`, `metal`.");
         insta::assert_snapshot!(region("Prod/aws/us-east-1/nyc1"), @"`Prod/aws/us-east-1/nyc1` is not a valid ID. `Prod` is not a valid name. Use lower-case letters, digits and hyphens, and a letter or digit at both ends.");
         insta::assert_snapshot!(member("a/b"), @"`a/b` is not a valid ID. Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.");
         insta::assert_snapshot!(member("production/aws/us-east-1/nyc1/"), @"`production/aws/us-east-1/nyc1/` is not a valid ID. The name is empty.");

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `provider` | the provider block and the list of resources: start reading here |
 //! | `region`, `cluster`, `backup` | the resources, each with its schema in `model` |
+//! | `machine` | machines in maintenance mode, and their data source |
 //! | `lists`, `functions` | what `terraform query` finds, and the provider's functions |
 //! | `credentials`, `cli` | short-lived credentials for clusters, as ephemeral resources and as commands for people |
 //! | `cli::requests` | the answers to the Flux plugin |
@@ -36,6 +37,7 @@ mod firewall;
 mod functions;
 mod ids;
 mod lists;
+mod machine;
 mod names;
 mod ownership;
 mod planned_resources;

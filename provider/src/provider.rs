@@ -7,12 +7,13 @@ use clouds::ProviderType;
 use tf_provider::{Diagnostics, Model, Value};
 
 use crate::backup::{BackupDataSource, BackupResource};
-use crate::cloud_settings::{Aws, CloudSettings, Connectors, DigitalOcean, Docker, Gcp};
+use crate::cloud_settings::{Aws, CloudSettings, Connectors, DigitalOcean, Docker, Gcp, Metal};
 use crate::cluster::{ClusterDataSource, ClusterResource};
 use crate::credentials::{KubeconfigResource, TalosconfigResource};
 use crate::functions::{CiliumPatches, GroupName, ParseId};
 use crate::ids::MAX_SCOPE_NAME;
 use crate::lists::{BackupList, ClusterList, RegionList};
+use crate::machine::MachineDataSource;
 use crate::names::check_dns_label;
 use crate::provider_data::ProviderData;
 use crate::region::{RegionDataSource, RegionResource};
@@ -20,6 +21,7 @@ use crate::safeguards::Safeguards;
 
 /// Creates Kubernetes clusters on Talos Linux for InferaDB, with their networks, load balancers,
 /// DNS records and FoundationDB backup stores, on AWS, Google Cloud, DigitalOcean or Docker.
+/// It also installs and adopts clusters on machines that already exist.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ProviderModel {
     /// Name of the environment, such as `production`: lower-case letters, digits and hyphens, at
@@ -63,6 +65,9 @@ pub(crate) struct ProviderModel {
     /// can omit the block if the environment has a project and credentials.
     #[block]
     pub(crate) gcp: Value<Gcp>,
+    /// Settings for machines that already exist, with `provider_type = "metal"`.
+    #[block]
+    pub(crate) metal: Value<Metal>,
 }
 
 fn environment(name: &str) -> Result<(), String> {
@@ -157,6 +162,7 @@ impl tf_provider::Provider for Inferadb {
             &config.digitalocean,
             &config.docker,
             &config.gcp,
+            &config.metal,
         )?;
         let safeguards = Safeguards::new(&config.strict_refresh)?;
         if safeguards.skip_global_services {
@@ -186,6 +192,7 @@ impl tf_provider::Provider for Inferadb {
             tf_provider::data_source(RegionDataSource),
             tf_provider::data_source(ClusterDataSource),
             tf_provider::data_source(BackupDataSource),
+            tf_provider::data_source(MachineDataSource),
         ]
     }
 
@@ -232,7 +239,7 @@ mod tests {
             check(&["123456789012", "abc"]).unwrap_err(),
             "`abc` is not an account ID. Use the 12 digits of an AWS account, or the UUID of a \
              DigitalOcean team, or the ID of a Docker engine, or the ID of a Google Cloud \
-             project."
+             project, or `metal` for existing machines."
         );
         for wrong in [&[][..], &[""], &["1234-5678-9012"]] {
             assert!(check(wrong).is_err(), "{wrong:?}");

@@ -27,6 +27,7 @@ mod groups;
 mod harness;
 mod integration;
 mod interruptions;
+mod metal;
 mod new_accounts;
 mod nodes;
 mod ownership;

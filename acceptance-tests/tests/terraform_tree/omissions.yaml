@@ -5,6 +5,10 @@ It is the key in `worker_pools`:
   layers: [talos-cluster]
   attributes: [cluster.worker_pool.name]
 
+Only the provider supports existing machines:
+  layers: [talos-cluster]
+  attributes: [cluster.metal, cluster.control_plane.machine, cluster.worker_pool.machine]
+
 The cluster and the backups serve their region:
   layers: [environment]
   attributes: [cluster.ingress, cluster.region_id, backup.region_id]

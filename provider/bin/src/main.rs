@@ -35,5 +35,9 @@ fn main() -> ExitCode {
         }),
         #[cfg(not(feature = "gcp"))]
         gcp: None,
+        #[cfg(feature = "metal")]
+        metal: Some(|_, settings| Box::pin(clouds_metal::connect(settings))),
+        #[cfg(not(feature = "metal"))]
+        metal: None,
     })
 }

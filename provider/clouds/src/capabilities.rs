@@ -19,6 +19,12 @@ impl Support {
 /// Features that attributes of resources depend on.
 #[derive(Debug)]
 pub struct Capabilities {
+    /// Machines that the provider creates and replaces. Without them, the user lists existing ones.
+    pub new_machines: Support,
+    /// Networks and load balancers that the provider creates.
+    pub load_balancers: Support,
+    /// Backup stores.
+    pub backup_stores: Support,
     /// Public DNS zones with records.
     pub dns: Support,
     /// DNS records with failover and health checks.

@@ -84,6 +84,11 @@ pub trait Cloud:
         None
     }
 
+    /// Returns the API that only a cloud of listed machines has.
+    fn records(&self) -> Option<&dyn crate::RecordsApi> {
+        None
+    }
+
     /// Returns the API for the secrets of workloads.
     fn secrets(&self) -> Option<&dyn SecretApi>;
 }
@@ -137,7 +142,7 @@ pub fn capability_mismatches(cloud: &dyn Cloud) -> Vec<&'static str> {
         (
             "disk_images",
             cloud.disk_images().is_some(),
-            capabilities.extensions.is_supported(),
+            capabilities.extensions.is_supported() && capabilities.new_machines.is_supported(),
         ),
         (
             "root_disks",
@@ -148,6 +153,11 @@ pub fn capability_mismatches(cloud: &dyn Cloud) -> Vec<&'static str> {
             "container_host",
             cloud.container_host().is_some(),
             capabilities.rebuilds_machines,
+        ),
+        (
+            "records",
+            cloud.records().is_some(),
+            !capabilities.new_machines.is_supported(),
         ),
     ];
     parts

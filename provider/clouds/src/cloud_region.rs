@@ -19,11 +19,19 @@ pub enum ProviderType {
     Docker,
     /// Google Cloud.
     Gcp,
+    /// Machines that already exist, wherever they are.
+    Metal,
 }
 
 impl ProviderType {
     /// All clouds, in the order in which messages list them.
-    pub const ALL: &[Self] = &[Self::Aws, Self::DigitalOcean, Self::Docker, Self::Gcp];
+    pub const ALL: &[Self] = &[
+        Self::Aws,
+        Self::DigitalOcean,
+        Self::Docker,
+        Self::Gcp,
+        Self::Metal,
+    ];
 
     /// Returns the value of the attribute `provider_type`.
     pub const fn as_str(self) -> &'static str {
@@ -32,6 +40,7 @@ impl ProviderType {
             Self::DigitalOcean => "digitalocean",
             Self::Docker => "docker",
             Self::Gcp => "gcp",
+            Self::Metal => "metal",
         }
     }
 
@@ -42,6 +51,7 @@ impl ProviderType {
             Self::DigitalOcean => &crate::digitalocean::DESCRIPTOR,
             Self::Docker => &crate::docker::DESCRIPTOR,
             Self::Gcp => &crate::gcp::DESCRIPTOR,
+            Self::Metal => &crate::metal::DESCRIPTOR,
         }
     }
 }

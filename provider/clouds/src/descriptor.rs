@@ -2,6 +2,8 @@
 //!
 //! Each cloud's module has one [`Descriptor`]; [`ProviderType::descriptor`] returns it.
 
+use serde_json::json;
+
 use crate::capabilities::Capabilities;
 use crate::{CloudController, ProviderType, Scope};
 
@@ -109,13 +111,31 @@ pub struct ConfigPatchInput<'a> {
 }
 
 impl ConfigPatchInput<'_> {
+    /// Returns the patches that make the kubelet and etcd use the address in `node_cidr`, for
+    /// machines that have others too.
+    pub(crate) fn select_addresses(self) -> Vec<String> {
+        let node_ip = json!({ "validSubnets": [self.node_cidr] });
+        let kubelet = if self.contract_minor >= 14 {
+            json!({ "apiVersion": "v1alpha1", "kind": "KubeNodeConfig", "nodeIP": node_ip })
+        } else {
+            json!({ "machine": { "kubelet": { "nodeIP": node_ip } } })
+        };
+        let etcd = self
+            .is_control_plane
+            .then(|| json!({ "cluster": { "etcd": { "advertisedSubnets": [self.node_cidr] } } }));
+        std::iter::once(kubelet)
+            .chain(etcd)
+            .map(|patch| patch.to_string())
+            .collect()
+    }
+
     /// Returns the patch that keeps pods from the metadata service, which has the machine config,
     /// for clouds without a hop limit.
     ///
     /// Linux routes a packet before it masquerades it, so the rule sees the pod's address. Talos
     /// has such rules since v1.13.
     pub(crate) fn deny_metadata_to_pods(self) -> Option<String> {
-        let rule = serde_json::json!({
+        let rule = json!({
             "apiVersion": "v1alpha1",
             "kind": "RoutingRuleConfig",
             // The name is the rule's priority: before the rules of Cilium, which start at 9.

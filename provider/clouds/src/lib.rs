@@ -2,9 +2,9 @@
 //!
 //! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be
 //! repeated after an interruption. Each cloud has a crate that implements it, such as `clouds-aws`.
-//! [`aws`], [`digitalocean`], [`docker`] and [`gcp`] have only what is known without a connection,
-//! so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and [`tags`] are for the
-//! implementations.
+//! [`aws`], [`digitalocean`], [`docker`], [`gcp`] and [`metal`] have only what is known without a
+//! connection, so this crate needs no SDK. [`backoff`], [`directory_bucket`], [`poll`],
+//! [`shared_read`] and [`tags`] are for the implementations.
 //!
 //! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with
 //! the user data that it is given.
@@ -22,6 +22,7 @@ mod cluster_secrets;
 mod container_host;
 mod descriptor;
 pub mod digitalocean;
+pub mod directory_bucket;
 mod disk_image;
 mod dns;
 pub mod docker;
@@ -33,11 +34,13 @@ mod group;
 mod home;
 mod integration;
 mod machine;
+pub mod metal;
 mod objects;
 pub mod policy;
 pub mod poll;
 mod project;
 mod quota;
+mod records;
 mod region;
 mod resource_kind;
 mod secrets;
@@ -84,6 +87,7 @@ pub use machine::{
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use project::ProjectApi;
 pub use quota::{Demand, MachineDemand, Need, Quota, QuotaApi, QuotaTotals};
+pub use records::{Endpoints, RecordsApi};
 pub use region::{
     BalancerSizing, ExistingNetwork, ExistingNetworkApi, IngressState, NetworkCheck,
     NetworkProblem, NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet, Topology,

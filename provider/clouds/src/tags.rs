@@ -42,6 +42,8 @@ pub const BUNDLE: &str = "inferadb.com/bundle";
 /// ID of the machine that this one replaces, or on AWS its client token if EC2 no longer returns
 /// the ID. On machines.
 pub const REPLACES: &str = "inferadb.com/replaces";
+/// Address of a machine that the user lists. On machines.
+pub const ADDRESS: &str = "inferadb.com/address";
 /// Value of [`COMPLETION`] once the resource was created completely.
 pub const FINISHED: &str = "finished";
 /// Value of [`COMPLETION`] until then.

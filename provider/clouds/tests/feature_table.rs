@@ -8,6 +8,9 @@ const END: &str = "<!-- END FEATURES -->\n";
 /// Names every field, so that a new capability needs a row.
 fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
     let Capabilities {
+        new_machines,
+        load_balancers,
+        backup_stores,
         dns,
         dns_failover,
         firewall,
@@ -43,6 +46,13 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
         reattaches_machines: _,
     } = cloud.descriptor().capabilities;
     vec![
+        (
+            "Machines that the provider creates",
+            "`count`, `machine_type`, `image`, `node_generations`, `ca_generation`",
+            new_machines,
+        ),
+        ("Load balancers", "`ingress`", load_balancers),
+        ("Backup stores", "`inferadb_fdb_backup`", backup_stores),
         ("DNS record", "`dns`, `api_hostname`", dns),
         (
             "Failover in its own DNS",

@@ -178,7 +178,7 @@ fn only_the_program_depends_on_a_cloud() {
     let others = Graph::of(
         "--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude \
          clouds-digitalocean --exclude clouds-docker --exclude clouds-gcp \
-         --exclude unified-features",
+         --exclude clouds-metal --exclude unified-features",
     );
     for name in ["provider", "acceptance-tests", "sandbox", "flux-inferadb"] {
         assert!(others.contains(name), "`{name}` was not checked");

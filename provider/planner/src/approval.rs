@@ -94,6 +94,16 @@ impl Approval {
         }
     }
 
+    /// Lets a node reboot that the apply adds. The plan cannot know which Talos is on its disk.
+    pub fn allow_reboot(&mut self, node: &str) {
+        self.stopped.insert(node.to_owned());
+    }
+
+    /// Lets the only API server restart.
+    pub fn allow_api_outage(&mut self) {
+        self.interrupts_api = true;
+    }
+
     /// Returns the spot and autoscaling pools that may lose nodes.
     pub fn pools(&self) -> &BTreeSet<String> {
         &self.pools

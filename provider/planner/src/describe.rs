@@ -118,9 +118,11 @@ impl<'a> Writer<'a> {
                 for new in nodes {
                     let phrase = match new.replaces {
                         Some(_) => phrase("Replace", " (create replacement and then destroy)"),
+                        None if self.spec.lists_machines => phrase("Install", ""),
                         None => phrase("Create", ""),
                     };
-                    self.add(planned, phrase, Some((&new.node, Some(&new.zone))));
+                    let zone = Some(new.zone.as_str()).filter(|_| !self.spec.lists_machines);
+                    self.add(planned, phrase, Some((&new.node, zone)));
                 }
             }
             Step::Nodes {
@@ -178,6 +180,7 @@ impl<'a> Writer<'a> {
             Action::Contact | Action::Verify if mentions().next().is_some() => return None,
             Action::Remove(Removal::Replaced) if mentions().any(Option::is_some) => return None,
             Action::RepelPods(true) => return None,
+            Action::Start if self.spec.lists_machines => phrase("Install", ""),
             Action::Start => phrase("Start", ""),
             Action::Contact | Action::Verify => {
                 phrase("Wait for", " to be healthy and schedulable")
@@ -235,6 +238,9 @@ impl<'a> Writer<'a> {
                 )
             }
             Action::RejoinEtcd => phrase("Reboot", " to join etcd again"),
+            Action::Remove(Removal::Surplus) if self.spec.lists_machines => {
+                phrase("Drain, remove and reset", "")
+            }
             Action::Remove(Removal::Surplus) => phrase("Drain and delete", ""),
             Action::Remove(Removal::Replaced) => {
                 phrase("Drain and delete the second machine of", "")

@@ -5,12 +5,14 @@
 //! plans again, as long as the [`Approval`] of the printed plan covers the new one. This crate has
 //! no I/O, and knows neither Terraform nor any cloud.
 //!
-//! Start reading at `rules`, which has the order of all changes.
+//! Start reading at `rules`, which has the order of all changes. [`listed`] has the rules for
+//! machines that the user lists, and that no cloud creates.
 
 mod approval;
 mod describe;
 mod identity;
 mod impact;
+pub mod listed;
 mod observation;
 mod outline;
 mod placement;

@@ -1,9 +1,11 @@
 //! The zones of new machines.
 
+use std::collections::BTreeMap;
+
 use crate::spec::{NodeName, Pool, PoolName};
 use crate::view::View;
 
-/// Returns the zone for a new machine of each node of a pool, by index. `None` if the pool has no
+/// Returns the zone for a new machine of each node of a pool, by index. Empty if the pool has no
 /// zone.
 ///
 /// A node keeps its zone while that is listed. The others go to the zones with the fewest nodes.
@@ -11,7 +13,7 @@ pub(crate) fn zones<'a>(
     view: &View<'a>,
     name: &PoolName,
     pool: &'a Pool,
-) -> Vec<Option<&'a String>> {
+) -> BTreeMap<u32, &'a String> {
     let kept = |index: u32| {
         let node = NodeName {
             pool: name.clone(),
@@ -23,7 +25,7 @@ pub(crate) fn zones<'a>(
             .or_else(|| view.observed.former_zones.get(&node))?;
         pool.zones.iter().find(|other| *other == zone)
     };
-    let mut zones: Vec<Option<&String>> = (0..pool.count).map(kept).collect();
+    let mut zones: Vec<Option<&String>> = pool.indexes.iter().copied().map(kept).collect();
     let count = |zone| {
         (
             zone,
@@ -53,5 +55,8 @@ pub(crate) fn zones<'a>(
     for (zone, place) in zones.iter_mut().filter(|zone| zone.is_none()).zip(places) {
         *zone = Some(place);
     }
-    zones
+    let placed = pool.indexes.iter().zip(zones);
+    placed
+        .filter_map(|(index, zone)| Some((*index, zone?)))
+        .collect()
 }

@@ -60,6 +60,10 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
         if steps.len() > MAX_STEPS_EACH * parts {
             return Err(Refusal::Endless);
         }
+        // A step finds a node by its address, so it could drain, configure or erase another one.
+        if steps.is_empty() {
+            refuse_misplaced(observed)?;
+        }
         // etcd would refuse the evictions and the new Node objects, so the step would time out.
         if observed.is_etcd_full && impact::writes_objects(&step) {
             return Err(Refusal::EtcdFull);
@@ -120,6 +124,19 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
         steps,
         result,
     })
+}
+
+fn refuse_misplaced(observed: &Observation) -> Result<(), Refusal> {
+    let machines = observed
+        .misplaced
+        .iter()
+        .filter_map(|id| observed.machine(id));
+    let nodes: Vec<_> = machines.map(|machine| machine.node.clone()).collect();
+    if nodes.is_empty() {
+        Ok(())
+    } else {
+        Err(Refusal::Misplaced(nodes))
+    }
 }
 
 /// Refuses the loss of volumes, unless the user has accepted it.
@@ -226,6 +243,7 @@ fn is_irreversible(spec: &Spec, before: &Observation, step: &Step) -> bool {
                         machine.components.get(component) < Some(&spec.kubernetes)
                     }
                     Action::ChangeDisk => machine.disk == Disk::TooSmall,
+                    Action::Remove(_) => spec.lists_machines,
                     action => *action == Action::SetIssuer(Issuer::Current),
                 })
         }),
@@ -245,7 +263,7 @@ fn warnings(before: &Observation, after: &View<'_>) -> BTreeSet<Warning> {
         .spec
         .pools
         .get(&PoolName::ControlPlane)
-        .is_some_and(|pool| pool.count > 1 && pool.zones.len() > 1);
+        .is_some_and(|pool| pool.indexes.len() > 1 && pool.zones.len() > 1);
     for machine in after.all() {
         if !machine.is_unhealthy
             && (!machine.serves() || machine.is_control_plane() != machine.is_healthy_voter())

@@ -35,6 +35,10 @@ pub enum Refusal {
     TalosSkew(NodeName, Version),
     /// A rotation of the CAs would replace nodes that an upgrade has just changed.
     RotationWithUpgrade,
+    /// Another machine of the cluster responds at the address of each of these nodes.
+    Misplaced(Vec<NodeName>),
+    /// Only a reset would help these listed machines, and the user has not asked for it.
+    NeedsReset(Vec<NodeName>),
     /// The steps do not end. This is a bug.
     Endless,
 }

@@ -1,6 +1,6 @@
 //! What a cluster should be, as far as that decides the steps and their order.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use semver::Version;
@@ -27,6 +27,9 @@ pub struct Spec {
     pub rebuilds_machines: bool,
     /// Whether a machine that has left its group can return to it.
     pub reattaches_machines: bool,
+    /// Whether the user lists the machines. No other can take the place of one, and deleting one
+    /// erases its data.
+    pub lists_machines: bool,
 }
 
 /// The control plane or a worker pool. The control plane sorts first.
@@ -50,8 +53,8 @@ pub struct NodeName {
 /// Nodes with the same settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Pool {
-    /// Number of nodes.
-    pub count: u32,
+    /// The indexes of its nodes. They have gaps only if the user lists the machines.
+    pub indexes: BTreeSet<u32>,
     /// The cloud's name of the machine type.
     pub machine_type: String,
     /// Its own version of Talos.
@@ -99,7 +102,7 @@ impl Spec {
     pub(crate) fn pool_of(&self, node: &NodeName) -> Option<&Pool> {
         self.pools
             .get(&node.pool)
-            .filter(|pool| node.index < pool.count)
+            .filter(|pool| pool.indexes.contains(&node.index))
     }
 
     pub(crate) fn talos_of(&self, node: &NodeName) -> &Version {
@@ -110,7 +113,7 @@ impl Spec {
 
     pub(crate) fn nodes(&self) -> impl Iterator<Item = NodeName> {
         self.pools.iter().flat_map(|(name, pool)| {
-            (0..pool.count).map(|index| NodeName {
+            pool.indexes.iter().map(|&index| NodeName {
                 pool: name.clone(),
                 index,
             })

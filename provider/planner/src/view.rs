@@ -112,7 +112,7 @@ impl<'a> View<'a> {
             Some(Etcd::Left) => true,
             // A stranded learner has to delete its etcd data, which Talos cannot do on a cloud that
             // rebuilds machines.
-            Some(Etcd::Stranded) => self.spec.rebuilds_machines,
+            Some(Etcd::Stranded) => !self.can_delete_etcd_data(),
             // Its config needs a reboot, which would cost two members their quorum. But it can
             // leave etcd, if the other member is known to be healthy.
             Some(Etcd::Voter)
@@ -138,6 +138,17 @@ impl<'a> View<'a> {
         }
     }
 
+    /// On a listed machine that has been in service, that could erase data which no plan has named.
+    fn can_delete_etcd_data(&self) -> bool {
+        let is_in_service = self.observed.phase == Phase::Running;
+        !(self.spec.rebuilds_machines || (self.spec.lists_machines && is_in_service))
+    }
+
+    /// Returns whether a machine must respond before it can be deleted, because that resets it.
+    pub(crate) fn needs_reset(&self, machine: &Machine) -> bool {
+        self.spec.lists_machines && !self.observed.released.contains(&machine.id)
+    }
+
     /// Replaces one unhealthy control-plane node, and up to `max_unavailable` workers of each pool.
     ///
     /// If more are unhealthy, all of them stay. The cause is then probably outside the machines,
@@ -158,6 +169,7 @@ impl<'a> View<'a> {
         // Deleting the only member would delete etcd's data. And without a quorum, a member cannot
         // be removed from etcd, so its replacement could not join.
         let obstacle = |pool: &PoolName, unhealthy: &[&Machine]| match (pool, unhealthy) {
+            _ if self.spec.lists_machines => Some(NoRepair::Listed),
             (PoolName::ControlPlane, [only]) if only.is_voter() && self.observed.voters() == 1 => {
                 Some(NoRepair::OnlyMember)
             }

@@ -44,4 +44,6 @@ pub enum NoRepair {
     Cluster,
     /// Another reason held when the running apply was planned.
     NotPlanned,
+    /// The user lists the machines, so there is no other to take its place.
+    Listed,
 }

@@ -1,6 +1,7 @@
 //! Commands for people, and one for the `requests` of the Flux plugin. Without arguments, the
 //! program is a Terraform provider.
 
+mod adopt;
 mod credentials;
 mod requests;
 
@@ -36,8 +37,11 @@ struct Cli {
 enum Command {
     #[command(flatten)]
     Credentials(CredentialsCommand),
+    Adopt(adopt::AdoptArgs),
     #[command(name = COMMAND, hide = true)]
-    Request { plugin_version: String },
+    Request {
+        plugin_version: String,
+    },
 }
 
 #[derive(Debug, Subcommand)]
@@ -84,6 +88,9 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
                 .await
                 .unwrap_or_else(|_| Err(timeout(TIMEOUT)))
         }
+        Command::Adopt(args) => tokio::time::timeout(TIMEOUT, adopt::run(args))
+            .await
+            .unwrap_or_else(|_| Err(timeout(TIMEOUT))),
         Command::Request { plugin_version } => {
             let Some(message) = requests::read(plugin_version).await else {
                 print(&format!(
@@ -128,6 +135,7 @@ async fn execute(
 fn provider_data(connectors: Connectors) -> Result<ProviderData, Diagnostics> {
     let clouds = CloudSettings::new(
         connectors,
+        &Value::Null,
         &Value::Null,
         &Value::Null,
         &Value::Null,

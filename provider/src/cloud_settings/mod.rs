@@ -7,6 +7,7 @@ mod aws;
 mod digitalocean;
 mod docker;
 mod gcp;
+mod metal;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,6 +16,7 @@ use clouds::aws::AwsSettings;
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::docker::DockerSettings;
 use clouds::gcp::GcpSettings;
+use clouds::metal::MetalSettings;
 use clouds::{Cloud, CloudRegion, ProviderType};
 use futures_util::future::BoxFuture;
 use provider_requests::ProblemKind;
@@ -26,6 +28,7 @@ pub(crate) use aws::Aws;
 pub(crate) use digitalocean::DigitalOcean;
 pub(crate) use docker::Docker;
 pub(crate) use gcp::Gcp;
+pub(crate) use metal::Metal;
 
 /// Returns a client for a cloud region, with the cloud's settings.
 pub type Connector<Settings> =
@@ -42,6 +45,8 @@ pub struct Connectors {
     pub docker: Option<Connector<DockerSettings>>,
     /// Connects to Google Cloud.
     pub gcp: Option<Connector<GcpSettings>>,
+    /// Opens the records of machines that already exist.
+    pub metal: Option<Connector<MetalSettings>>,
 }
 
 /// The settings of each cloud. `None` if a value is still unknown.
@@ -52,6 +57,7 @@ pub(crate) struct CloudSettings {
     digitalocean: Option<DigitalOceanSettings>,
     docker: Option<DockerSettings>,
     gcp: Option<GcpSettings>,
+    metal: Option<MetalSettings>,
 }
 
 impl CloudSettings {
@@ -62,6 +68,7 @@ impl CloudSettings {
         digitalocean: &Value<DigitalOcean>,
         docker: &Value<Docker>,
         gcp: &Value<Gcp>,
+        metal: &Value<Metal>,
     ) -> Result<Self, Diagnostic> {
         Ok(Self {
             connectors,
@@ -69,6 +76,7 @@ impl CloudSettings {
             digitalocean: digitalocean::settings(digitalocean),
             docker: docker::settings(docker),
             gcp: gcp::settings(gcp),
+            metal: metal::settings(metal),
         })
     }
 
@@ -86,6 +94,7 @@ impl CloudSettings {
             ProviderType::DigitalOcean => self.digitalocean.is_some(),
             ProviderType::Docker => self.docker.is_some(),
             ProviderType::Gcp => self.gcp.is_some(),
+            ProviderType::Metal => self.metal.is_some(),
         }
     }
 
@@ -100,21 +109,24 @@ impl CloudSettings {
             digitalocean,
             docker,
             gcp,
+            metal,
         } = self.connectors;
-        let connecting = match cloud_region.provider_type {
-            ProviderType::Aws => {
-                aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default()))
-            }
-            ProviderType::DigitalOcean => digitalocean.map(|connect| {
-                connect(cloud_region, self.digitalocean.clone().unwrap_or_default())
-            }),
-            ProviderType::Docker => {
-                docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default()))
-            }
-            ProviderType::Gcp => {
-                gcp.map(|connect| connect(cloud_region, self.gcp.clone().unwrap_or_default()))
-            }
-        };
+        let connecting =
+            match cloud_region.provider_type {
+                ProviderType::Aws => {
+                    aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default()))
+                }
+                ProviderType::DigitalOcean => digitalocean.map(|connect| {
+                    connect(cloud_region, self.digitalocean.clone().unwrap_or_default())
+                }),
+                ProviderType::Docker => docker
+                    .map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
+                ProviderType::Gcp => {
+                    gcp.map(|connect| connect(cloud_region, self.gcp.clone().unwrap_or_default()))
+                }
+                ProviderType::Metal => metal
+                    .map(|connect| connect(cloud_region, self.metal.clone().unwrap_or_default())),
+            };
         let connecting = connecting.ok_or_else(|| not_included(cloud_region.provider_type))?;
         connecting
             .await
@@ -173,6 +185,7 @@ mod tests {
             aws: None,
             digitalocean: None,
             gcp: None,
+            metal: None,
             docker: Some(|_, _| {
                 Box::pin(async {
                     Err(Error::Settings {
@@ -184,6 +197,7 @@ mod tests {
         };
         let settings = CloudSettings::new(
             connectors,
+            &Value::Null,
             &Value::Null,
             &Value::Null,
             &Value::Null,

@@ -26,7 +26,8 @@ pub(crate) struct RegionModel {
     /// stands for `sfo3`. For other names, set `provider_region`.
     #[attr(required, requires_replace, validate = validators::name)]
     pub(crate) name: Value<String>,
-    /// Cloud to create the region on: `aws`, `digitalocean`, `docker` or `gcp`.
+    /// Cloud to create the region on: `aws`, `digitalocean`, `docker` or `gcp`, or `metal` for
+    /// machines that already exist.
     #[attr(required, requires_replace, validate = validators::provider_type)]
     pub(crate) provider_type: Value<String>,
     /// Cloud region, such as `us-east-1`, or one of the provider's names, such as `nyc1`. Defaults
@@ -37,7 +38,7 @@ pub(crate) struct RegionModel {
     /// overlap other networks of the account in the same cloud region, or the default CIDR blocks
     /// of pods (`10.244.0.0/16`) and services (`10.96.0.0/12`), even if your clusters use others.
     /// Required without a `network` block. With one, do not set it: the provider reads it from the
-    /// existing network.
+    /// existing network. On `metal`, it is the network of the machines, and can have any size.
     #[attr(optional, computed, requires_replace, validate = validators::cidr_block)]
     pub(crate) cidr_block: Value<String>,
     /// `public`, or `private` for nodes without public addresses. In a private region, nodes reach
@@ -214,4 +215,21 @@ pub(crate) struct HealthCheck {
     /// Seconds between health checks: 10 or 30. Cloud DNS needs 30.
     #[attr(optional, default = DEFAULT_REQUEST_INTERVAL, validate = validators::request_interval)]
     pub(crate) request_interval: Value<i64>,
+}
+
+impl RegionModel {
+    /// Returns `false` on a cloud where the provider creates none.
+    pub(super) fn has_load_balancer(&self) -> bool {
+        let cloud = self
+            .provider_type
+            .as_str()
+            .and_then(|name| name.parse().ok());
+        cloud.is_none_or(|cloud: clouds::ProviderType| {
+            cloud
+                .descriptor()
+                .capabilities
+                .load_balancers
+                .is_supported()
+        })
+    }
 }

@@ -50,7 +50,7 @@ pub(super) fn applied(
 /// the DNS records, which can be on several clouds.
 pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &str) -> RegionModel {
     let mut drift = existing.drift.clone();
-    if status == READY && existing.ingress.is_none() {
+    if status == READY && existing.ingress.is_none() && state.has_load_balancer() {
         drift.push("the ingress load balancer is missing".to_owned());
     }
     let is_public = existing.topology == Topology::Public;

@@ -23,7 +23,8 @@ pub(super) fn provider_type(name: &str) -> Validation {
     name.parse::<ProviderType>().map(drop)
 }
 
-pub(super) fn cidr_block(text: &str) -> Validation {
+/// For a network that the provider creates.
+pub(super) fn network_size(text: &str) -> Validation {
     let block = cidr::parse(text)?;
     if block.prefix_len() > 23 {
         return Err(format!(
@@ -34,6 +35,11 @@ pub(super) fn cidr_block(text: &str) -> Validation {
     if block.prefix_len() < 16 {
         return Err(format!("`{text}` is too large. Use a `/16` or smaller."));
     }
+    Ok(())
+}
+
+pub(super) fn cidr_block(text: &str) -> Validation {
+    let block = cidr::parse(text)?;
     for (purpose, default) in [
         ("pods", cidr::DEFAULT_POD_CIDR),
         ("services", cidr::DEFAULT_SERVICE_CIDR),
@@ -261,8 +267,8 @@ mod tests {
     fn refuses_cidr_blocks_of_the_wrong_size_or_for_pods_and_services() {
         assert_eq!(cidr_block("10.10.0.0/16"), Ok(()));
         assert_eq!(cidr_block("127.10.0.0/23"), Ok(()));
-        insta::assert_snapshot!(cidr_block("10.10.0.0/24").unwrap_err(), @"`10.10.0.0/24` is too small. The region needs room for eight `/26` subnets. Use a `/23` or larger.");
-        insta::assert_snapshot!(cidr_block("10.0.0.0/8").unwrap_err(), @"`10.0.0.0/8` is too large. Use a `/16` or smaller.");
+        insta::assert_snapshot!(network_size("10.10.0.0/24").unwrap_err(), @"`10.10.0.0/24` is too small. The region needs room for eight `/26` subnets. Use a `/23` or larger.");
+        insta::assert_snapshot!(network_size("10.0.0.0/8").unwrap_err(), @"`10.0.0.0/8` is too large. Use a `/16` or smaller.");
         insta::assert_snapshot!(cidr_block("10.100.0.0/16").unwrap_err(), @"`10.100.0.0/16` overlaps `10.96.0.0/12`, the default CIDR block for services. Choose another one.");
         insta::assert_snapshot!(cidr_block("10.244.0.0/20").unwrap_err(), @"`10.244.0.0/20` overlaps `10.244.0.0/16`, the default CIDR block for pods. Choose another one.");
         insta::assert_snapshot!(cidr_block("ten").unwrap_err(), @"`ten` is not an IPv4 CIDR block. Use a form such as `10.10.0.0/16`.");

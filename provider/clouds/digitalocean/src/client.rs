@@ -113,7 +113,11 @@ impl DigitalOcean {
             sender,
             url,
             bucket_region,
-            Arc::new(AccessKey { id, secret }),
+            Arc::new(AccessKey {
+                id,
+                secret,
+                region: crate::spaces::SIGNING_REGION.to_owned(),
+            }),
         )?;
 
         let records = Records::new(spaces.clone());

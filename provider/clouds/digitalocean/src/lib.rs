@@ -39,6 +39,7 @@ use clouds_macros::async_trait;
 
 use self::api::types::Account;
 use self::client::DigitalOcean;
+pub use self::spaces::{S3Service, s3_bucket};
 
 /// Returns a client for a region. Its first call connects.
 ///

@@ -17,7 +17,7 @@ mod caches;
 mod client;
 mod cluster;
 mod containers;
-mod directory_bucket;
+
 mod endpoint;
 mod engine;
 mod failure;
@@ -369,7 +369,7 @@ impl ContainerHostApi for Docker {
 #[async_trait]
 impl ObjectApi for Docker {
     async fn bucket(&self, name: &str, _owner: Option<&str>) -> Result<Box<dyn Bucket>> {
-        directory_bucket::open(name).await
+        clouds::directory_bucket::open(name).await
     }
 }
 

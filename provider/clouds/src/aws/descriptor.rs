@@ -101,6 +101,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     key_region: super::arn::region,
     dns_region: Some("us-east-1"),
     capabilities: Capabilities {
+        new_machines: Support::Supported,
+        load_balancers: Support::Supported,
+        backup_stores: Support::Supported,
         dns: Support::Supported,
         dns_failover: Support::Supported,
         firewall: Support::Supported,

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use serde_json::json;
-
 use super::controller::CLOUD_CONTROLLER;
 use crate::capabilities::{Capabilities, Support};
 use crate::cloud_region::ProviderType;
@@ -39,6 +37,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     key_region: |_| None,
     dns_region: None,
     capabilities: Capabilities {
+        new_machines: Support::Supported,
+        load_balancers: Support::Supported,
+        backup_stores: Support::Supported,
         dns: Support::Supported,
         dns_failover: Support::Unsupported(
             "DigitalOcean's DNS has no failover. To use Route 53, set `provider_type = \"aws\"` \
@@ -160,18 +161,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
 /// A Droplet has a public and a private interface, and the kubelet and etcd would take the first
 /// address that they find (`k8s/nodeip.go` and `etcd/spec.go` in Talos' controllers).
 fn config_patches(input: ConfigPatchInput<'_>) -> Vec<String> {
-    let node_ip = json!({ "validSubnets": [input.node_cidr] });
-    let kubelet = if input.contract_minor >= 14 {
-        json!({ "apiVersion": "v1alpha1", "kind": "KubeNodeConfig", "nodeIP": node_ip })
-    } else {
-        json!({ "machine": { "kubelet": { "nodeIP": node_ip } } })
-    };
-    let etcd = input
-        .is_control_plane
-        .then(|| json!({ "cluster": { "etcd": { "advertisedSubnets": [input.node_cidr] } } }));
-    std::iter::once(kubelet)
-        .chain(etcd)
-        .map(|patch| patch.to_string())
-        .chain(input.deny_metadata_to_pods())
-        .collect()
+    let mut patches = input.select_addresses();
+    patches.extend(input.deny_metadata_to_pods());
+    patches
 }

@@ -43,6 +43,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     key_region: |_| None,
     dns_region: None,
     capabilities: Capabilities {
+        new_machines: Support::Supported,
+        load_balancers: Support::Supported,
+        backup_stores: Support::Supported,
         dns: NO_DNS,
         dns_failover: NO_DNS,
         firewall: NO_FIREWALL,

@@ -40,6 +40,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     },
     dns_region: None,
     capabilities: Capabilities {
+        new_machines: Support::Supported,
+        load_balancers: Support::Supported,
+        backup_stores: Support::Supported,
         dns: Support::Supported,
         dns_failover: Support::Supported,
         firewall: Support::Supported,

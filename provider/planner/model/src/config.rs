@@ -315,7 +315,7 @@ impl Config {
             let nodes = self.nodes(pool);
             let zones: Vec<String> = nodes.zones.chars().map(String::from).collect();
             planner::Pool {
-                count: nodes.count.into(),
+                indexes: (0..nodes.count.into()).collect(),
                 machine_type: nodes.machine_type.to_string(),
                 talos: Some(version(self.talos_of(pool))),
                 extensions: None,
@@ -355,6 +355,7 @@ impl Config {
             takes_snapshots: true,
             rebuilds_machines: self.rebuilds_machines,
             reattaches_machines: self.reattaches_machines,
+            lists_machines: false,
         }
     }
 }

@@ -4,11 +4,13 @@
 //! predictions. An [`Apply`] runs the planner's steps in it as single [`Operation`]s, and checks
 //! each [`Property`]. [`check`] tries all applies, interruptions and [`Fault`]s within a [`Bound`].
 //!
-//! Start reading at `search`, and then at `properties`.
+//! Start reading at `search`, and then at `properties`. [`listed`] is a second, smaller model
+//! of machines that the user lists, with their addresses and disks.
 
 mod apply;
 mod config;
 mod fault;
+pub mod listed;
 mod machine;
 mod observe;
 mod plans;

@@ -208,6 +208,8 @@ impl Provider {
             workloads: self.workloads(world),
             rotates_cas: self.rotates(),
             deferred_repairs: BTreeSet::new(),
+            released: BTreeSet::new(),
+            misplaced: BTreeSet::new(),
             has_leftovers: self.is_applying || (world.lost_nodes > 0 && world.api_responds()),
             completed: self.completed.clone(),
         }

@@ -38,6 +38,9 @@ pub(crate) fn follow(
     Ok(Some(match stop {
         Stop::Violated(violation) => return Err(*violation),
         Stop::Refused(Refusal::Endless) => return dead_end("the plan does not end"),
+        Stop::Refused(Refusal::Misplaced(_) | Refusal::NeedsReset(_)) => {
+            return dead_end("the cloud has no listed machines");
+        }
         _ if has_lost_data => return Ok(None),
         Stop::NeedsNewPlan(_) => "the user plans again",
         Stop::Lacks(_) | Stop::Refused(Refusal::LostQuorum { .. })

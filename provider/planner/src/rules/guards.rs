@@ -127,9 +127,10 @@ impl<'a> View<'a> {
         let mut machines: Vec<&Machine> = machines.into_iter().collect();
         // Only a deletion works without the Talos API. Waiting for it would keep a dead machine
         // from ever being deleted.
-        if !action.deletes() {
-            self.contact(&machines)?;
-        }
+        // But a listed machine that does not respond is not gone, and still has the cluster's keys.
+        let mut needed = machines.clone();
+        needed.retain(|machine| !action.deletes() || self.needs_reset(machine));
+        self.contact(&needed)?;
         machines.sort_by_key(|machine| {
             (
                 &machine.node.pool,
@@ -205,12 +206,12 @@ impl<'a> View<'a> {
         self.spec
             .pools
             .get(name)
-            .map_or(0, |pool| pool.count as usize)
+            .map_or(0, |pool| pool.indexes.len())
     }
 
     fn least_capacity(&self, name: &PoolName) -> usize {
         self.spec.pools.get(name).map_or(0, |pool| {
-            (pool.count as usize).saturating_sub(pool.max_unavailable)
+            pool.indexes.len().saturating_sub(pool.max_unavailable)
         })
     }
 
@@ -290,7 +291,7 @@ impl<'a> View<'a> {
         {
             let zones = placement::zones(self, name, pool);
             for node in names.iter().filter(|node| node.pool == *name) {
-                let Some(Some(zone)) = zones.get(node.index as usize) else {
+                let Some(zone) = zones.get(&node.index) else {
                     return Break(Err(Refusal::NoZone(name.clone())));
                 };
                 let replaced = self.machine_of(node);

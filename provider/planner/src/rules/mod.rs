@@ -5,6 +5,7 @@ mod control_plane;
 mod creation;
 mod groups;
 mod guards;
+mod listed;
 mod repair;
 mod settings;
 mod versions;
@@ -32,6 +33,7 @@ pub(crate) fn next(view: &View<'_>) -> Option<Result<Step, Refusal>> {
 }
 
 fn create(view: &View<'_>, restores: bool, may_have_etcd: bool) -> Rule {
+    listed::refuse_discards(view, may_have_etcd)?;
     creation::create_machines(view, may_have_etcd)?;
     creation::start_cluster(view, restores)?;
     workers::set_targets(view)?;
@@ -45,6 +47,7 @@ fn update(view: &View<'_>) -> Rule {
     // First, because each later step would change a cluster that cannot reach its spec.
     control_plane::refuse_lost_quorum(view)?;
     versions::refuse_skew(view)?;
+    listed::refuse_replacements(view)?;
     // Before any wait, because a stopped machine never responds, and may be needed for the quorum.
     repair::start(view)?;
     // Before any change of a config, which would make settings permanent that nobody has tested.

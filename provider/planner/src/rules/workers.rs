@@ -127,7 +127,7 @@ pub(super) fn remove_surplus(view: &View<'_>) -> Rule {
         view.spec
             .pools
             .get(&machine.node.pool)
-            .is_none_or(|pool| pool.count == 0)
+            .is_none_or(|pool| pool.indexes.is_empty())
     };
     // `roll` only protects the capacity of a machine's own pool, and a pool that goes needs none.
     // Without this wait, its pods could be evicted before any other pool has room.

@@ -1,5 +1,6 @@
 //! Checks that need only the configuration and the state.
 
+use clouds::Support;
 use clouds::{ArchiveClass, ProviderType};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
@@ -80,6 +81,15 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
 /// Refuses attributes that the cloud does not support.
 fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
+    if let Support::Unsupported(reason) = supported.backup_stores {
+        let summary = format!("`inferadb_fdb_backup` is not supported on `{cloud}`");
+        diagnostics.push(
+            Diagnostic::error(summary)
+                .detail(reason)
+                .at(path!("region_id")),
+        );
+        return;
+    }
     let locks = match config.lock_mode.as_str() {
         Some(COMPLIANCE) => supported.compliance_locks,
         _ => supported.backup_locks,

@@ -7,6 +7,8 @@ use clouds::{GroupMachine, Machine, MachineRole};
 use talos::kubernetes::Node;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::listed::STAGE_TAG;
+
 /// Tag of the control-plane machine that bootstraps etcd. It is set before the bootstrap.
 pub(crate) const BOOTSTRAP_TAG: &str = "inferadb.com/bootstrap";
 
@@ -28,7 +30,13 @@ pub(crate) const DISK_TAG: &str = "inferadb.com/disk";
 pub(crate) const RESTORE_TAG: &str = "inferadb.com/restores";
 
 /// The tags that an apply sets on existing machines. A change of any other is drift.
-pub(crate) const CHANGING_TAGS: [&str; 4] = [BOOTSTRAP_TAG, DISK_TAG, INSTALLS_TAG, RESTORE_TAG];
+pub(crate) const CHANGING_TAGS: [&str; 5] = [
+    BOOTSTRAP_TAG,
+    DISK_TAG,
+    INSTALLS_TAG,
+    RESTORE_TAG,
+    STAGE_TAG,
+];
 
 /// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in
 /// `pkg/instancegroups/instancegroups.go`).

@@ -105,6 +105,10 @@ pub(crate) async fn usable_zones(
 ) -> Result<Zones, Diagnostic> {
     let mut zones = Zones::new();
     for node in spec.first_nodes().collect::<Vec<_>>() {
+        if spec.lists_machines() {
+            zones.insert(node.pool_name(), of_region.to_vec());
+            continue;
+        }
         let name = spec.machine_type(node);
         let failed = |error| {
             diagnostics::read_error(&format!("Cannot look up machine type `{name}`"), &error)

@@ -61,7 +61,7 @@ pub(crate) async fn apply(
 ) -> Result<(), Diagnostics> {
     let summary = format!("Cannot store the secrets of cluster `{}`", anchor.name);
     let failed = |error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
-    if !plan.uses_secret_store() {
+    if !plan.fills_secret_store() {
         return delete(cloud, anchor).await.map_err(failed);
     }
     if !is_used(anchor) {
@@ -98,6 +98,6 @@ async fn set_tag(cloud: &dyn Cloud, anchor: &AnchorResource, is_set: bool) -> cl
 }
 
 pub(crate) fn drift_of_tag(anchor: &AnchorResource, state: &ClusterModel) -> Option<String> {
-    (is_used(anchor) != state.uses_secret_store())
+    (is_used(anchor) != state.fills_secret_store())
         .then(|| format!("the tag `{TAG}` does not match `secrets_in_state`"))
 }

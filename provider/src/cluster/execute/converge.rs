@@ -14,6 +14,7 @@ use super::preconditions::Preconditions;
 use super::progress::{Names, Position};
 use super::refusals::{explain_refusal, how_to_regain_quorum};
 use super::run::{Context, Mode, Observed, Run};
+use super::steps::listed::confirm_machines;
 use super::steps::load_balancers::{LoadBalancers, close_ingress};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::BOOTSTRAP_TAG;
@@ -83,6 +84,7 @@ pub(crate) async fn converge(
         }
         previous = (!run.is_creating()).then(|| observed.facts.clone());
         doubts = 0;
+        confirm_machines(run, &observed).await?;
         let plan = approved_plan(run, &spec, &observed.observation)?;
         let cx = Context {
             run,

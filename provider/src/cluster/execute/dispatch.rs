@@ -23,7 +23,9 @@ use super::steps::configure::{
 };
 use super::steps::create_machines::{create_machines, start_machine};
 use super::steps::groups::apply::{apply_groups, remove_groups, roll_groups};
+use super::steps::install::{install_machines, resume_installation};
 use super::steps::integration::{initialize_nodes, set_issuer};
+use super::steps::listed::await_answers;
 use super::steps::load_balancers::set_ingress_targets;
 use super::steps::network::await_reverts;
 use super::steps::rebuild::rebuild_machine;
@@ -78,7 +80,11 @@ pub(crate) async fn run_step(
             if nodes.iter().any(|node| node.awaits_health_checks) {
                 wait_for_health_checks(cx).await?;
             }
-            Box::pin(create_machines(cx, nodes, kubernetes)).await?;
+            if cx.run.spec.lists_machines() {
+                Box::pin(install_machines(cx, nodes, kubernetes)).await?;
+            } else {
+                Box::pin(create_machines(cx, nodes, kubernetes)).await?;
+            }
         }
         Step::RemoveLostMembers => Box::pin(remove_lost_members(cx)).await?,
         Step::SetTargets(targets) => set_ingress_targets(cx, targets).await?,
@@ -155,9 +161,11 @@ fn run_action<'a>(
     };
     let all = || nodes.iter().map(|(node, _)| *node).collect();
     match action {
+        Action::Contact if cx.run.spec.lists_machines() => Box::pin(await_answers(cx, all())),
         Action::Contact => Box::pin(contact_nodes(cx, all())),
         Action::Verify => Box::pin(verify_nodes(cx, all())),
         Action::Discard => Box::pin(discard_machines(cx, all())),
+        Action::Start if cx.run.spec.lists_machines() => Box::pin(resume_installation(cx, node)),
         Action::Start => Box::pin(start_machine(cx, node, trust)),
         Action::Configure(change) => Box::pin(configure_node(cx, node, change, trust, index == 0)),
         Action::SetVersion(component) => {

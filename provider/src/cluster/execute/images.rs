@@ -119,6 +119,10 @@ impl Run<'_> {
             region_context,
             ..
         } = *self;
+        // Listed machines have booted already.
+        if spec.lists_machines() {
+            return Ok(String::new());
+        }
         let summary = format!("Cannot find an image for machine type `{machine_type}`");
         let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
         let Some(MachineType { architecture, .. }) = self

@@ -10,5 +10,6 @@ pub(crate) mod images;
 mod preconditions;
 mod progress;
 pub(crate) mod refusals;
+pub(crate) mod reset;
 pub(crate) mod run;
-mod steps;
+pub(crate) mod steps;

@@ -72,6 +72,40 @@ fn cordoned_nodes(nodes: &[NodeName]) -> String {
     )
 }
 
+const REPAIR_MACHINES: &str = "Repair their machines. To give one up, remove its block, and list \
+    its node in `accept_unreachable` in the block `metal`.";
+
+fn misplaced(cluster: &str, nodes: &[NodeName], severity: fn(String) -> Diagnostic) -> Diagnostic {
+    severity(format!(
+        "Machines of cluster `{cluster}` have changed places"
+    ))
+    .detail(format!(
+        "Another machine of the cluster responds at the address of these nodes:\n{}\n\n\
+         Correct `address` in their blocks, or give the machines their addresses back. Before you \
+         remove such a block, apply its correct address.",
+        bullets(nodes)
+    ))
+}
+
+fn needs_reset(
+    cluster: &str,
+    nodes: &[NodeName],
+    severity: fn(String) -> Diagnostic,
+) -> Diagnostic {
+    severity(format!(
+        "Machines of cluster `{cluster}` cannot stay as they are"
+    ))
+    .detail(format!(
+        "Only a reset would help these nodes, and no apply does that unasked:\n{}\n\n\
+         In a running cluster, they cannot join etcd. Remove their blocks and apply, which resets \
+         them. Then add them again.\n\n\
+         In an unfinished cluster, they were installed with other settings, or their blocks are \
+         gone. Restore the configuration and finish the creation. Or destroy the cluster with \
+         `wipe_on_destroy`.",
+        bullets(nodes)
+    ))
+}
+
 /// `severity` is [`Diagnostic::error`] or [`Diagnostic::warning`].
 pub(crate) fn explain_refusal(
     spec: &Spec,
@@ -94,9 +128,11 @@ pub(crate) fn explain_refusal(
                 how_to_restore(Some(spec))
             ))
             .at(path!("control_plane")),
+        Refusal::Misplaced(nodes) => misplaced(cluster, nodes, severity),
+        Refusal::NeedsReset(nodes) => needs_reset(cluster, nodes, severity),
         Refusal::Unhealthy(nodes) => {
             let names: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-            let way_out = if nodes.iter().any(NodeName::is_control_plane) {
+            let way_out = if spec.lists_machines() { REPAIR_MACHINES.to_owned() } else if nodes.iter().any(NodeName::is_control_plane) {
                 format!(
                     "Reboot their machines. If etcd has a quorum, you can also replace them with \
                      `node_generations`. Otherwise, restore the cluster:\n\n{}", how_to_restore(Some(spec)))
@@ -166,11 +202,16 @@ pub(crate) fn how_to_restore(spec: Option<&Spec>) -> String {
             )
         },
     );
+    let replace = if spec.is_some_and(Spec::lists_machines) {
+        "Set `wipe_on_destroy` and apply. Run `terraform destroy -target=ADDRESS`, and apply again."
+    } else {
+        "Run `terraform apply -replace=ADDRESS`."
+    };
     format!(
         "1. {find}\n\
          2. Add a `restore_from` block with the snapshot's `bucket` and `key` to this resource.\n\
          3. If `deletion_protection` is on, set it to `false` and apply.\n\
-         4. Run `terraform apply -replace=ADDRESS`.\n\n\
+         4. {replace}\n\n\
          The guide \"Snapshots of etcd\" in the provider's documentation explains these steps."
     )
 }

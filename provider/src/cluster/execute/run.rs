@@ -5,6 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use clouds::{Cloud, ClusterRef, ClusterState, GroupApi, Groups, Machine};
+use planner::listed::Erasures;
 use planner::{Approval, NodeName, Observation, PoolName};
 use talos::config::MachineConfig;
 use talos::kubernetes::Node;
@@ -40,6 +41,8 @@ pub(crate) struct Run<'a> {
     pub(crate) provider: &'a ProviderData,
     pub(crate) spec: &'a Spec,
     pub(crate) mode: Mode<'a>,
+    /// The listed machines whose disks the plan has named.
+    pub(crate) erasures: &'a Erasures,
     pub(crate) region_context: &'a RegionContext,
     pub(crate) cluster: &'a ClusterState,
     pub(crate) recorder: &'a StateRecorder<'a>,
@@ -255,11 +258,14 @@ impl<'a> Context<'a> {
         if self.run.deadline.duration_since(Instant::now()) < Duration::from_secs(10) {
             return lifecycle_error(error);
         }
-        short_wait_error(
-            error,
+        let next_step = if self.run.spec.lists_machines() {
+            "Check the machines' consoles, and that Terraform can reach them. To remove a machine \
+             that is gone for good, remove its block and list its node in `accept_unreachable`."
+        } else {
             "Check that the nodes run and that Terraform can reach them. An apply replaces a \
-             node that has been unhealthy for ten minutes.",
-        )
+             node that has been unhealthy for ten minutes."
+        };
+        short_wait_error(error, next_step)
     }
 
     pub(crate) async fn kubernetes_nodes(&self) -> Result<BTreeMap<String, Node>, Diagnostics> {
@@ -305,9 +311,10 @@ impl<'a> Context<'a> {
         if self.observed.facts.has_ready_nodes && !self.run.is_creating() {
             return Ok(NodeReadiness::Ready);
         }
+        let first = self.run.spec.first_control_plane();
         let node = self.desired(&NodeName {
             pool: PoolName::ControlPlane,
-            index: 0,
+            index: first.map_or(0, |node| node.index),
         })?;
         Ok(NodeReadiness::with_cni(
             self.configs()

@@ -56,7 +56,7 @@ impl ClusterModel {
             Some(ProviderType::Aws) => self.aws.set_setting(setting, value),
             Some(ProviderType::DigitalOcean) => self.digitalocean.set_setting(setting, value),
             Some(ProviderType::Gcp) => self.gcp.set_setting(setting, value),
-            Some(ProviderType::Docker) | None => {}
+            Some(ProviderType::Docker | ProviderType::Metal) | None => {}
         }
     }
 }

@@ -8,6 +8,7 @@ use tf_provider::{Diagnostic, Diagnostics, Model, Set, Timeouts, Value, parse_du
 
 use super::firewall::{self, FirewallRule};
 use super::health_checks::{self, HealthCheck};
+use super::listed::MetalCluster;
 use super::node::Node;
 use super::pools::{ControlPlane, WorkerPool};
 use super::rollout::Rollout;
@@ -287,6 +288,10 @@ pub(crate) struct ClusterModel {
     /// plans and automate applies".
     #[attr(computed, stable)]
     pub(crate) rollout: Value<Rollout>,
+    /// What the planned apply erases on the machines of `metal`, by node. A plan that erases nothing
+    /// keeps the previous value. Null on other clouds.
+    #[attr(computed, stable)]
+    pub(crate) erased_disks: Value<BTreeMap<String, Value<String>>>,
     /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless
     /// `credentials_in_state` is `true`.
     #[attr(computed, stable, sensitive)]
@@ -323,6 +328,9 @@ pub(crate) struct ClusterModel {
     /// Settings for a cluster on Google Cloud.
     #[block]
     pub(crate) gcp: Value<GcpCluster>,
+    /// Settings for a cluster on machines that already exist. Required on `metal`.
+    #[block]
+    pub(crate) metal: Value<MetalCluster>,
     #[block]
     pub(crate) timeouts: Value<Timeouts>,
 }
@@ -351,6 +359,12 @@ impl ClusterModel {
     /// Returns whether `secrets_in_state` is known to be `false`.
     pub(crate) fn uses_secret_store(&self) -> bool {
         self.secrets_in_state.known() == Some(&false)
+    }
+
+    /// Returns whether the secret store has a copy. For listed machines, it takes the place of the
+    /// user data.
+    pub(crate) fn fills_secret_store(&self) -> bool {
+        self.uses_secret_store() || self.lists_machines()
     }
 
     /// Returns how long a node may take to drain.

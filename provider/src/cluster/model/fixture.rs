@@ -65,6 +65,8 @@ pub(crate) fn configured() -> ClusterModel {
         rollout: Value::Null,
         node_cidr: Value::Null,
         talos_endpoint: Value::Null,
+        metal: Value::Null,
+        erased_disks: Value::Null,
         nodes: Value::Known(
             [
                 ("control-plane-0", "a"),
@@ -90,6 +92,7 @@ pub(crate) fn configured() -> ClusterModel {
 
 pub(crate) fn pool(name: &str, count: i64) -> WorkerPool {
     WorkerPool {
+        machine: Vec::new().into(),
         name: name.into(),
         count: count.into(),
         machine_type: "large".into(),
@@ -113,6 +116,7 @@ pub(crate) fn pool(name: &str, count: i64) -> WorkerPool {
 
 pub(crate) fn control_plane() -> ControlPlane {
     ControlPlane {
+        machine: Vec::new().into(),
         count: 1.into(),
         machine_type: "medium".into(),
         disk_size: 50.into(),

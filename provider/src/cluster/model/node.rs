@@ -3,6 +3,8 @@
 use clouds::{Machine, MachineRole};
 use tf_provider::{Object, Value};
 
+use crate::values::non_empty;
+
 /// A node of a cluster.
 #[derive(Object, Clone, PartialEq)]
 pub(crate) struct Node {
@@ -10,7 +12,7 @@ pub(crate) struct Node {
     pub(crate) role: Value<String>,
     /// Name of the worker pool. Null for control-plane nodes.
     pub(crate) pool: Value<String>,
-    /// Machine type of the cloud.
+    /// Machine type of the cloud. Null on `metal`.
     pub(crate) machine_type: Value<String>,
     /// Availability zone.
     pub(crate) zone: Value<String>,
@@ -46,7 +48,7 @@ pub(crate) fn node_state(machine: &Machine, talos_version: &str) -> Node {
     Node {
         role: machine.role.as_str().into(),
         pool: pool_value(machine.role, &machine.pool),
-        machine_type: machine.machine_type.clone().into(),
+        machine_type: non_empty(&machine.machine_type),
         zone: machine.zone.clone().into(),
         instance_id: machine.id.clone().into(),
         private_ip: address(machine.private_ip),

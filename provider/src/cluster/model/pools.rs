@@ -5,18 +5,20 @@ use std::collections::BTreeMap;
 use tf_provider::{Model, Set, Value};
 
 use super::groups::{Autoscaling, Spot};
+use super::listed::MachineBlock;
 use super::validators;
 
 /// Control-plane nodes.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ControlPlane {
     /// Number of nodes: 1, 3, 5 or 7. If you change it, nodes join or leave etcd one at a time.
-    #[attr(required, validate = validators::control_plane_count)]
+    /// Required, except on `metal`.
+    #[attr(optional, validate = validators::control_plane_count)]
     pub(crate) count: Value<i64>,
     /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`.
     /// If you change it, new nodes replace the existing ones, one at a time. You cannot change it
-    /// on an existing cluster on Docker.
-    #[attr(required)]
+    /// on an existing cluster on Docker. Required, except on `metal`.
+    #[attr(optional)]
     pub(crate) machine_type: Value<String>,
     /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it,
     /// which reboots the nodes one at a time. Only supported on AWS and Google Cloud.
@@ -38,6 +40,10 @@ pub(crate) struct ControlPlane {
     /// `config_patches`.
     #[attr(optional, sensitive, write_only)]
     pub(crate) config_patches_wo: Value<Vec<Value<String>>>,
+    /// Machine that already exists. Only supported on `metal`. If you remove the block, the node is
+    /// drained and the machine is reset. The order of the blocks does not matter.
+    #[block]
+    pub(crate) machine: Value<Vec<MachineBlock>>,
 }
 
 /// A pool of worker nodes.
@@ -49,13 +55,13 @@ pub(crate) struct WorkerPool {
     pub(crate) name: Value<String>,
     /// Number of nodes, from 0 to 1000. If you decrease it, the nodes with the highest numbers are
     /// drained and deleted. Required without `autoscaling`. With `autoscaling`, it is the initial
-    /// size and defaults to `min`. Later changes then have no effect.
+    /// size and defaults to `min`. Later changes then have no effect. Not supported on `metal`.
     #[attr(optional, computed, stable, validate = validators::worker_count)]
     pub(crate) count: Value<i64>,
     /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`.
     /// If you change it, new nodes replace the existing ones, `max_surge` at a time. On Docker,
-    /// create another pool instead.
-    #[attr(required)]
+    /// create another pool instead. Required, except on `metal`.
+    #[attr(optional)]
     pub(crate) machine_type: Value<String>,
     /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it,
     /// which reboots the nodes one at a time. Only supported on AWS and Google Cloud.
@@ -122,6 +128,10 @@ pub(crate) struct WorkerPool {
     /// the nodes. Only supported on AWS and Google Cloud.
     #[block]
     pub(crate) autoscaling: Value<Autoscaling>,
+    /// Machine that already exists. Only supported on `metal`. If you remove the block, the node is
+    /// drained and the machine is reset. The order of the blocks does not matter.
+    #[block]
+    pub(crate) machine: Value<Vec<MachineBlock>>,
 }
 
 impl WorkerPool {

@@ -24,7 +24,15 @@ impl ClusterModel {
     /// Returns whether this plan changes at most the settings that do not concern the nodes.
     pub(crate) fn changes_only_settings_of(&self, prior: &Self) -> bool {
         let plan = self.stored();
+        let mut metal = prior.metal.clone();
+        if let (Some(metal), Some(planned)) = (metal.known_mut(), plan.metal.known()) {
+            metal.wipe_on_destroy = planned.wipe_on_destroy.clone();
+            metal.accept_unreachable = planned.accept_unreachable.clone();
+            metal.adopt = planned.adopt.clone();
+        }
         let with_planned_settings = Self {
+            metal,
+            erased_disks: plan.erased_disks.clone(),
             deletion_protection: plan.deletion_protection.clone(),
             delete_volumes: plan.delete_volumes.clone(),
             drain_timeout: plan.drain_timeout.clone(),

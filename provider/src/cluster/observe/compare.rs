@@ -11,6 +11,7 @@ use talos::reboot::requires_reboot;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::compare_listed::{misplaced, released, waits};
 use super::compare_workloads::{revisions, workloads};
 use super::configs::{comparable, other_version, specified_config};
 use super::facts::{Facts, GroupFacts, MachineFacts, TalosFacts};
@@ -84,6 +85,8 @@ impl Comparison<'_> {
             rotates_cas: self.keyring.is_rotating(),
             has_leftovers: self.facts.has_lost_nodes,
             deferred_repairs: BTreeSet::new(),
+            released: released(self.spec, self.facts),
+            misplaced: misplaced(self.spec, self.facts),
             completed: self.journal.completed.clone(),
         })
     }
@@ -155,7 +158,7 @@ impl Comparison<'_> {
             generation: generation_in(&facts.tags, GENERATION_TAG),
             has_current_secrets,
             power: match facts.talos {
-                _ if !facts.is_started => Power::Stopped,
+                _ if !facts.is_started || waits(facts, journal) => Power::Stopped,
                 None => Power::Silent,
                 Some(_) => Power::Responding,
             },
@@ -270,7 +273,8 @@ impl Comparison<'_> {
         running: Option<&MachineConfig>,
         specified: Option<&MachineConfig>,
     ) -> (ConfigChange, bool) {
-        let Some(specified) = specified else {
+        let Some(specified) = specified.filter(|_| !self.spec.keeps_config_of(&facts.node()))
+        else {
             return (ConfigChange::None, true);
         };
         let upgraded = version.max(&self.spec.installation_of(facts.pool_name()).version);

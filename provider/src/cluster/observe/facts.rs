@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use planner::listed::{Answer, Record};
 use planner::{Etcd, NodeName, PoolName};
 use serde::{Deserialize, Serialize};
 use talos::config::MachineConfig;
@@ -9,6 +10,7 @@ use talos::version::TalosVersion;
 use zeroize::Zeroizing;
 
 use super::workloads::WorkloadFacts;
+use crate::cluster::access::listed::record_in;
 
 /// The facts of a cluster. The type has no `Debug`, because machine configs contain secrets.
 #[derive(Clone, Serialize, Deserialize)]
@@ -44,12 +46,15 @@ pub(crate) struct MachineFacts {
     pub(crate) index: u32,
     pub(crate) zone: String,
     pub(crate) machine_type: String,
-    /// Only the tags that record changes to the machine.
+    /// Only the tags that record changes to the machine, or identify a listed one.
     pub(crate) tags: BTreeMap<String, String>,
     /// Whether it runs and has its addresses.
     pub(crate) is_started: bool,
     pub(crate) is_unhealthy: bool,
     pub(crate) is_target: bool,
+    /// Who has responded at the address of a listed machine.
+    #[serde(default)]
+    pub(crate) answer: Option<Answer>,
     /// `None` if it does not respond.
     pub(crate) talos: Option<TalosFacts>,
     /// `None` if it is not registered, or the API does not respond.
@@ -135,6 +140,12 @@ impl MachineFacts {
                 .map_or(PoolName::ControlPlane, PoolName::Workers),
             index: self.index,
         }
+    }
+
+    /// Returns `None` for a machine that a cloud has created.
+    pub(crate) fn record_and_answer(&self) -> Option<(Record, &Answer)> {
+        let record = record_in(&self.id, self.node().to_string(), &self.tags)?;
+        Some((record, self.answer.as_ref().unwrap_or(&Answer::Silence)))
     }
 
     /// Returns the machine config that it has reported, if the provider can parse it.

@@ -12,9 +12,10 @@ pub(crate) mod journal;
 pub(crate) mod survey;
 pub(crate) mod workloads;
 
+mod compare_listed;
 mod compare_workloads;
 mod etcd;
-mod talos_node;
+pub(crate) mod talos_node;
 #[cfg(test)]
 mod tests;
 mod volumes;

@@ -4,9 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
+use clouds::tags::ADDRESS;
 use clouds::{
     Cloud, Group, Groups, Machine, MachineRole, MachineStatus, RegionState, TargetHealth,
 };
+use planner::listed::{Answer, Presence};
+use talos::client::Client;
 use talos::client::Clients;
 use talos::kubernetes::{KubernetesClient, Node, Workloads};
 use tf_provider::Diagnostic;
@@ -17,6 +20,7 @@ use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts}
 use super::journal::Records;
 use super::talos_node::read_talos;
 use super::workloads::WorkloadFacts;
+use crate::cluster::access::listed::{STAGE_TAG, UUID_TAG, ask, record_of};
 use crate::cluster::access::machines::{
     BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, OUTDATED_TAINT,
     kubernetes_nodes_by_address, talos_address, talos_addresses,
@@ -73,14 +77,7 @@ impl Survey<'_> {
         let control_plane = talos_addresses(asked.values().copied(), MachineRole::ControlPlane);
         let (mut responses, reports, nodes) = tokio::join!(
             self.talos.each(asked.keys(), TIMEOUT, |client| async move {
-                Box::pin(read_talos(
-                    &client,
-                    asked
-                        .get(client.address())
-                        .copied()
-                        .is_some_and(refers_to_boot),
-                ))
-                .await
+                Ok(Box::pin(read_machine(&client, asked.get(client.address()).copied())).await)
             }),
             self.talos
                 .each(&control_plane, TIMEOUT, |client| async move {
@@ -97,9 +94,9 @@ impl Survey<'_> {
         let mut silent = Vec::new();
         for machine in self.machines {
             let address = talos_address(machine).unwrap_or_default();
-            let response = responses.remove(&address);
-            if let Some(Err(error)) = &response {
-                silent.push(format!("- {} ({address}): {}", machine.name(), error.kind));
+            let (answer, response) = responses.remove(&address).and_then(Result::ok).unzip();
+            if let Some(Err(cause)) = &response {
+                silent.push(format!("- {} ({address}): {cause}", machine.name()));
             }
             let talos = response.and_then(Result::ok);
             if machine.role == MachineRole::ControlPlane {
@@ -118,7 +115,10 @@ impl Survey<'_> {
             let node = machine
                 .private_ip
                 .and_then(|ip| by_address.get(&ip).copied());
-            machines.push(self.machine_facts(machine, talos, node, &nodes));
+            machines.push(MachineFacts {
+                answer: answer.flatten(),
+                ..self.machine_facts(machine, talos, node, &nodes)
+            });
         }
         let membership = Membership::of(&candidates);
         for (machine, (part, id)) in machines
@@ -201,6 +201,9 @@ impl Survey<'_> {
                 DISK_TAG,
                 GENERATION_TAG,
                 CAS_TAG,
+                ADDRESS,
+                STAGE_TAG,
+                UUID_TAG,
             ]
             .contains(&key.as_str())
         });
@@ -236,8 +239,26 @@ impl Survey<'_> {
             }),
             etcd: None,
             member: None,
+            answer: None,
         }
     }
+}
+
+/// Reads a machine, or says why it cannot. A listed one must first prove to be the right one.
+async fn read_machine(
+    client: &Client,
+    machine: Option<&Machine>,
+) -> (Option<Answer>, Result<TalosFacts, String>) {
+    let mut checked = None;
+    if let Some(record) = machine.and_then(record_of) {
+        let (answer, cause) = ask(client, &record).await;
+        if record.presence(&answer) != Presence::Responds {
+            return (Some(answer), Err(cause));
+        }
+        checked = Some(answer);
+    }
+    let facts = Box::pin(read_talos(client, machine.is_some_and(refers_to_boot))).await;
+    (checked, facts.map_err(|error| error.kind.to_string()))
 }
 
 fn refers_to_boot(machine: &Machine) -> bool {

@@ -83,6 +83,7 @@ impl Update {
             id: NODE.to_owned(),
             pool: None,
             index: 0,
+            answer: None,
             zone: ZONE.to_owned(),
             machine_type: self.spec.machine_type(&self.spec.nodes[NODE]).to_owned(),
             tags: BTreeMap::new(),

@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use clouds::{AnchorResource, AnchorTag, Cloud, ClusterState, Machine, OwnershipId};
+use planner::listed::Erasures;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Path, Value};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
 use super::token_issuer;
+use super::{adoption, listed};
 use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{CAS_TAG, CREATED_WITH_TAG, generation_in};
@@ -29,6 +31,7 @@ use crate::{cidr, deletion_protection, diagnostics};
 
 pub(super) async fn create(
     cx: &dyn Apply,
+    erasures: &Erasures,
     plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
     let region_context =
@@ -38,13 +41,16 @@ pub(super) async fn create(
 
     let restore = Restore::open(cx.provider(), &plan).await?;
     let mut plan = ClusterModel {
-        config_contract: restore::config_contract(restore.as_ref(), &plan),
+        config_contract: adoption::config_contract(&plan)
+            .unwrap_or_else(|| restore::config_contract(restore.as_ref(), &plan)),
         ..plan
     };
     let planned = Spec::require(&plan)?;
     let name = planned.id.name.clone();
     let cloud = region_context.cloud.as_ref();
     check_kubernetes(cloud, planned.kubernetes_version()).await?;
+    // Before anything is recorded.
+    let running = Box::pin(adoption::inspect(&plan, region_context.region.cidr)).await?;
     let summary = format!("Cannot create cluster `{name}`");
     let failed =
         |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
@@ -60,6 +66,7 @@ pub(super) async fn create(
         }
         Decision::New => None,
         Decision::Adopt { anchor, duplicates } => {
+            adoption::check_resumption(anchor, &plan)?;
             ownership::adopt(cloud, anchor, &duplicates, &ownership_id).await?;
             Some(AnchorResource {
                 ownership_id: Some(ownership_id.clone()),
@@ -93,16 +100,22 @@ pub(super) async fn create(
     let apply_cluster = async { cloud.apply_cluster(&spec, &apply).await.map_err(failed) };
     let get_secrets = choose_secrets(cloud, anchor.as_ref(), &plan, restore.as_ref(), &existing);
     let (cluster, bundle) = tokio::try_join!(apply_cluster, get_secrets)?;
+    let cluster = listed::set_endpoints(cloud, &plan, cluster, &recorder)
+        .await
+        .map_err(failed)?;
     let keyring = Keyring::new(
         bundle.clone(),
         restore::ca_generation(restore.as_ref(), planned.ca_generation),
     );
     secrets::check_those_of_user(&plan, &keyring)?;
     recorder.set_keyring(&keyring);
-    if plan.uses_secret_store() || anchor.as_ref().is_some_and(secret_store::is_used) {
+    if plan.fills_secret_store() || anchor.as_ref().is_some_and(secret_store::is_used) {
         let current = ownership::owned_cluster(cloud, &ownership_id.0, Some(&cluster.anchor_id));
         let current = current.await.map_err(failed)?;
         let current = current.ok_or_else(|| modified_by_another_run(&name))?;
+        adoption::mark(cloud, &current, &plan)
+            .await
+            .map_err(failed)?;
         secret_store::apply(cloud, &current, &plan, &keyring).await?;
     }
     if restore.is_some() {
@@ -121,20 +134,34 @@ pub(super) async fn create(
     if restore.is_none() {
         store_secrets(cx.provider(), &spec, &keyring).await?;
     }
-    let run = Run {
-        provider: cx.provider(),
-        spec: &spec,
-        mode: Mode::Create {
+    // An adopted cluster is in service. As a creation, it would be changed without drains.
+    let mode = match &running {
+        Some(running) => Mode::Update {
+            prior: Some(&spec),
+            facts: None,
+            approval: &running.approval,
+            record_integration: &|| (),
+        },
+        None => Mode::Create {
             restore: restore.as_ref(),
             is_resumed: anchor.is_some(),
         },
+    };
+    let run = Run {
+        provider: cx.provider(),
+        spec: &spec,
+        mode,
+        erasures,
         region_context: &region_context,
         cluster: &cluster,
         recorder: &recorder,
         journal: Mutex::default(),
         deadline: cx.deadline(),
     };
-    adopt_machines(&run, &keyring, &existing).await?;
+    match &running {
+        Some(running) => running.record(&run, &keyring, &existing).await?,
+        None => adopt_machines(&run, &keyring, &existing).await?,
+    }
     let (keyring, facts) = Box::pin(converge(&run, keyring)).await?;
     // A restored cluster stores its secrets only once it is complete, because it writes to the
     // folder of the original cluster.
@@ -178,8 +205,13 @@ async fn choose_secrets(
     restore: Option<&Restore>,
     existing: &[Machine],
 ) -> Result<SecretsBundle, Diagnostics> {
+    let record = if plan.lists_machines() {
+        Record::SecretStore
+    } else {
+        Record::State(None)
+    };
     let stored = match anchor {
-        Some(anchor) => secret_sources::read(cloud, anchor, existing, Record::State(None))
+        Some(anchor) => secret_sources::read(cloud, anchor, existing, record)
             .await?
             .readable(anchor)?,
         None => None,
@@ -264,6 +296,7 @@ async fn adopt_machines(
         .filter_map(|machine| spec.nodes.get(&machine.name()))
         .collect();
     let images = run.images(nodes).await?;
+    listed::move_machines(run.cloud(), spec, keyring, machines).await?;
     let fingerprint = spec.configs(&keyring.bundle).bundle_fingerprint();
     for machine in machines {
         let installation = spec.installation_of(&machine.pool);
@@ -273,7 +306,10 @@ async fn adopt_machines(
             &installation.version,
             installation.schematic.custom(),
         );
-        run.journal().set_booting(machine);
+        // A listed machine may still wait for its config, which only its answer shows.
+        if !spec.lists_machines() {
+            run.journal().set_booting(machine);
+        }
         let settings = spec
             .nodes
             .get(&machine.name())

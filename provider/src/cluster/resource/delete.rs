@@ -3,10 +3,11 @@
 use clouds::OwnershipId;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::listed;
 use super::volumes;
 use crate::cluster::access::secret_store;
 use crate::cluster::model::{ClusterModel, parse_region_id};
-use crate::cluster::state::known_machines::KnownMachines;
+use crate::cluster::state::private::{ClusterPrivate, PlannedPrivate};
 use crate::cluster::state::recorder::Apply;
 use crate::ownership::{self, ReplacementKey};
 use crate::{deletion_protection, diagnostics};
@@ -25,13 +26,16 @@ pub(super) fn check_protection(prior: &ClusterModel) -> Result<(), Diagnostic> {
 /// because the last ones cannot.
 pub(super) async fn delete(
     cx: &dyn Apply,
-    planned: &ReplacementKey,
-    machines: &KnownMachines,
+    planned: &PlannedPrivate,
+    private: &ClusterPrivate,
     prior: &ClusterModel,
 ) -> Result<(), Diagnostics> {
     check_protection(prior)?;
     let id = prior.id.require("id")?;
-    if planned.keeps(&replacement_key(prior), prior.status.as_str()) {
+    if planned
+        .replacement
+        .keeps(&replacement_key(prior), prior.status.as_str())
+    {
         tracing::info!(
             cluster = id,
             "keeping the unfinished cluster for the create that follows"
@@ -58,6 +62,7 @@ pub(super) async fn delete(
         .await
         .map_err(failed)?
     else {
+        listed::check_nothing_to_wipe(prior, &planned.erasures)?;
         tracing::info!(
             cluster = id,
             "the cluster is already deleted, or another state has adopted it"
@@ -67,7 +72,20 @@ pub(super) async fn delete(
     deletion_protection::check_tag(anchor)?;
     // Restore the tags first. Otherwise, the deletion would miss a node that has lost them, and it
     // would keep running.
-    machines.restore(cloud, &anchor.id).await.map_err(failed)?;
+    let machines = private
+        .machines
+        .restore(cloud, &anchor.id)
+        .await
+        .map_err(failed)?;
+    listed::wipe(
+        cx,
+        cloud,
+        anchor,
+        (prior, private),
+        &machines,
+        &planned.erasures,
+    )
+    .await?;
     // The copy in the secret store goes first, because only the anchor leads to it. If the deletion
     // then fails, the user data still has the secrets.
     secret_store::delete(cloud, anchor).await.map_err(failed)?;
@@ -93,6 +111,10 @@ pub(super) fn replacement_key(model: &ClusterModel) -> ReplacementKey {
 }
 
 fn known_key(model: &ClusterModel) -> Option<ReplacementKey> {
+    // Deleting the records would only forget machines that have the cluster's keys.
+    if model.lists_machines() {
+        return Some(ReplacementKey::new(&model.configured_id()?, []));
+    }
     let public_endpoint = model
         .public_endpoint
         .known()

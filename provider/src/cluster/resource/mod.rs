@@ -1,6 +1,7 @@
 //! Terraform's operations on `inferadb_cluster`. They turn its values into a spec, and what
 //! `execute` has done into a state.
 
+pub(super) mod adoption;
 mod cas;
 mod copies;
 mod create;
@@ -9,6 +10,7 @@ mod drift;
 mod group_drift;
 mod import;
 mod infrastructure;
+mod listed;
 mod newer_versions;
 mod plan;
 mod read;
@@ -75,9 +77,12 @@ impl Resource for ClusterResource {
             cx.label_warnings(&id);
         }
         semantic_equality::use_config(config, plan);
+        plan::listed::prepare(cx, None, plan).await?;
+        let replacement = Box::pin(plan::create(cx, config, plan)).await?;
         Ok(PlannedPrivate {
-            replacement: Box::pin(plan::create(cx, config, plan)).await?,
+            replacement,
             approval: None,
+            erasures: Box::pin(plan::erasures::plan(cx, None, plan)).await?,
         })
     }
 
@@ -100,7 +105,18 @@ impl Resource for ClusterResource {
             prior,
             plan,
         );
-        let approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
+        let known = private
+            .map(|private| private.machines.clone())
+            .unwrap_or_default();
+        plan::listed::prepare(cx, Some((prior, &known)), plan).await?;
+        let erasures = Box::pin(plan::erasures::plan(cx, Some(&known), plan)).await?;
+        let mut approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
+        if let Some(approval) = &mut approval {
+            erasures
+                .installs
+                .iter()
+                .for_each(|node| approval.allow_reboot(node));
+        }
         if plan.cloud_integration != prior.cloud_integration
             || plan.oidc_issuer_url != prior.oidc_issuer_url
             || plan.aws != prior.aws
@@ -116,6 +132,7 @@ impl Resource for ClusterResource {
         }
         Ok(PlannedPrivate {
             approval,
+            erasures,
             ..PlannedPrivate::default()
         })
     }
@@ -123,7 +140,7 @@ impl Resource for ClusterResource {
     async fn plan_destroy(
         &self,
         cx: &PlanContext<ProviderData>,
-        _private: Option<&ClusterPrivate>,
+        private: Option<&ClusterPrivate>,
         prior: &ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
         cx.provider_data
@@ -134,17 +151,22 @@ impl Resource for ClusterResource {
         cx.label_warnings(id);
         ownership::plan_destroy(cx, ResourceKind::Cluster, id)?;
         volumes::warn_before_destroy(cx, prior).await;
-        Ok(PlannedPrivate::default())
+        Ok(PlannedPrivate {
+            erasures: plan::erasures::plan_destroy(cx, private, prior),
+            ..PlannedPrivate::default()
+        })
     }
 
     async fn create(
         &self,
         cx: &ApplyContext<Self>,
-        _planned_private: PlannedPrivate,
+        planned_private: PlannedPrivate,
         plan: ClusterModel,
     ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
         cx.provider_data.destructions.begin_apply();
-        Box::pin(create::create(cx, plan)).await.map(for_state)
+        Box::pin(create::create(cx, &planned_private.erasures, plan))
+            .await
+            .map(for_state)
     }
 
     async fn read(
@@ -170,7 +192,7 @@ impl Resource for ClusterResource {
         Box::pin(update::update(
             cx,
             private.unwrap_or_default(),
-            planned_private.approval,
+            planned_private,
             prior,
             plan,
         ))
@@ -185,8 +207,13 @@ impl Resource for ClusterResource {
         planned_private: PlannedPrivate,
         prior: ClusterModel,
     ) -> Result<(), Diagnostics> {
-        let machines = private.unwrap_or_default().machines;
-        delete::delete(cx, &planned_private.replacement, &machines, &prior).await
+        Box::pin(delete::delete(
+            cx,
+            &planned_private,
+            &private.unwrap_or_default(),
+            &prior,
+        ))
+        .await
     }
 
     async fn import(

@@ -6,6 +6,7 @@ use clouds::{AnchorResource, Cloud, ClusterState, Groups, Machine, TargetHealth}
 use tf_provider::{Diagnostics, ReadContext, Value};
 
 use super::group_drift::drift_of_groups;
+use super::listed;
 use super::plan::credentials::expiring_credentials;
 use super::running_nodes::refresh_nodes;
 use super::{copies, drift, token_issuer, unchecked};
@@ -64,6 +65,16 @@ pub(super) async fn read(
         .await
         .map_err(failed)?
     else {
+        if listed::has_lost_records(cloud, &state)
+            .await
+            .map_err(failed)?
+        {
+            cx.provider_data.planned.add_state(ownership_id);
+            return Ok(Some((
+                listed::without_records(cx, state)?,
+                private.unwrap_or_default(),
+            )));
+        }
         drift::check_others_are_gone(cloud, &state, &[]).await?;
         tracing::info!(
             cluster = id,

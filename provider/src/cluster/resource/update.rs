@@ -3,10 +3,11 @@
 use std::sync::Mutex;
 
 use clouds::{AnchorTag, ClusterState, Machine, OwnershipId};
-use planner::{Approval, Refusal};
+use planner::Refusal;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
+use super::listed;
 use super::{copies, token_issuer, without_control_plane};
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::hostname;
@@ -23,6 +24,7 @@ use crate::cluster::snapshots::store::store_secrets;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::set_endpoints;
 use crate::cluster::state::private::ClusterPrivate;
+use crate::cluster::state::private::PlannedPrivate;
 use crate::cluster::state::recorder::{Apply, StateRecorder};
 use crate::ids::MemberId;
 use crate::{deletion_protection, diagnostics, ownership};
@@ -32,7 +34,9 @@ use crate::{deletion_protection, diagnostics, ownership};
 pub(super) async fn update(
     cx: &dyn Apply,
     private: ClusterPrivate,
-    approval: Option<Approval>,
+    PlannedPrivate {
+        approval, erasures, ..
+    }: PlannedPrivate,
     prior: ClusterModel,
     mut plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
@@ -64,6 +68,9 @@ pub(super) async fn update(
             .cloned()
             .ok_or_else(|| modified_by_another_run(name))?,
     );
+    listed::restore_records(cloud, &prior, id)
+        .await
+        .map_err(failed)?;
     let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.anchor_id.as_str())
         .await
         .map_err(failed)?;
@@ -126,6 +133,7 @@ pub(super) async fn update(
     // `secrets_in_state` is recorded before a rotation begins, so that the new keys never reach a
     // state that must not have them.
     recorder.update(|model, _| model.secrets_in_state = plan.secrets_in_state.clone());
+    listed::move_machines(cloud, &planned, &keyring, &machines).await?;
     let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
     let apply = clouds::ApplyContext::new(&ownership_id, Some(&anchor)).observed_by(&observer);
     let cluster = cloud
@@ -133,6 +141,9 @@ pub(super) async fn update(
             &cluster_spec(region_context.scope(), &region_context.region, name, &plan)?,
             &apply,
         )
+        .await
+        .map_err(failed)?;
+    let cluster = listed::set_endpoints(cloud, &plan, cluster, &recorder)
         .await
         .map_err(failed)?;
     recorder.update(|model, _| {
@@ -175,6 +186,7 @@ pub(super) async fn update(
                 recorder.update(|model, _| token_issuer::copy_attributes(&plan, model));
             },
         },
+        erasures: &erasures,
         region_context: &region_context,
         cluster: &cluster,
         recorder: &recorder,

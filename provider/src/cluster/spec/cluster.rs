@@ -43,6 +43,8 @@ pub(crate) struct Spec {
     pub(crate) accepted_config_loss: BTreeSet<String>,
     pub(crate) accepted_volume_loss: ObjectNames,
     pub(crate) unchecked_budgets: ObjectNames,
+    /// The listed machines that may leave without a reset.
+    pub(crate) given_up_nodes: BTreeSet<String>,
     pub(crate) ingress: bool,
     pub(crate) drain_timeout: Duration,
     pub(crate) health_checks: Vec<HealthCheck>,
@@ -129,6 +131,7 @@ impl Spec {
             accepted_config_loss: names(&model.accept_config_loss)?,
             accepted_volume_loss: ObjectNames(names(&model.accept_volume_loss)?),
             unchecked_budgets: ObjectNames(names(&model.unchecked_disruption_budgets)?),
+            given_up_nodes: model.given_up_nodes(),
             ingress: *model.ingress.known()?,
             drain_timeout: model.drain_timeout(),
             health_checks: match &model.health_check {
@@ -173,6 +176,16 @@ impl Spec {
     /// Returns whether the cloud replaces machines to upgrade Talos, and restarts them to reboot.
     pub(crate) fn rebuilds_machines(&self) -> bool {
         self.cloud().descriptor().capabilities.rebuilds_machines
+    }
+
+    pub(crate) fn lists_machines(&self) -> bool {
+        self.input.listed.is_some()
+    }
+
+    /// Returns the control-plane node with the lowest index.
+    pub(crate) fn first_control_plane(&self) -> Option<&DesiredNode> {
+        let nodes = self.nodes.values().filter(|node| node.is_control_plane());
+        nodes.min_by_key(|node| node.index)
     }
 
     /// Returns the cloud's name of a node's machine type.
@@ -231,22 +244,24 @@ impl Spec {
     }
 
     /// Returns the settings of a node. A surplus control-plane node has those of the others,
-    /// because etcd may need it.
+    /// because etcd may need it. On a listed machine, only its versions may follow them: see
+    /// [`Spec::keeps_config_of`].
     pub(crate) fn node(&self, name: &NodeName) -> Option<DesiredNode> {
-        if !name.is_control_plane() {
-            return self.nodes.get(&name.to_string()).cloned();
+        let node = self.nodes.get(&name.to_string());
+        if node.is_some() || !name.is_control_plane() {
+            return node.cloned();
         }
-        let first = self.nodes.get(
-            &NodeName {
-                index: 0,
-                ..name.clone()
-            }
-            .to_string(),
-        )?;
+        let first = self.first_control_plane()?;
         Some(DesiredNode {
             index: name.index,
             ..first.clone()
         })
+    }
+
+    /// Returns whether a node is a listed machine that leaves. Its own patches are gone, and those
+    /// of another machine could give it that one's address.
+    pub(crate) fn keeps_config_of(&self, name: &NodeName) -> bool {
+        self.lists_machines() && !self.nodes.contains_key(&name.to_string())
     }
 
     /// Returns a hash of the settings that are fixed when a group launches a node. Nodes with a

@@ -8,7 +8,7 @@ use zeroize::Zeroizing;
 use super::inline_manifest;
 
 /// Name of the inline manifest that makes the token valid.
-pub(super) const MANIFEST: &str = "inferadb-worker-join-token";
+pub(crate) const MANIFEST: &str = "inferadb-worker-join-token";
 
 /// Talos lets the first group request kubelet certificates. Admission policies recognize workers by
 /// the second.

@@ -21,6 +21,7 @@ use super::admins;
 use super::cloud_controller::Controller;
 use super::endpoints::{endpoint, host};
 use super::join_token;
+use super::listed::{ListedInput, ListedMachine};
 use super::nodes::{DesiredNode, is_reserved};
 use super::patches::{NodePatch, with_source};
 use crate::cluster::model::ClusterModel;
@@ -60,6 +61,8 @@ pub(crate) struct ConfigInput {
     node_cidr: String,
     controller: Option<Controller>,
     encrypts_disks: bool,
+    /// `None` if the cloud creates the machines.
+    pub(crate) listed: Option<ListedInput>,
 }
 
 /// Generates machine configs.
@@ -85,7 +88,9 @@ impl ConfigInput {
             .as_str()
             .map_or_else(|| endpoint(PLACEHOLDER_HOST), str::to_owned);
         let internal = model.internal_endpoint.as_str().map(str::to_owned);
+        let listed = ListedInput::parse(model)?;
         let hosts = std::iter::once(&public)
+            .filter(|_| !listed.as_ref().is_some_and(|it| it.has_talosctl_defaults))
             .chain(&internal)
             .map(|endpoint| host(endpoint).to_owned());
         let mut cert_sans: Vec<String> = hosts.chain(strings(&model.cert_sans)?).collect();
@@ -117,7 +122,9 @@ impl ConfigInput {
                 pod_cidrs: vec![model.pod_cidr.as_str()?.parse().ok()?],
                 service_cidrs: vec![model.service_cidr.as_str()?.parse().ok()?],
                 cert_sans,
-                schedule_on_control_planes: false,
+                schedule_on_control_planes: listed
+                    .as_ref()
+                    .is_some_and(|it| it.schedules_on_control_plane),
                 service_account_issuer: model.has_integration().then(|| {
                     model
                         .oidc_issuer_url
@@ -129,6 +136,7 @@ impl ConfigInput {
                 external_cloud_provider: controller.is_some(),
             },
             controller,
+            listed,
             encrypts_disks: !model.disk_encryption.is_null() && *model.disk_encryption.known()?,
             cloud: model
                 .provider_type
@@ -141,6 +149,29 @@ impl ConfigInput {
                 .to_owned(),
             provider_region: model.provider_region.as_str()?.to_owned(),
         })
+    }
+
+    /// Returns the input for listed machines that no state describes yet.
+    pub(crate) fn of_listed(cluster: ClusterInput, node_cidr: String, listed: ListedInput) -> Self {
+        Self {
+            cluster,
+            cloud: Some(ProviderType::Metal),
+            provider_region: String::new(),
+            node_cidr,
+            controller: None,
+            encrypts_disks: false,
+            listed: Some(listed),
+        }
+    }
+
+    fn has_talosctl_defaults(&self) -> bool {
+        self.listed
+            .as_ref()
+            .is_some_and(|it| it.has_talosctl_defaults)
+    }
+
+    fn is_before_adoption(&self) -> bool {
+        self.listed.as_ref().is_some_and(|it| it.is_before_adoption)
     }
 
     pub(crate) fn contract(&self) -> &TalosVersion {
@@ -248,15 +279,21 @@ impl<'a> ConfigGenerator<'a> {
         let of_cloud = self
             .input
             .cloud
+            .filter(|_| !self.input.has_talosctl_defaults())
             .map(|cloud| (cloud.descriptor().config_patches)(input));
         let of_controller = self
             .controller()
             .map(|controller| controller.patches(node.role, self.contract()));
         let of_access = node.is_control_plane().then(|| {
-            vec![
-                admins::patch(self.contract()),
-                join_token::patch(self.secrets, self.contract()),
-            ]
+            let admins = (!self.input.is_before_adoption()).then(|| admins::patch(self.contract()));
+            let token = (!self.input.has_talosctl_defaults())
+                .then(|| join_token::patch(self.secrets, self.contract()));
+            let vip = self
+                .input
+                .listed
+                .as_ref()
+                .and_then(|it| it.vip_patch(self.contract()));
+            [admins, token, vip].into_iter().flatten().collect()
         });
         let of_disks = self
             .input
@@ -268,6 +305,7 @@ impl<'a> ConfigGenerator<'a> {
             .chain(of_disks)
             .chain(of_access)
             .flatten()
+            .chain(node.listed.as_ref().and_then(ListedMachine::install_patch))
             .map(Zeroizing::new)
             .collect()
     }
@@ -296,6 +334,9 @@ impl<'a> ConfigGenerator<'a> {
             default_labels(&name, &self.input.provider_region, zone, machine_type)
                 .into_iter()
                 .filter(|(key, _)| {
+                    if self.input.listed.is_some() {
+                        return *key == NODE_LABEL && !self.input.is_before_adoption();
+                    }
                     !node.in_group || ![NODE_LABEL, MACHINE_TYPE_LABEL].contains(key)
                 })
                 .map(|(key, value)| (key.to_owned(), value.to_owned()))
@@ -317,7 +358,8 @@ impl<'a> ConfigGenerator<'a> {
             labels,
             annotations,
             taints: node.taints.clone(),
-            join_token: (role == Role::Worker).then(|| self.secrets.worker_join_token()),
+            join_token: (role == Role::Worker && !self.input.has_talosctl_defaults())
+                .then(|| self.secrets.worker_join_token()),
             patches: &patches,
             ..NodeInput::new(role)
         };
@@ -342,6 +384,34 @@ impl<'a> ConfigGenerator<'a> {
         // fingerprint.
         MachineConfig::parse(config.to_yaml(), &cluster.talos_version)
             .map_err(|error| generation_error(node, &error.to_string()))
+    }
+
+    /// Refuses a config that selects another disk than `install_disk`, which is the one that is
+    /// checked and that the plan names.
+    pub(crate) fn check_install_disk(
+        &self,
+        node: &DesiredNode,
+        config: &MachineConfig,
+    ) -> Result<(), Diagnostics> {
+        let Some(listed) = node.listed.as_ref().filter(|it| it.request.disk.is_some()) else {
+            return Ok(());
+        };
+        let unpatched = DesiredNode {
+            patches: Vec::new(),
+            ..node.clone()
+        };
+        if config.installs_like(&self.node_config(&unpatched, PLACEHOLDER_ZONE, "")?) {
+            return Ok(());
+        }
+        Err(
+            Diagnostic::error(format!("A patch selects a disk for {}", node.group()))
+                .detail(
+                    "Only `install_disk` may do that. Remove `machine.install.disk`, \
+                 `machine.install.diskSelector` and `UnattendedInstallConfig` from its patches.",
+                )
+                .at(listed.path.clone().attribute("install_disk"))
+                .into(),
+        )
     }
 
     /// Checks that Talos and Kubernetes accept the config and, if the cloud is known, that the user
@@ -369,7 +439,9 @@ impl<'a> ConfigGenerator<'a> {
         if !ignored.is_empty() {
             return Err(without_effect(node, &lines(ignored)));
         }
-        if node.is_control_plane() && config.inline_manifest(join_token::MANIFEST).is_none() {
+        self.check_install_disk(node, &config)?;
+        let needs_token = node.is_control_plane() && !self.input.has_talosctl_defaults();
+        if needs_token && config.inline_manifest(join_token::MANIFEST).is_none() {
             return Err(join_token_removed(node));
         }
         let mut refused = removed_by_kubernetes(&config);

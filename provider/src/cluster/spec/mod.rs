@@ -9,6 +9,7 @@ pub(crate) mod groups;
 mod inline_manifest;
 pub(crate) mod installation;
 pub(crate) mod join_token;
+pub(crate) mod listed;
 pub(crate) mod machine_config;
 pub(crate) mod nodes;
 pub(crate) mod patches;

@@ -7,7 +7,9 @@ use talos::validate::worker_label;
 use talos::version::TalosVersion;
 use tf_provider::{Path, Value, path};
 
+use super::listed::ListedMachine;
 use super::patches::{self, NodePatch};
+use crate::cluster::model::MachineBlock;
 use crate::cluster::model::{ClusterModel, ControlPlane, WorkerPool};
 use crate::values::{string_map, strings};
 
@@ -37,6 +39,8 @@ pub(crate) struct DesiredNode {
     /// Whether it stands for the nodes that a group launches, which have no names and can have
     /// several machine types.
     pub(crate) in_group: bool,
+    /// Its block, if the user lists the machines.
+    pub(crate) listed: Option<ListedMachine>,
 }
 
 impl DesiredNode {
@@ -50,9 +54,16 @@ impl DesiredNode {
         self.role == MachineRole::ControlPlane
     }
 
-    /// Returns ``the control plane`` or ``pool `NAME` `` for messages.
+    /// Returns whether it stands for the nodes with its settings. A listed machine has its own.
+    pub(crate) fn is_sample(&self) -> bool {
+        self.index == 0 || self.listed.is_some()
+    }
+
+    /// Returns the nodes with its settings for messages, such as ``pool `NAME` ``.
     pub(crate) fn group(&self) -> String {
-        if self.is_control_plane() {
+        if self.listed.is_some() {
+            format!("node `{}`", self.name())
+        } else if self.is_control_plane() {
             "the control plane".to_owned()
         } else {
             format!("pool `{}`", self.pool)
@@ -102,10 +113,10 @@ fn add_control_plane(
         pool: String::new(),
         block_index: 0,
         index: 0,
-        machine_type: block.machine_type.known()?.clone(),
+        machine_type: text(&block.machine_type)?,
         talos_version: None,
         disk_size: disk_size(&block.disk_size)?,
-        disk_type: disk_type(&block.disk_type)?,
+        disk_type: text(&block.disk_type)?,
         zones: zones(&block.zones)?,
         labels: BTreeMap::new(),
         annotations: BTreeMap::new(),
@@ -117,8 +128,9 @@ fn add_control_plane(
             &block.config_patches_wo,
         )?,
         in_group: false,
+        listed: None,
     };
-    add_nodes(*block.count.known()?, &template, nodes)
+    add_nodes(&block.count, &block.machine, &template, nodes)
 }
 
 fn add_workers(
@@ -131,7 +143,8 @@ fn add_workers(
         return Some(());
     }
     add_nodes(
-        *pool.count.known()?,
+        &pool.count,
+        &pool.machine,
         &pool_node(block_index, pool, cluster_patches)?,
         nodes,
     )
@@ -148,13 +161,13 @@ pub(crate) fn pool_node(
         pool: pool.name.known()?.clone(),
         block_index,
         index: 0,
-        machine_type: pool.machine_type.known()?.clone(),
+        machine_type: text(&pool.machine_type)?,
         talos_version: match &pool.talos_version {
             Value::Null => None,
             version => Some(TalosVersion::parse(version.as_str()?).ok()?),
         },
         disk_size: disk_size(&pool.disk_size)?,
-        disk_type: disk_type(&pool.disk_type)?,
+        disk_type: text(&pool.disk_type)?,
         zones: zones(&pool.zones)?,
         labels: string_map(&pool.labels)?,
         annotations: string_map(&pool.annotations)?,
@@ -166,11 +179,12 @@ pub(crate) fn pool_node(
             &pool.config_patches_wo,
         )?,
         in_group: false,
+        listed: None,
     })
 }
 
-/// Empty on clouds without root disks.
-fn disk_type(value: &Value<String>) -> Option<String> {
+/// Empty on clouds without machine types or root disks.
+fn text(value: &Value<String>) -> Option<String> {
     match value {
         Value::Null => Some(String::new()),
         value => value.known().cloned(),
@@ -198,11 +212,27 @@ fn zones(list: &Value<Vec<Value<String>>>) -> Option<Vec<String>> {
 }
 
 fn add_nodes(
-    count: i64,
+    count: &Value<i64>,
+    machines: &Value<Vec<MachineBlock>>,
     template: &DesiredNode,
     nodes: &mut BTreeMap<String, DesiredNode>,
 ) -> Option<()> {
-    for index in 0..u32::try_from(count).ok()? {
+    if count.is_null() {
+        for (position, machine) in machines.known()?.iter().enumerate() {
+            let mut node = template.clone();
+            let path = template
+                .config_path()
+                .attribute("machine")
+                .element(position);
+            node.index = u32::try_from(*machine.index.known()?).ok()?;
+            node.patches =
+                patches::append(&node.patches, &path, &machine.config_patches, &Value::Null)?;
+            node.listed = Some(ListedMachine::parse(path, node.name(), machine)?);
+            nodes.insert(node.name(), node);
+        }
+        return Some(());
+    }
+    for index in 0..u32::try_from(*count.known()?).ok()? {
         let node = DesiredNode {
             index,
             ..template.clone()
@@ -228,6 +258,7 @@ mod tests {
 
     fn pool(count: i64) -> WorkerPool {
         WorkerPool {
+            machine: Value::Null,
             name: "general".to_owned().into(),
             count: count.into(),
             machine_type: "large".to_owned().into(),

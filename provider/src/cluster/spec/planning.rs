@@ -1,6 +1,6 @@
 //! The spec in the planner's terms.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::GroupSize;
 use planner::PoolName;
@@ -43,11 +43,11 @@ pub(crate) fn talos_component(component: planner::Component) -> Component {
 }
 
 impl Spec {
-    /// Returns one node of the control plane, and of each pool that can have nodes.
+    /// Returns at least one node of the control plane, and of each pool that can have nodes.
     pub(crate) fn first_nodes(&self) -> impl Iterator<Item = &DesiredNode> {
         self.nodes
             .values()
-            .filter(|node| node.index == 0)
+            .filter(|node| node.is_sample())
             .chain(self.groups.values().map(|group| &group.node))
     }
 
@@ -61,7 +61,7 @@ impl Spec {
             let pool = pools
                 .entry(node.pool_name())
                 .or_insert_with(|| planner::Pool {
-                    count: 0,
+                    indexes: BTreeSet::new(),
                     machine_type: self.machine_type(node).to_owned(),
                     talos,
                     extensions: Some(self.installation_of(&node.pool).describe_extensions()),
@@ -71,7 +71,7 @@ impl Spec {
                     max_unavailable: rollout.map_or(1, |rollout| rollout.max_unavailable),
                     generations: BTreeMap::new(),
                 });
-            pool.count += 1;
+            pool.indexes.insert(node.index);
             pool.generations.extend(
                 self.node_generations
                     .get(name)
@@ -106,6 +106,7 @@ impl Spec {
             takes_snapshots: self.snapshots.is_some(),
             rebuilds_machines: self.rebuilds_machines(),
             reattaches_machines: self.reattaches_machines(),
+            lists_machines: self.lists_machines(),
         })
     }
 }

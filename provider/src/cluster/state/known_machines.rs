@@ -5,10 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use clouds::MachineRole;
 use clouds::tags::{self, Tags};
 use clouds::{Cloud, Machine, Result};
+use planner::listed::Record;
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::access::listed::record_in;
 use crate::cluster::access::machines::CHANGING_TAGS;
 
 /// The provider's tags by the ID of the machine.
@@ -40,6 +43,23 @@ impl KnownMachines {
     pub(crate) fn of(machines: &[Machine]) -> Self {
         let entry = |machine: &Machine| (machine.id.clone(), tags::of_provider(&machine.tags));
         Self(machines.iter().map(entry).collect())
+    }
+
+    /// Returns the records of listed machines, each with its tags.
+    pub(crate) fn listed(&self) -> Vec<(Record, &Tags)> {
+        let record = |id: &str, tags: &Tags| {
+            let role = MachineRole::from_name(tags.get(tags::ROLE)?)?;
+            let index = tags.get(tags::INDEX)?.parse().ok()?;
+            record_in(
+                id,
+                clouds::machine_name(role, tags.get(tags::POOL)?, index),
+                tags,
+            )
+        };
+        self.0
+            .iter()
+            .filter_map(|(id, tags)| Some((record(id, tags)?, tags)))
+            .collect()
     }
 
     /// Lists the machines of a cluster, and looks up the known ones that are missing or differ.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use planner::Approval;
+use planner::listed::Erasures;
 use serde::{Deserialize, Serialize};
 use talos::secrets::SecretsBundle;
 
@@ -65,4 +66,7 @@ pub(crate) struct PlannedPrivate {
     pub(crate) replacement: ReplacementKey,
     /// `None` if the plan has shown no steps.
     pub(crate) approval: Option<Approval>,
+    /// What the plan has named of the disks of listed machines.
+    #[serde(default)]
+    pub(crate) erasures: Erasures,
 }

@@ -26,6 +26,16 @@ pub(super) fn check_capabilities(config: &RegionModel, diagnostics: &mut Diagnos
     let Some(cloud) = cloud(config) else { return };
     let supported = &cloud.descriptor().capabilities;
     diagnostics.extend(check_reserved(config, cloud));
+    if let Some(text) = config
+        .cidr_block
+        .as_str()
+        .filter(|text| cidr::parse(text).is_ok())
+        && supported.load_balancers.is_supported()
+        && let Err(problem) = crate::region::validators::network_size(text)
+    {
+        let error = Diagnostic::error("Invalid `cidr_block`").detail(problem);
+        diagnostics.push(error.at(path!("cidr_block")));
+    }
     if public_ingress(config) == Some(false)
         && let Some(network) = config
             .cidr_block

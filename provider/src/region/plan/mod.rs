@@ -199,7 +199,7 @@ pub(super) async fn update(
         cloud::check_dns_zones(cx, &id, plan).await?;
     }
     // The apply creates what is missing.
-    if prior.ingress_address.is_null() {
+    if prior.ingress_address.is_null() && prior.has_load_balancer() {
         plan.ingress_address = Value::unknown();
     }
     let subnets = prior

@@ -38,6 +38,8 @@ const ETCD_VOLUME: &str = "ETCD";
 /// and [`Client::reboot`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApplyMode {
+    /// For the first config, in maintenance mode. The node installs Talos if it has to.
+    First,
     /// Immediately. Before v1.14, Talos refuses some changes in this mode with
     /// [`ErrorKind::InvalidArgument`]. Others take effect only at the next boot: see
     /// [`crate::reboot`].
@@ -176,6 +178,7 @@ impl Client {
     ) -> Result<Vec<String>, Error> {
         const CALL: &str = "ApplyConfiguration";
         let (mode, try_mode_timeout) = match mode {
+            ApplyMode::First => (Mode::Auto, None),
             ApplyMode::NoReboot => (Mode::NoReboot, None),
             ApplyMode::Staged => (Mode::Staged, None),
             ApplyMode::Try(timeout) => (Mode::Try, timeout.try_into().ok()),
@@ -224,21 +227,39 @@ impl Client {
     /// config puts etcd on a partition of its own, which it can since v1.14, this also deletes the
     /// data of all containers.
     pub async fn delete_etcd_data(&self) -> Result<(), Error> {
-        const CALL: &str = "Reset";
         let label = if self.is_partition(ETCD_VOLUME).await? {
             ETCD_VOLUME
         } else {
             "EPHEMERAL"
         };
+        self.reset(&[label]).await
+    }
+
+    /// Deletes the machine config and the data of etcd and of all containers, and reboots into
+    /// maintenance mode. Talos itself, user volumes and other disks stay.
+    pub async fn reset_system_volumes(&self) -> Result<(), Error> {
+        let mut labels = vec!["STATE", "EPHEMERAL"];
+        // Since v1.14, these can have partitions of their own.
+        for label in [ETCD_VOLUME, "CRI", "KUBELET", "LOG"] {
+            if self.is_partition(label).await? {
+                labels.push(label);
+            }
+        }
+        self.reset(&labels).await
+    }
+
+    /// Wipes partitions, and reboots. Without a label, Talos would wipe the whole system disk.
+    async fn reset(&self, labels: &[&str]) -> Result<(), Error> {
+        const CALL: &str = "Reset";
         let response = self
             .machine(CALL, Retry::No, |mut api| {
-                let partition = wire::ResetPartitionSpec {
-                    label: label.to_owned(),
+                let partitions = labels.iter().map(|label| wire::ResetPartitionSpec {
+                    label: (*label).to_owned(),
                     wipe: true,
-                };
+                });
                 let request = wire::ResetRequest {
                     reboot: true,
-                    system_partitions_to_wipe: vec![partition],
+                    system_partitions_to_wipe: partitions.collect(),
                     ..wire::ResetRequest::default()
                 };
                 async move { Ok(api.reset(self.request(request)).await?.into_inner()) }

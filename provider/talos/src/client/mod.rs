@@ -4,17 +4,19 @@
 //! the next call opens a new connection, because the old one stays half-open when a node reboots.
 //!
 //! A node in maintenance mode has a temporary CA, so every call fails with
-//! [`ErrorKind::Untrusted`].
+//! [`ErrorKind::Untrusted`]. Only [`Client::for_maintenance_mode`] reaches it.
 
 mod address;
 mod clients;
 mod connection;
 mod error;
 mod etcd;
+mod hardware;
 mod identity;
 mod images;
 mod logs;
 mod machine;
+mod maintenance;
 mod manifests;
 mod node;
 mod resource;
@@ -26,9 +28,11 @@ mod upgrade;
 pub use clients::Clients;
 pub use error::{Error, ErrorKind};
 pub use etcd::{EtcdMember, EtcdStatus};
+pub use hardware::{Disk, Link, Platform};
 pub use identity::{Identity, IdentityError};
 pub use images::ImageUser;
 pub use machine::{ApplyMode, RebootMode, Service, Timestamp};
+pub use maintenance::CertificateFingerprint;
 pub use node::Client;
 pub use resource::{EtcdSpec, MachineStatus, Stage, UnmetCondition};
 pub use snapshots::{EtcdSnapshot, SnapshotUpload};

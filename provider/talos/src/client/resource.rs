@@ -239,17 +239,8 @@ impl Client {
 
     /// Returns the status of a volume, or `None` if Talos does not know the volume yet.
     pub(crate) async fn volume_status(&self, id: &str) -> Result<Option<VolumeStatus>, Error> {
-        match self
-            .spec("runtime", "VolumeStatuses.block.talos.dev", id)
+        self.optional_spec("runtime", "VolumeStatuses.block.talos.dev", id)
             .await
-        {
-            Ok(status) => Ok(Some(status)),
-            Err(Error {
-                kind: ErrorKind::NotFound(_),
-                ..
-            }) => Ok(None),
-            Err(error) => Err(error),
-        }
     }
 
     /// Returns the specs of all resources of a type.
@@ -258,6 +249,15 @@ impl Client {
         namespace: &str,
         resource_type: &str,
     ) -> Result<Vec<T>, Error> {
+        let specs = self.specs_with_ids(namespace, resource_type).await?;
+        Ok(specs.into_iter().map(|(_, spec)| spec).collect())
+    }
+
+    pub(super) async fn specs_with_ids<T: DeserializeOwned>(
+        &self,
+        namespace: &str,
+        resource_type: &str,
+    ) -> Result<Vec<(String, T)>, Error> {
         const CALL: &str = "cosi.resource.State/List";
         let resources: Vec<Resource> = self
             .state(CALL, |mut api| {
@@ -277,7 +277,9 @@ impl Client {
             })
             .await?;
         let parse = |resource: Resource| {
-            yaml::deserialize(&resource.spec.unwrap_or_default().yaml_spec).map_err(|_| {
+            let id = resource.metadata.unwrap_or_default().id;
+            let spec = yaml::deserialize(&resource.spec.unwrap_or_default().yaml_spec);
+            spec.map(|spec| (id, spec)).map_err(|_| {
                 self.error(
                     CALL,
                     ErrorKind::Malformed(format!("the spec of a `{resource_type}` is invalid")),
@@ -285,6 +287,22 @@ impl Client {
             })
         };
         resources.into_iter().map(parse).collect()
+    }
+
+    /// Returns `None` if the resource does not exist.
+    pub(super) async fn optional_spec<T: DeserializeOwned>(
+        &self,
+        namespace: &str,
+        resource_type: &str,
+        id: &str,
+    ) -> Result<Option<T>, Error> {
+        match self.spec(namespace, resource_type, id).await {
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => Ok(None),
+            result => result.map(Some),
+        }
     }
 
     pub(super) async fn spec<T: DeserializeOwned>(

@@ -34,6 +34,16 @@ pub struct DetectedInputs {
 }
 
 impl MachineConfig {
+    /// Returns the name of the cluster, and the URL of its Kubernetes API.
+    pub fn name_and_endpoint(&self) -> Option<(&str, &str)> {
+        let documents = self.documents();
+        let separate = |key| documents.get("KubeClusterConfig")?.text_at(&[key]);
+        let name = documents.cluster_text(&["clusterName"]);
+        let endpoint = documents.cluster_text(&["controlPlane", "endpoint"]);
+        name.or_else(|| separate("clusterName"))
+            .zip(endpoint.or_else(|| separate("endpoint")))
+    }
+
     /// Detects the inputs from which this config was generated.
     pub fn detect_inputs(&self) -> DetectedInputs {
         let documents = self.documents();

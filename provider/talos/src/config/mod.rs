@@ -14,6 +14,7 @@ mod firewall;
 mod generate;
 mod immutable_fields;
 mod input;
+mod install;
 mod issuers;
 mod kubernetes_documents;
 mod main_document;

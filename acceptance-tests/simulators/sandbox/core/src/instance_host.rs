@@ -40,6 +40,8 @@ pub enum Platform {
     DigitalOcean,
     /// Like on AWS, the public address is on no interface.
     Gcp,
+    /// No cloud: a machine with one address.
+    Metal,
 }
 
 impl Platform {
@@ -49,6 +51,7 @@ impl Platform {
             Self::Aws => "aws",
             Self::DigitalOcean => "digital-ocean",
             Self::Gcp => "gcp",
+            Self::Metal => "metal",
         }
     }
 }

@@ -421,7 +421,7 @@ impl Environment {
                 ("load balancer", "month", "load_balancer", 2.0),
                 ("Spaces", "month", "spaces", 1.0),
             ],
-            ProviderType::Docker => Vec::new(),
+            ProviderType::Docker | ProviderType::Metal => Vec::new(),
             ProviderType::Aws => {
                 // A private region has three zones. A public one has one zone, and an address for
                 // each node.

@@ -95,7 +95,9 @@ pub(crate) fn zones_of(cloud: ProviderType, region: &str) -> Vec<String> {
     let separator = match cloud {
         ProviderType::Aws => "",
         ProviderType::Gcp => "-",
-        ProviderType::DigitalOcean | ProviderType::Docker => return vec![region.to_owned()],
+        ProviderType::DigitalOcean | ProviderType::Docker | ProviderType::Metal => {
+            return vec![region.to_owned()];
+        }
     };
     let letters = match region {
         "us-west-1" => "ac",

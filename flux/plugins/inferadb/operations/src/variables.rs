@@ -27,7 +27,7 @@ pub(crate) fn check(clouds: &[ProviderType]) -> Result<()> {
     for cloud in ProviderType::ALL.iter().filter(|it| clouds.contains(it)) {
         match cloud {
             // Their credentials have many sources, so only a request can check them.
-            ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp => {}
+            ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp | ProviderType::Metal => {}
             ProviderType::DigitalOcean => {
                 missing.extend(unset(OF_DIGITALOCEAN));
                 // The cloud has no secret store for the clusters' keys.

@@ -3,6 +3,7 @@
 mod access;
 mod bucket;
 mod objects;
+mod other_service;
 mod request;
 pub(crate) mod responses;
 mod retention;
@@ -10,6 +11,7 @@ mod signature;
 mod xml;
 
 pub(crate) use self::bucket::Space;
+pub use self::other_service::{S3Service, s3_bucket};
 pub(crate) use self::request::Spaces;
 pub(crate) use self::retention::Retention;
-pub(crate) use self::signature::AccessKey;
+pub(crate) use self::signature::{AccessKey, REGION as SIGNING_REGION};

@@ -16,11 +16,13 @@ use crate::requests::Cause;
 
 /// The region in signatures. The endpoint selects the real one, and `digitalocean/digitalocean`
 /// also signs for this one everywhere.
-const REGION: &str = "us-east-1";
+pub(crate) const REGION: &str = "us-east-1";
 
 pub(crate) struct AccessKey {
     pub(crate) id: String,
     pub(crate) secret: Zeroizing<String>,
+    /// The region in signatures.
+    pub(crate) region: String,
 }
 
 impl AccessKey {
@@ -35,7 +37,7 @@ impl AccessKey {
         let identity = Credentials::new(&self.id, &*self.secret, None, None, "Spaces").into();
         let parameters = SigningParams::builder()
             .identity(&identity)
-            .region(REGION)
+            .region(&self.region)
             .name("s3")
             .time(now)
             .settings(settings)
@@ -64,6 +66,7 @@ mod tests {
 
     fn authorization(id: &str) -> Result<String, Cause> {
         let key = AccessKey {
+            region: REGION.to_owned(),
             id: id.to_owned(),
             secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY".to_owned().into(),
         };

@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod bounds;
+mod listed;
 mod plans;
 mod planted_bugs;
 mod scenarios;

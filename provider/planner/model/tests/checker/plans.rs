@@ -151,7 +151,7 @@ fn only_replacements_need_more_steps_for_1000_workers() {
             ..worker.clone()
         }));
         let pool = spec.pools.values_mut().next_back().unwrap();
-        pool.count = 1000;
+        pool.indexes = (0..1000).collect();
         pool.max_surge = 10;
         let start = Instant::now();
         let steps = plan(&spec, &observed).unwrap().steps.len();

@@ -117,6 +117,17 @@ impl Boot<'_> {
     }
 }
 
+/// Returns the configs for nodes that start with this version of Kubernetes.
+pub(super) fn configs_at<'a>(
+    cx: &Context<'a>,
+    kubernetes: &planner::Version,
+) -> Result<ConfigGenerator<'a>, Diagnostic> {
+    let kubernetes = KubernetesVersion::parse(&kubernetes.to_string())
+        .map_err(|error| Diagnostic::error(error.to_string()).bug())?;
+    let input = cx.run.spec.input.clone().with_kubernetes(kubernetes);
+    Ok(input.with_secrets(&cx.keyring.bundle))
+}
+
 /// Creates the machines. If one fails, the others are still completed. Cancelling them could leave
 /// machines that the state does not list.
 pub(crate) async fn create_machines(
@@ -126,13 +137,7 @@ pub(crate) async fn create_machines(
 ) -> Result<(), Diagnostics> {
     let spec = cx.run.spec;
     cx.report("Creating");
-    let kubernetes = KubernetesVersion::parse(&kubernetes.to_string())
-        .map_err(|error| Diagnostic::error(error.to_string()).bug())?;
-    let configs = spec
-        .input
-        .clone()
-        .with_kubernetes(kubernetes)
-        .with_secrets(&cx.keyring.bundle);
+    let configs = configs_at(cx, kubernetes)?;
     let desired: Vec<DesiredNode> = nodes
         .iter()
         .map(|new| cx.desired(&new.node))
@@ -169,7 +174,7 @@ pub(crate) async fn create_machines(
     summarize_errors(errors, cx.run.recorder.records().len(), spec.nodes.len()).into_result()
 }
 
-async fn create_machine(
+pub(super) async fn create_machine(
     cx: &Context<'_>,
     spec: MachineSpec,
     config: MachineConfig,

@@ -8,6 +8,7 @@ use tf_provider::Diagnostics;
 use super::load_balancers::Membership;
 use crate::cluster::access::machines::{OUTDATED_TAINT, kubernetes_node, talos_address};
 use crate::cluster::execute::errors::lifecycle_error;
+use crate::cluster::execute::reset::Resetter;
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::diagnostics;
 
@@ -140,11 +141,24 @@ async fn terminate(
 ) -> Result<(), Diagnostics> {
     cx.report("Terminating");
     let ids: Vec<String> = nodes.iter().map(|node| node.machine.id.clone()).collect();
-    cx.run
-        .cloud()
-        .terminate_machines(&ids)
-        .await
-        .map_err(|error| diagnostics::apply_error(summary, &error))?;
+    if cx.run.spec.lists_machines() {
+        let resetter = Resetter {
+            cloud: cx.run.cloud(),
+            talos: &cx.operation.talos,
+            erasures: cx.run.erasures,
+            given_up_nodes: &cx.run.spec.given_up_nodes,
+        };
+        let machines: Vec<_> = nodes.iter().map(|node| node.machine).collect();
+        for warning in Box::pin(resetter.remove(&machines)).await? {
+            cx.run.recorder.warn(warning);
+        }
+    } else {
+        cx.run
+            .cloud()
+            .terminate_machines(&ids)
+            .await
+            .map_err(|error| diagnostics::apply_error(summary, &error))?;
+    }
     cx.run.journal().deleted.extend(ids);
     for node in nodes {
         cx.run.recorder.remove_machine(node.machine);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use clouds::tags::Tags;
 use planner::ConfigChange;
 use sha2::{Digest, Sha256};
 use talos::lifecycle;
@@ -11,6 +12,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::disruption::while_drained;
+use crate::cluster::access::listed::INSTALLER_TAG;
 use crate::cluster::access::machines::INSTALLS_TAG;
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::cluster::spec::extensions::Schematic;
@@ -22,9 +24,10 @@ const SETTLE_TIMEOUT: Duration = Duration::from_mins(15);
 const MAX_INSTALLATIONS: u32 = 3;
 
 /// Returns the installer image for a schematic, or for that of the official images, and what it
-/// installs.
-fn installer(
+/// installs. The tags of a listed machine name its platform.
+pub(super) fn installer(
     cx: &Context<'_>,
+    tags: &Tags,
     schematic: Option<&str>,
     version: &TalosVersion,
 ) -> Result<(String, Installation), Diagnostic> {
@@ -32,9 +35,11 @@ fn installer(
     let installer =
         installer.ok_or_else(|| Diagnostic::error("The cloud has no installer of Talos").bug())?;
     let schematic = schematic.unwrap_or(installer.official_schematic);
+    let of_cloud = format!("{}-installer", installer.platform);
+    let name = tags.get(INSTALLER_TAG).unwrap_or(&of_cloud);
     let image = format!(
-        "{}/{}-installer/{schematic}:{version}",
-        cx.run.region_context.image_factory, installer.platform
+        "{}/{name}/{schematic}:{version}",
+        cx.run.region_context.image_factory
     );
     Ok((
         image,
@@ -72,7 +77,12 @@ pub(crate) async fn upgrade_talos(
     };
     // A node that is newer than the spec keeps its version, and only changes its extensions. An
     // older Talos might not read the node's data.
-    let (image, wanted) = installer(cx, schematic, (&specified.version).max(&running.version))?;
+    let (image, wanted) = installer(
+        cx,
+        &node.machine.tags,
+        schematic,
+        (&specified.version).max(&running.version),
+    )?;
     // The reboot of an interrupted apply has just completed the upgrade. Another one would disrupt
     // the node for nothing, but it still has to be verified.
     if running == wanted {
@@ -128,7 +138,12 @@ async fn install(
     for _ in 0..MAX_INSTALLATIONS {
         // An installer keeps only the default boot entry, which an earlier run may have changed.
         if may_have_run {
-            let (current, _) = installer(cx, running.schematic.as_deref(), &running.version)?;
+            let (current, _) = installer(
+                cx,
+                &node.machine.tags,
+                running.schematic.as_deref(),
+                &running.version,
+            )?;
             let restored = Box::pin(cx.operation.install_talos(address, &current)).await;
             restored.map_err(failed)?;
         }
@@ -166,7 +181,12 @@ pub(crate) async fn keep_installation(
         .installation(address)
         .await
         .map_err(failed)?;
-    let (image, _) = installer(cx, running.schematic.as_deref(), &running.version)?;
+    let (image, _) = installer(
+        cx,
+        &node.machine.tags,
+        running.schematic.as_deref(),
+        &running.version,
+    )?;
     // From here on, the tag must not say that the next boot starts the reverted installation.
     let tag = node.machine.tags.get(INSTALLS_TAG);
     if let Some((_, boot_id)) = tag.and_then(|tag| tag.split_once('@')) {

@@ -11,6 +11,7 @@ use tf_provider::Diagnostics;
 use super::configure::{check_health, set_labels};
 use super::controller::not_initialized;
 use super::disruption::while_drained;
+use super::listed::check_address;
 use super::reachability;
 use super::volumes::check_volumes;
 use crate::cluster::execute::controller_token::apply_token;
@@ -94,6 +95,7 @@ pub(crate) async fn verify_nodes(
             .get(&node.address()?)
             .and_then(|name| objects.get(name))
         {
+            check_address(node, object)?;
             set_labels(cx, node, &object.name, &object.labels).await?;
             // A new machine with the hostname of a lost one takes over its Node object, and would
             // inherit its cordon. Other nodes lose only the cordon of a drain, never a user's.

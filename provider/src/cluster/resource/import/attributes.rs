@@ -94,6 +94,8 @@ pub(super) fn of_cloud(
         internal_endpoint: Value::Null,
         node_cidr: Value::Null,
         talos_endpoint: Value::Null,
+        metal: Value::Null,
+        erased_disks: Value::Null,
         oidc_provider_id: Value::Null,
         oidc_documents: Value::Null,
         nodes: Value::Null,
@@ -316,6 +318,7 @@ async fn read_control_plane(
 ) -> ControlPlane {
     let (disk_size, disk_type) = disk(cx, region_context, details, sample);
     ControlPlane {
+        machine: Vec::new().into(),
         count: count(existing, sample).into(),
         machine_type: machine_type(region_context, sample),
         disk_size: disk_size.into(),
@@ -360,6 +363,7 @@ async fn read_worker_pool(
         .collect();
     let (disk_size, disk_type) = disk(cx, region_context, details, sample);
     Ok(WorkerPool {
+        machine: Vec::new().into(),
         name: machine.pool.as_str().into(),
         count: count(existing, sample).into(),
         machine_type: machine_type(region_context, sample),

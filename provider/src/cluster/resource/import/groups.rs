@@ -63,6 +63,7 @@ pub(super) async fn add_pools(
         pools.retain(|pool| pool.name.as_str() != Some(&first.pool));
         let zones = zones(region_context, first).await;
         pools.push(WorkerPool {
+            machine: Vec::new().into(),
             zones,
             ..pool(region_context, first, groups, &config, &disk)
         });
@@ -131,6 +132,7 @@ fn pool(
         max: sum(|group| group.size.max),
     };
     WorkerPool {
+        machine: Vec::new().into(),
         name: first.pool.as_str().into(),
         count: sum(|group| group.desired),
         machine_type: cloud_region

@@ -54,6 +54,7 @@ pub(crate) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
     }
     check_overlap(config, None, diagnostics);
     check_images(config, diagnostics);
+    super::listed_config::validate(config, diagnostics);
     super::keys::validate(config, diagnostics);
     super::pool_versions::validate(config, diagnostics);
     super::groups::validate_pools(config, diagnostics);
@@ -98,6 +99,7 @@ pub(super) fn check_capabilities(
 ) {
     let supported = &cloud.descriptor().capabilities;
     check_cloud_blocks(config, cloud, diagnostics);
+    super::listed_config::check_support(config, cloud, diagnostics);
     check_pools(config, cloud, diagnostics);
     super::disk_encryption::check_support(config, cloud, diagnostics);
     let firewall = [
@@ -261,6 +263,12 @@ pub(super) fn patch_lists(config: &ClusterModel) -> Vec<(Path, &Value<Vec<Value<
                 (block.attribute("config_patches_wo"), write_only),
             ]
         })
+        .chain(config.machine_blocks().into_iter().map(|it| {
+            (
+                it.path.attribute("config_patches"),
+                &it.machine.config_patches,
+            )
+        }))
         .collect()
 }
 

@@ -20,7 +20,7 @@ pub(super) async fn plan_extensions(
     config: &ClusterModel,
     plan: &mut ClusterModel,
 ) -> Result<(), Diagnostics> {
-    plan_cluster(cx, cloud, prior, config, plan).await?;
+    Box::pin(plan_cluster(cx, cloud, prior, config, plan)).await?;
     let mut pools = plan.worker_pool.clone();
     for (index, pool) in pools.known_mut().into_iter().flatten().enumerate() {
         pool.schematic_id =

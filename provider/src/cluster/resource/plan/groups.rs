@@ -26,7 +26,7 @@ fn pool_path(index: usize) -> Path {
 /// Checks the combinations of attributes in `worker_pool` blocks.
 pub(super) fn validate_pools(config: &ClusterModel, diagnostics: &mut Diagnostics) {
     for (index, pool) in config.worker_pool.known().into_iter().flatten().enumerate() {
-        if pool.count.is_null() && pool.autoscaling.is_null() {
+        if pool.count.is_null() && pool.autoscaling.is_null() && !config.lists_machines() {
             diagnostics.push(
                 Diagnostic::error("Missing `count`")
                     .detail("Set `count`, or add an `autoscaling` block.")

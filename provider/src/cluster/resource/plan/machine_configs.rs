@@ -38,7 +38,7 @@ pub(super) async fn check_configs(
     let planned = &with_groups(None, plan, planned);
     let mut groups_by_hostname: BTreeMap<String, Vec<&DesiredNode>> = BTreeMap::new();
     let mut conflicts = Vec::new();
-    for node in planned.values().filter(|node| node.index == 0) {
+    for node in planned.values().filter(|node| node.is_sample()) {
         match configs.check(node, cloud) {
             Ok(config) => {
                 if node.is_control_plane() {
@@ -77,9 +77,9 @@ fn shared_hostname(
     planned: &BTreeMap<String, DesiredNode>,
 ) -> Option<Diagnostic> {
     let is_in_group = |node: &&DesiredNode| {
-        groups
-            .iter()
-            .any(|group| group.role == node.role && group.pool == node.pool)
+        groups.iter().any(|group| {
+            group.role == node.role && group.pool == node.pool && group.listed == node.listed
+        })
     };
     let count = planned.values().filter(is_in_group).count();
     let attribute = match groups {

@@ -26,6 +26,9 @@ pub(super) async fn check_machine_types(
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
     let cloud = region_id.cloud_region.provider_type;
+    if plan.lists_machines() {
+        return Ok(());
+    }
     let planned = &with_groups(prior, plan, planned);
     let is_new = |node: &&DesiredNode| {
         node.in_group || prior.is_none_or(|prior| kept_node(cloud, prior, node).is_none())
@@ -280,6 +283,7 @@ mod tests {
             role: MachineRole::ControlPlane,
             pool: String::new(),
             block_index: 0,
+            listed: None,
             index: 0,
             machine_type: "m9.large".to_owned(),
             talos_version: None,

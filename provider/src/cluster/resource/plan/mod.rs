@@ -7,8 +7,9 @@
 //! `config_changes` for each setting, `config_effects` what such a change loses or fails to do,
 //! `extensions` the schematic, `public_endpoint` the kind of the API load balancer, `integration`
 //! the cloud integration, and `credentials` the changes to `kubeconfig` and `talosconfig`. `groups`
-//! has the checks and warnings for spot and autoscaling pools. Checks pass while a value that they
-//! need is unknown. Terraform repeats them when it is known.
+//! has the checks and warnings for spot and autoscaling pools, and `listed_config`, `listed` and
+//! `erasures` those for machines that the user lists. Checks pass while a value that they need is
+//! unknown. Terraform repeats them when it is known.
 
 mod addresses;
 mod cloud;
@@ -19,6 +20,7 @@ mod config_effects;
 pub(super) mod credentials;
 mod disk_encryption;
 mod disk_key;
+pub(super) mod erasures;
 mod etcd_snapshots;
 mod extensions;
 mod firewall;
@@ -28,6 +30,8 @@ mod ingress_targets;
 mod integration;
 pub(super) mod keys;
 mod kubernetes_upgrade;
+pub(super) mod listed;
+mod listed_config;
 mod machine_configs;
 mod machine_types;
 mod nodes;
@@ -90,7 +94,8 @@ pub(super) async fn create(
     let contract = plan
         .canonical_talos_version()
         .filter(|_| plan.restore_from.is_null());
-    plan.config_contract = contract.map_or_else(Value::unknown, Value::from);
+    plan.config_contract = super::adoption::config_contract(plan)
+        .unwrap_or_else(|| contract.map_or_else(Value::unknown, Value::from));
     plan.drift = Value::Known(Vec::new());
     plan.rollout = Rollout::empty(&Value::Null).into();
     plan.tags_all = cx.provider_data.tags_all(&plan.tags);
@@ -218,6 +223,7 @@ pub(super) async fn create(
         .await?;
     }
     errors.into_result()?;
+    Box::pin(listed::plan_adoption(cx, plan)).await?;
     Box::pin(check_new_steps(cx, plan)).await?;
     Ok(replacement_key(plan))
 }

@@ -10,6 +10,12 @@ use crate::cluster::model::{ClusterModel, Node, pool_value};
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::cluster::spec::patches::has_write_only;
+use crate::values::non_empty;
+
+/// Returns the address of a listed machine.
+fn address(node: &DesiredNode) -> Option<Value<String>> {
+    Some(node.listed.as_ref()?.address.to_string().into())
+}
 
 /// Returns a node that the apply creates.
 pub(super) fn new_node(
@@ -20,10 +26,10 @@ pub(super) fn new_node(
     Node {
         role: node.role.as_str().into(),
         pool: pool_value(node.role, &node.pool),
-        machine_type: machine_type.map_or_else(Value::unknown, |name| name.as_str().into()),
+        machine_type: machine_type.map_or_else(Value::unknown, |name| non_empty(name)),
         zone: Value::unknown(),
         instance_id: Value::unknown(),
-        private_ip: Value::unknown(),
+        private_ip: address(node).unwrap_or_else(Value::unknown),
         public_ip: Value::unknown(),
         talos_version: plan
             .talos_version_of(&node.pool)
@@ -146,6 +152,7 @@ impl PlannedNodes<'_> {
                 *reboots += 1;
             }
         }
+        node.private_ip = address(desired).unwrap_or(node.private_ip);
         // All configs contain the endpoint and the CAs, and those of the control plane the issuer.
         let has_new_issuer = desired.is_control_plane() && self.plan.oidc_issuer_url.is_unknown();
         if self.plan.load_balancer_endpoint.is_unknown()

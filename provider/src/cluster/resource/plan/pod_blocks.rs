@@ -21,6 +21,10 @@ struct Size {
 /// unknown.
 fn sizes(model: &ClusterModel) -> Option<BTreeMap<Option<&str>, Size>> {
     let number = |value: &Value<i64>| u64::try_from(*value.known()?).ok();
+    if model.lists_machines() {
+        let nodes = model.machine_blocks().len() as u64;
+        return Some(BTreeMap::from([(None, Size { nodes, surge: 0 })]));
+    }
     let mut sizes = BTreeMap::from([(
         None,
         Size {

@@ -203,7 +203,11 @@ fn refuse(
 ) -> Result<Option<Approval>, Diagnostics> {
     if !matches!(
         refusal,
-        Refusal::LostQuorum { .. } | Refusal::Unhealthy(_) | Refusal::EtcdFull
+        Refusal::LostQuorum { .. }
+            | Refusal::Unhealthy(_)
+            | Refusal::EtcdFull
+            | Refusal::NeedsReset(_)
+            | Refusal::Misplaced(_)
     ) {
         return Err(explain_refusal(spec, refusal, Diagnostic::error).into());
     }
@@ -211,10 +215,10 @@ fn refuse(
     let refused = Rollout::refused(&prior.rollout, warning.summary());
     cx.warn(warning);
     // To replace the cluster, users must be able to disable its protection. The apply then does
-    // only that.
-    if prior.deletion_protection.known() == Some(&true)
-        && plan.deletion_protection.known() == Some(&false)
-    {
+    // only that. The same holds for what a destroy does to listed machines.
+    let is_unprotected = prior.deletion_protection.known() == Some(&true)
+        && plan.deletion_protection.known() == Some(&false);
+    if is_unprotected || (plan.metal != prior.metal && plan.changes_only_settings_of(prior)) {
         let ClusterModel {
             nodes,
             drift,
@@ -250,7 +254,7 @@ fn without_steps(prior: &ClusterModel, detail: &str) -> Diagnostic {
 }
 
 /// Plans new credentials, if the state has any.
-fn renew(credentials: &mut Value<String>) {
+pub(super) fn renew(credentials: &mut Value<String>) {
     if credentials.is_known() {
         *credentials = Value::unknown();
     }

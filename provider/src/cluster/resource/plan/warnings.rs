@@ -106,6 +106,7 @@ fn explain(reason: NoRepair) -> &'static str {
         NoRepair::LocalVolume => "it has a local volume that `accept_volume_loss` does not list",
         NoRepair::ControlPlane => "several control-plane nodes are unhealthy or missing",
         NoRepair::Pool => "more nodes of the pool are unhealthy than `max_unavailable` allows",
+        NoRepair::Listed => "an apply resets a machine only if you remove its block",
         NoRepair::NotPlanned => "the plan has not shown that",
         NoRepair::Cluster => "too many other nodes are unhealthy",
     }

@@ -390,7 +390,9 @@ fn equal_configs(
         let machine_type = existing
             .and_then(|node| node.machine_type.as_str())
             .unwrap_or(&node.machine_type);
-        if !compared.insert((node.role, node.pool.as_str(), zone, machine_type)) {
+        if !compared.insert((node.role, node.pool.as_str(), zone, machine_type))
+            && node.listed.is_none()
+        {
             continue;
         }
         let other_node = other_nodes.get(name)?;

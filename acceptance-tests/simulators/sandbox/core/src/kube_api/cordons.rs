@@ -72,7 +72,7 @@ impl KubeCluster {
     }
 
     /// Returns the pods on a node that a drain evicts, as `NAMESPACE/NAME`.
-    pub(crate) fn workloads_on(&self, node: &str) -> Vec<String> {
+    pub fn workloads_on(&self, node: &str) -> Vec<String> {
         let store = self.store();
         let is_workload = |pod: &Json| {
             let owners = pod["metadata"]["ownerReferences"].as_array();

@@ -127,7 +127,7 @@ fn start_maintenance(runtime: &Arc<Runtime>, id: &str, boot: u64) {
         IpAddr::from(Ipv4Addr::LOCALHOST),
         IpAddr::from(Ipv6Addr::LOCALHOST),
     ];
-    let tls = match pki::maintenance_tls(&hostname, &addresses) {
+    let (tls, fingerprint) = match pki::maintenance_tls(&hostname, &addresses) {
         Ok(tls) => tls,
         Err(error) => {
             return tracing::error!(instance = id, "the maintenance API does not start: {error}");
@@ -136,6 +136,7 @@ fn start_maintenance(runtime: &Arc<Runtime>, id: &str, boot: u64) {
     runtime.state.update(|state| {
         if let Some(node) = state.in_boot(id, boot) {
             node.stage = Stage::Maintenance;
+            node.fingerprint = fingerprint;
             start_base_services(node);
             node.api = Some(Api {
                 tls,

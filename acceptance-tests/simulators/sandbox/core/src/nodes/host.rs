@@ -10,6 +10,7 @@ use test_support::versions::PREVIOUS_TALOS;
 
 use super::runtime::Runtime;
 use super::services::node_controller::mark_unreachable;
+use super::state::Hardware;
 use super::state::{Availability, BootFailure, Health, Node, Stage, System};
 use super::timing::Timing;
 use super::{api, boot, installer, registry, service_accounts};
@@ -50,7 +51,7 @@ impl NodeHost {
         }
     }
 
-    fn runtime(&self) -> &Arc<Runtime> {
+    pub(super) fn runtime(&self) -> &Arc<Runtime> {
         &self.owner.runtime
     }
 
@@ -321,10 +322,8 @@ impl NodeHost {
     pub fn listen_at(&self, address: Ipv4Addr, loopback: Ipv4Addr) {
         self.runtime().listen_at(address, loopback);
     }
-}
 
-impl InstanceHost for NodeHost {
-    fn started(&self, instance: Instance) {
+    pub(super) fn start(&self, instance: Instance, hardware: Option<Hardware>) {
         let runtime = self.runtime();
         let id = instance.instance_id.clone();
         let talos = instance
@@ -338,11 +337,19 @@ impl InstanceHost for NodeHost {
             &runtime.schematics,
         );
         runtime.add(&id);
+        let mut node = Node::new(instance, system);
+        node.hardware = hardware;
         runtime
             .state
-            .update(|state| state.nodes.insert(id.clone(), Node::new(instance, system)));
+            .update(|state| state.nodes.insert(id.clone(), node));
         boot::power_on(runtime, &id);
         runtime.spawn_until_terminated(&id, boot_after_reboots(Arc::clone(runtime), id.clone()));
+    }
+}
+
+impl InstanceHost for NodeHost {
+    fn started(&self, instance: Instance) {
+        self.start(instance, None);
     }
 
     fn stopped(&self, instance_id: &str) {

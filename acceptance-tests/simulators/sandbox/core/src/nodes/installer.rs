@@ -7,6 +7,7 @@
 use serde_json::json;
 
 use super::runtime::Runtime;
+use super::state::Stage;
 use super::state::System;
 use super::versions;
 use crate::image_factory::schematics::Schematics;
@@ -100,7 +101,9 @@ impl Installer {
     fn install(&self, runtime: &Runtime, id: &str, boot: u64) -> Result<(), String> {
         runtime.state.update(|state| {
             let node = state.in_boot(id, boot).ok_or("the node has shut down")?;
-            versions::check_upgrade(&node.system.talos, &self.system.talos)?;
+            if node.stage != Stage::Installing {
+                versions::check_upgrade(&node.system.talos, &self.system.talos)?;
+            }
             node.disk.install(self.system.clone());
             if self.platform != node.instance.platform.name() {
                 let text = format!(

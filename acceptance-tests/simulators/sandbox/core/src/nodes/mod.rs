@@ -6,6 +6,7 @@
 //!
 //! Start reading at [`NodeHost`]. Each module uses only the modules below it:
 //!
+//! - `machines`: machines that no cloud has created, and their virtual IP.
 //! - `host`: starts and terminates nodes.
 //! - `boot`: starts the API and the services of a node.
 //! - `api`: the Talos API.
@@ -23,6 +24,7 @@ mod boot;
 mod config;
 mod host;
 mod installer;
+mod machines;
 mod pki;
 mod port;
 mod registry;
@@ -34,6 +36,7 @@ mod timing;
 mod versions;
 
 pub use host::NodeHost;
-pub use state::{Availability, BootFailure};
+pub use machines::Machine;
+pub use state::{Availability, BootFailure, Content, HardDisk, Hardware};
 pub use timing::Timing;
 pub(crate) use versions::is_released;

@@ -4,6 +4,8 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use rcgen::{
     CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair, KeyUsagePurpose,
     PKCS_ECDSA_P256_SHA256, PKCS_ED25519, SanType, SerialNumber,
@@ -20,6 +22,7 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{
     CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer, UnixTime,
 };
+use sha2::{Digest as _, Sha256};
 use time::{Duration, OffsetDateTime};
 use x509_parser::pem::parse_x509_pem;
 
@@ -69,8 +72,7 @@ impl Issued {
 }
 
 fn pem(label: &str, der: &[u8]) -> String {
-    use base64::Engine;
-    let text = base64::engine::general_purpose::STANDARD.encode(der);
+    let text = STANDARD.encode(der);
     let mut pem = format!("-----BEGIN {label}-----\n");
     for line in text.as_bytes().chunks(64) {
         pem.push_str(&String::from_utf8_lossy(line));
@@ -260,7 +262,7 @@ pub(crate) fn gateway_tls() -> Result<Arc<ServerConfig>, PkiError> {
 pub(crate) fn maintenance_tls(
     hostname: &str,
     addresses: &[IpAddr],
-) -> Result<Arc<ServerConfig>, PkiError> {
+) -> Result<(Arc<ServerConfig>, String), PkiError> {
     let server = issue_self_signed(&Subject {
         common_name: Some("maintenance-service.talos.dev"),
         organizations: &[],
@@ -273,7 +275,11 @@ pub(crate) fn maintenance_tls(
         .with_no_client_auth()
         .with_single_cert(vec![server.certificate.clone()], server.key_der())?;
     config.alpn_protocols = vec![b"h2".to_vec()];
-    Ok(Arc::new(config))
+    // `SPKIFingerprintFromPEM` of siderolabs/crypto.
+    let (_, parsed) = x509_parser::parse_x509_certificate(&server.certificate)
+        .map_err(|_| PkiError::Authority)?;
+    let fingerprint = STANDARD.encode(Sha256::digest(parsed.public_key().raw));
+    Ok((Arc::new(config), fingerprint))
 }
 
 /// Returns the organisations in the subject of a certificate.

@@ -1,6 +1,7 @@
 //! Adds a region to an environment's file.
 
 use clap::Args;
+use clap::builder::PossibleValue;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clouds::ProviderType;
 use ipnet::Ipv4Net;
@@ -11,6 +12,7 @@ use super::{cidr_blocks, machine_types, profiles};
 use crate::error::{EnvironmentError, Result};
 use crate::homes::{NewPlace, Places};
 use crate::locations;
+use crate::settings::parse_cloud;
 use crate::settings::{Home, Nat, PrivateNetwork, Profile, check_region_name};
 use crate::validation::check_value;
 use crate::yaml_edit::set_in;
@@ -56,8 +58,11 @@ pub struct NewRegion {
 }
 
 fn clouds() -> impl TypedValueParser<Value = ProviderType> {
-    PossibleValuesParser::new(ProviderType::ALL.iter().map(|cloud| cloud.as_str()))
-        .try_map(|name| name.parse::<ProviderType>())
+    let value = |cloud: &ProviderType| {
+        PossibleValue::new(cloud.as_str()).hide(parse_cloud(cloud.as_str()).is_err())
+    };
+    PossibleValuesParser::new(ProviderType::ALL.iter().map(value))
+        .try_map(|name| parse_cloud(&name))
 }
 
 impl NewRegion {
@@ -99,7 +104,7 @@ impl Draft {
         let region = new.region.as_deref().unwrap_or(match cloud {
             ProviderType::Aws => "us-east-1",
             ProviderType::DigitalOcean => "nyc1",
-            ProviderType::Docker => "local",
+            ProviderType::Docker | ProviderType::Metal => "local",
             ProviderType::Gcp => "us-east4",
         });
         check_region_name(cloud, region).map_err(usage)?;
@@ -280,7 +285,7 @@ fn adapt(pool: &mut Json, cloud: ProviderType, machine_type: &Json) {
                 set_in(pool, &[key], &Json::Null);
             }
         }
-        ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp => {}
+        ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp | ProviderType::Metal => {}
     }
 }
 

@@ -28,7 +28,7 @@ impl Home {
             ProviderType::Aws => Some(Self::Aws),
             ProviderType::DigitalOcean => Some(Self::DigitalOcean),
             ProviderType::Gcp => Some(Self::Gcp),
-            ProviderType::Docker => None,
+            ProviderType::Docker | ProviderType::Metal => None,
         }
     }
 

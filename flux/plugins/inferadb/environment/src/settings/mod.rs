@@ -45,6 +45,6 @@ pub use workload::{Database, ImageTags, Redundancy, ReplicaRange, Replicas};
 
 pub(crate) use app::{PLATFORM_NAMESPACES, hosts_overlap};
 pub(crate) use problem::{Checked, Problem, require};
-pub(crate) use region::check_region_name;
+pub(crate) use region::{check_region_name, parse_cloud};
 pub(crate) use schema::schema_at;
 pub(crate) use scope::unmet_scope;

@@ -43,7 +43,7 @@ impl PrivateNetwork {
                 router_machine_type: "e2-micro",
                 max_router_name: 27,
             }),
-            ProviderType::DigitalOcean | ProviderType::Docker => None,
+            ProviderType::DigitalOcean | ProviderType::Docker | ProviderType::Metal => None,
         }
     }
 }

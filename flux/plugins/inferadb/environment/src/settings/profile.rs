@@ -55,7 +55,7 @@ impl Profile {
             ProviderType::Aws | ProviderType::DigitalOcean | ProviderType::Gcp => {
                 (self.is_on_cloud(), "`trial`, `staging` or `production`")
             }
-            ProviderType::Docker => (!self.is_on_cloud(), "`dev`"),
+            ProviderType::Docker | ProviderType::Metal => (!self.is_on_cloud(), "`dev`"),
         };
         if is_supported {
             return Ok(());

@@ -185,13 +185,23 @@ fn cloud_names() -> Vec<&'static str> {
     ProviderType::ALL
         .iter()
         .map(|cloud| cloud.as_str())
+        .filter(|name| parse_cloud(name).is_ok())
         .collect()
 }
 
+/// An environment needs load balancers, volumes and buckets, which listed machines do not have.
+pub(crate) fn parse_cloud(name: &str) -> Result<ProviderType, String> {
+    match name.parse()? {
+        ProviderType::Metal => Err(
+            "`metal` is for the Terraform provider only. See its guide \"Existing machines\"."
+                .to_owned(),
+        ),
+        cloud => Ok(cloud),
+    }
+}
+
 fn cloud<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ProviderType, D::Error> {
-    String::deserialize(deserializer)?
-        .parse()
-        .map_err(D::Error::custom)
+    parse_cloud(&String::deserialize(deserializer)?).map_err(D::Error::custom)
 }
 
 /// Reads a mapping of regions in the order of the file.

@@ -66,7 +66,7 @@ pub(super) fn inferadb(environment: &Environment, region: &Region) -> Provider {
         ProviderType::Gcp => base
             .values(&in_accounts(settings.gcp_project.as_ref()))
             .block("gcp", Body::of(&json!({ "project": settings.gcp_project }))),
-        ProviderType::Docker => {
+        ProviderType::Docker | ProviderType::Metal => {
             let docker = json!({ "load_balancer_image": region.load_balancer_image });
             base.block("docker", Body::of(&docker))
         }

@@ -214,7 +214,10 @@ fn cluster_address(region: &Region) -> &'static str {
         ProviderType::Aws => {
             r#"regex("^(?P<DNS_RECORD>[^.]+)\\.(?P<DNS_ZONE>.+)$", lower(module.region.ingress_address))"#
         }
-        ProviderType::DigitalOcean | ProviderType::Docker | ProviderType::Gcp => {
+        ProviderType::DigitalOcean
+        | ProviderType::Docker
+        | ProviderType::Gcp
+        | ProviderType::Metal => {
             r#"{ DNS_RECORD = replace(module.region.ingress_address, ".", "-"), DNS_ZONE = "sslip.io" }"#
         }
     }

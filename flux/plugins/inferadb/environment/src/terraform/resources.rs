@@ -196,7 +196,7 @@ fn cluster_options(environment: &Environment, region: &Region) -> Body {
                 "var.digitalocean_controller_token",
             );
         }
-        ProviderType::Docker | ProviderType::Gcp => {}
+        ProviderType::Docker | ProviderType::Gcp | ProviderType::Metal => {}
     }
     let without_network = |mut options: Json| {
         if let Some(options) = options.as_object_mut() {

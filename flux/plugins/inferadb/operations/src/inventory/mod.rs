@@ -276,7 +276,7 @@ impl Cluster {
             .parse()
             .map_err(|error: Error| error.context(path.display()))?;
         let home = match provider_type {
-            ProviderType::Docker => None,
+            ProviderType::Docker | ProviderType::Metal => None,
             ProviderType::Aws | ProviderType::DigitalOcean | ProviderType::Gcp => {
                 let home = name("HOME_CLOUD")?.parse().ok().and_then(Home::on);
                 Some(home.ok_or_else(|| {

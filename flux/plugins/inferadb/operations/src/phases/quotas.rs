@@ -59,6 +59,6 @@ fn page(cloud: ProviderType) -> Option<&'static str> {
         ProviderType::Aws => Some("https://console.aws.amazon.com/servicequotas"),
         ProviderType::DigitalOcean => Some("https://cloud.digitalocean.com/limits"),
         ProviderType::Gcp => Some("https://console.cloud.google.com/iam-admin/quotas"),
-        ProviderType::Docker => None,
+        ProviderType::Docker | ProviderType::Metal => None,
     }
 }

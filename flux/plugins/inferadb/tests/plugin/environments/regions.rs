@@ -63,6 +63,7 @@ fn refuses_a_region_that_cannot_work() {
         ("qa --cloud gcp --region eu-west-2", "not a region of `gcp`"),
         ("qa --cloud gcp", "also pass `--region`"),
         ("qa --cloud azure", "aws, digitalocean, docker, gcp"),
+        ("qa --cloud metal", "for the Terraform provider only"),
         ("qa --cloud docker --region local", "Use `dev`"),
         ("qa --cloud digitalocean --region blr1", "`--aws-region`"),
         ("qa --region ap-south-1", "`--backup-replica-region`"),

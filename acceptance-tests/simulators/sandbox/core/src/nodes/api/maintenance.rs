@@ -10,8 +10,10 @@ use proto::talos::storage::{Disks, DisksResponse};
 use tonic::Status;
 
 use super::grpc::Reply;
+use super::installation;
 use super::{Call, apply_config, cosi, machine, split_path};
 use crate::nodes::config::ConfigError;
+use crate::nodes::versions;
 
 pub(super) async fn answer(call: Call) -> Result<Reply, Status> {
     let (service, method) = split_path(&call.path)?;
@@ -22,6 +24,9 @@ pub(super) async fn answer(call: Call) -> Result<Reply, Status> {
         })),
         "machine.MachineService" => match method {
             "ApplyConfiguration" => apply(&call).await,
+            "Version" if versions::minor(&call.talos()) >= 14 => {
+                machine::answer(&call, method).await
+            }
             // Talos answers these over SideroLink only.
             "MetaDelete" | "MetaWrite" | "Reset" | "Upgrade" | "Version" => Err(
                 Status::unimplemented("API is not implemented in maintenance mode"),
@@ -65,6 +70,7 @@ async fn apply(call: &Call) -> Result<Reply, Status> {
             }
         })?;
     let mut answer = ApplyConfiguration::default();
+    let target = call.read(|node| installation::target(node, &config))??;
     if request.dry_run {
         "Dry run summary:\nNode is running in maintenance mode and does not have a config yet."
             .clone_into(&mut answer.mode_details);
@@ -75,6 +81,11 @@ async fn apply(call: &Call) -> Result<Reply, Status> {
         call.runtime.spawn_until_terminated(&call.id, async move {
             // The answer must arrive before the node installs Talos and reboots.
             tokio::time::sleep(runtime.timing.down / 5).await;
+            if let Some(disk) = target
+                && !installation::run(&runtime, &id, boot, &config, &disk).await
+            {
+                return runtime.shut_down(&id, boot, true).await;
+            }
             runtime.state.update(|state| {
                 if let Some(node) = state.in_boot(&id, boot) {
                     node.disk.config = Some(config);

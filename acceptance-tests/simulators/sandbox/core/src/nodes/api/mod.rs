@@ -13,6 +13,7 @@ mod diff;
 mod etcd;
 mod events;
 mod grpc;
+mod installation;
 mod machine;
 mod maintenance;
 mod resource_types;
@@ -298,6 +299,7 @@ async fn answer(call: Call) -> Result<Reply, Status> {
     if !access::allows(call.roles, method, &call.talos()) {
         return Err(Status::permission_denied("not authorized"));
     }
+    installation::check_call(&call, method);
     match service {
         "machine.ImageService" => upgrade::pull(&call).await,
         "machine.LifecycleService" => upgrade::install(&call),

@@ -7,6 +7,7 @@ mod arguments;
 mod cas;
 mod config_files;
 mod firewall;
+mod install;
 mod machinery;
 mod manifests;
 mod reboot;

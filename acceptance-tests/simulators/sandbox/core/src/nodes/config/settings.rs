@@ -356,11 +356,12 @@ impl MachineConfig {
         self.map_at(&["machine", "nodeTaints"], "KubeNodeConfig", "taints")
     }
 
-    /// Whether control-plane nodes run other pods.
+    /// Whether Talos adds no taint of its own to control-plane nodes. `KubeNodeConfig` lists all.
     pub(crate) fn schedules_on_control_planes(&self) -> bool {
-        ["allowSchedulingOnControlPlanes", "allowSchedulingOnMasters"]
-            .iter()
-            .any(|key| self.at(&["cluster", key]) == Some(&Value::Bool(true)))
+        self.document("KubeNodeConfig").is_some()
+            || ["allowSchedulingOnControlPlanes", "allowSchedulingOnMasters"]
+                .iter()
+                .any(|key| self.at(&["cluster", key]) == Some(&Value::Bool(true)))
     }
 
     /// Taints with which the kubelet registers the node: key, value and effect.

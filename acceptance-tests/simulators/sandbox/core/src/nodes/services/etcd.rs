@@ -141,7 +141,8 @@ fn bootstrap(state: &mut State, id: &str, boot: u64, ledger: &Ledger) {
             && cluster
                 .members
                 .iter()
-                .any(|member| state.nodes.contains_key(&member.instance))
+                .filter_map(|member| state.nodes.get(&member.instance))
+                .any(|node| node.disk.etcd.is_some())
     });
     if exists {
         let name = config.cluster_name();

@@ -5,6 +5,7 @@ mod availability;
 mod controllers;
 mod etcd;
 mod events;
+mod hardware;
 mod kubelets;
 mod node;
 mod nodes;
@@ -27,6 +28,7 @@ pub(crate) use availability::Recorder;
 pub(crate) use controllers::{MEMBERS, provider_id};
 pub(crate) use etcd::{EtcdCluster, Member, MemberError};
 pub(crate) use events::service_health;
+pub use hardware::{Content, HardDisk, Hardware};
 pub(crate) use node::{Api, EtcdData, Node, Recovery, System};
 pub(crate) use resources::Resources;
 pub(crate) use snapshot::Snapshot;
@@ -73,6 +75,8 @@ pub(crate) struct State {
     pub(crate) tokens: tokens::Tokens,
     /// Pods that a reboot has stopped without an eviction.
     pub(crate) interrupted_pods: Vec<String>,
+    /// What was erased on machines that no cloud has created.
+    pub(crate) erasures: Vec<String>,
 }
 
 impl State {

@@ -10,6 +10,7 @@ use rustls::ServerConfig;
 use rustls_pki_types::CertificateDer;
 use tokio::sync::watch;
 
+use super::Hardware;
 use super::resources::Resources;
 use super::status::{Health, Service, Stage};
 use super::volumes::{Partitions, VolumeStatuses};
@@ -113,6 +114,10 @@ pub(crate) struct TokenSettings {
 pub(crate) struct Node {
     pub(crate) instance: Instance,
     pub(crate) disk: Disk,
+    /// `None` for the instance of a cloud.
+    pub(crate) hardware: Option<Hardware>,
+    /// Of its latest certificate in maintenance mode, as its console shows it.
+    pub(crate) fingerprint: String,
     /// What runs since the boot.
     pub(crate) system: System,
     /// Whether an installer runs that a client has started through the lifecycle service.
@@ -182,6 +187,8 @@ impl Node {
                 system: system.clone(),
                 ..Disk::default()
             },
+            hardware: None,
+            fingerprint: String::new(),
             system,
             installing: false,
             images_in_memory: BTreeSet::new(),

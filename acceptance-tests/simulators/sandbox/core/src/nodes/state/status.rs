@@ -6,6 +6,7 @@ use std::time::SystemTime;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
     Booting,
+    Installing,
     Maintenance,
     Running,
     Rebooting,
@@ -19,6 +20,7 @@ impl Stage {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Booting => "booting",
+            Self::Installing => "installing",
             Self::Maintenance => "maintenance",
             Self::Running => "running",
             Self::Rebooting => "rebooting",
@@ -32,6 +34,7 @@ impl Stage {
     pub(crate) fn number(self) -> i32 {
         match self {
             Self::Booting => 1,
+            Self::Installing => 2,
             Self::Maintenance => 3,
             Self::Running => 4,
             Self::Rebooting => 5,

@@ -7,6 +7,7 @@ use tonic::Status;
 
 use super::super::Call;
 use super::super::grpc::Reply;
+use crate::instance_host::UserData;
 use crate::nodes::state::Stage;
 use crate::random::uuid;
 
@@ -82,6 +83,20 @@ pub(super) fn reset(call: &Call) -> Result<Reply, Status> {
                 node.disk.images.clear();
             }
             node.stage = Stage::Resetting;
+            if node.hardware.is_some() {
+                node.instance.user_data = UserData::new([]);
+                node.disk.kubelet_ca = None;
+                let labels = request
+                    .system_partitions_to_wipe
+                    .iter()
+                    .map(|it| it.label.as_str());
+                let labels: Vec<&str> = labels
+                    .chain(request.user_disks_to_wipe.iter().map(String::as_str))
+                    .collect();
+                state
+                    .erasures
+                    .push(format!("{}: {}", call.id, labels.join(", ")));
+            }
         }
     });
     call.shut_down(request.reboot);

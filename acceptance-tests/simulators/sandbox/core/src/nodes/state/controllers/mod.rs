@@ -2,6 +2,7 @@
 
 mod cluster;
 mod config;
+mod hardware;
 mod kubernetes;
 mod volumes;
 
@@ -19,6 +20,7 @@ use crate::instance_host::Platform;
 pub(super) fn resources(state: &State, node: &Node) -> Vec<Output> {
     let mut outputs = Outputs::default();
     outputs.runtime(node);
+    outputs.hardware(node);
     if let Some(config) = &node.config {
         outputs.config(node, config);
         outputs.volumes(node);
@@ -241,6 +243,7 @@ pub(crate) fn provider_id(node: &Node) -> String {
                 node.instance.zone, node.instance.instance_id
             )
         }
+        Platform::Metal => String::new(),
         Platform::DigitalOcean => format!("digitalocean://{}", node.instance.instance_id),
     }
 }

@@ -1,5 +1,5 @@
-//! A directory on the computer that runs the provider, as a bucket. It outlives the cluster, the
-//! region and the engine's data.
+//! A directory on the computer that runs the provider, as a bucket. It outlives the cluster and
+//! the region.
 //!
 //! Objects are files that only their owner can read. An upload has a temporary name until it is
 //! complete.
@@ -10,10 +10,11 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use clouds::docker::REGION;
-use clouds::{Bucket, Bytes, Download, Error, Result, StoredObject, Upload};
 use clouds_macros::async_trait;
 use zeroize::Zeroizing;
+
+use crate::docker::REGION;
+use crate::{Bucket, Bytes, Download, Error, Result, StoredObject, Upload};
 
 /// End of the name of an incomplete upload.
 const INCOMPLETE: &str = ".inferadb-upload";
@@ -21,7 +22,11 @@ const INCOMPLETE: &str = ".inferadb-upload";
 const PART: usize = 1 << 20;
 
 /// Returns the bucket in an existing directory.
-pub(crate) async fn open(name: &str) -> Result<Box<dyn Bucket>> {
+///
+/// # Errors
+///
+/// If the path is relative, or no directory.
+pub async fn open(name: &str) -> Result<Box<dyn Bucket>> {
     let root = PathBuf::from(name);
     // A relative path would put the cluster's secrets next to the configuration, which is usually
     // in Git.
@@ -29,8 +34,7 @@ pub(crate) async fn open(name: &str) -> Result<Box<dyn Bucket>> {
         return Err(Error::Unsupported {
             feature: format!("bucket `{name}`"),
             message:
-                "on Docker, a bucket is a directory on the computer that runs Terraform. Use its \
-                 absolute path"
+                "this bucket is a directory on the computer that runs Terraform. Use its absolute path"
                     .to_owned(),
         });
     }
@@ -139,7 +143,7 @@ impl Bucket for Directory {
         if encryption_key.is_some() {
             return Err(Error::Unsupported {
                 feature: format!("encrypting `{key}`"),
-                message: "Docker has no KMS".to_owned(),
+                message: "a directory has no KMS".to_owned(),
             });
         }
         let path = self.path(key)?;

@@ -1,0 +1,107 @@
+//! The hardware of a machine (`pkg/machinery/resources/{hardware,block,network}` of Talos).
+
+use std::fmt::Write as _;
+
+use super::{Kind, Outputs, Spec};
+use crate::nodes::state::{Content, Node};
+
+const SYSTEM: Kind = (
+    "hardware",
+    "SystemInformations.hardware.talos.dev",
+    "hardware.SystemInfoController",
+);
+const DISK: Kind = ("runtime", "Disks.block.talos.dev", "block.DisksController");
+const VOLUME: Kind = (
+    "runtime",
+    "DiscoveredVolumes.block.talos.dev",
+    "block.DiscoveryController",
+);
+const SYSTEM_DISK: Kind = (
+    "runtime",
+    "SystemDisks.block.talos.dev",
+    "block.SystemDiskController",
+);
+const LINK: Kind = (
+    "network",
+    "LinkStatuses.net.talos.dev",
+    "network.LinkStatusController",
+);
+
+impl Outputs {
+    pub(super) fn hardware(&mut self, node: &Node) {
+        let Some(hardware) = &node.hardware else {
+            return;
+        };
+        let mut add = |kind, id: &str, yaml: String| self.add(kind, id, yaml, Spec::default());
+        add(
+            SYSTEM,
+            "systeminformation",
+            format!("uuid: {}\n", hardware.uuid),
+        );
+        // The root file system, and the boot medium.
+        add(
+            DISK,
+            "loop0",
+            "dev_path: /dev/loop0\nsize: 75000000\nreadonly: true\ncdrom: false\n".to_owned(),
+        );
+        add(
+            DISK,
+            "sr0",
+            "dev_path: /dev/sr0\nsize: 300000000\nreadonly: false\ncdrom: true\n".to_owned(),
+        );
+        for disk in &hardware.disks {
+            let name = &disk.name;
+            let mut yaml = format!(
+                "dev_path: /dev/{name}\nsize: {}\nreadonly: false\ncdrom: false\n",
+                disk.size
+            );
+            if let Some((serial, wwid)) = disk.serial.as_ref().zip(disk.wwid()) {
+                let _ = write!(yaml, "serial: {serial:?}\nwwid: {wwid}\n");
+            }
+            add(DISK, name, yaml);
+            let signature = match disk.content {
+                Content::Empty | Content::Partition => "",
+                Content::FileSystem => "extfs",
+                Content::Talos => "gpt",
+            };
+            add(
+                VOLUME,
+                name,
+                format!("dev_path: /dev/{name}\ntype: disk\nname: {signature:?}\n"),
+            );
+            if matches!(disk.content, Content::Partition | Content::Talos) {
+                let yaml = format!(
+                    "dev_path: /dev/{name}1\ntype: partition\nparent: {name}\nname: \"\"\n"
+                );
+                add(VOLUME, &format!("{name}1"), yaml);
+            }
+        }
+        if let Some(disk) = hardware.system_disk() {
+            add(
+                SYSTEM_DISK,
+                "system-disk",
+                format!("diskID: {0}\ndevPath: /dev/{0}\n", disk.name),
+            );
+        }
+        let address = format!("52:54:00:00:00:{}", hardware.uuid.get(34..).unwrap_or("00"));
+        add(
+            LINK,
+            "eth0",
+            format!(
+                "type: ether\nkind: \"\"\nhardwareAddr: {address}\npermanentAddr: {address}\nlinkState: true\n"
+            ),
+        );
+        add(
+            LINK,
+            "bond0",
+            "type: ether\nkind: bond\nhardwareAddr: 02:00:00:00:00:01\nlinkState: false\n"
+                .to_owned(),
+        );
+        add(
+            LINK,
+            "lo",
+            "type: loopback\nkind: \"\"\nhardwareAddr: 00:00:00:00:00:00\nlinkState: true\n"
+                .to_owned(),
+        );
+    }
+}

@@ -1,0 +1,50 @@
+//! The hardware of a machine that no cloud has created.
+
+/// What a machine has in every boot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hardware {
+    /// The UUID in its firmware.
+    pub uuid: String,
+    /// Its disks, in the order in which Talos lists them.
+    pub disks: Vec<HardDisk>,
+}
+
+/// A disk of a machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HardDisk {
+    /// Such as `sda`.
+    pub name: String,
+    /// In bytes.
+    pub size: u64,
+    /// Many virtual disks have none.
+    pub serial: Option<String>,
+    /// What is on it.
+    pub content: Content,
+}
+
+/// What is on a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Content {
+    /// Nothing.
+    Empty,
+    /// A file system on the whole disk.
+    FileSystem,
+    /// A partition in an MBR table. Talos finds no signature on such a disk, only the partition.
+    Partition,
+    /// An installation of Talos.
+    Talos,
+}
+
+impl HardDisk {
+    pub(crate) fn wwid(&self) -> Option<String> {
+        self.serial.as_ref().map(|serial| format!("naa.{serial}"))
+    }
+}
+
+impl Hardware {
+    pub(crate) fn system_disk(&self) -> Option<&HardDisk> {
+        self.disks
+            .iter()
+            .find(|disk| disk.content == Content::Talos)
+    }
+}

@@ -1,0 +1,65 @@
+//! The same client for a bucket of any other service with the API of S3.
+
+use std::sync::Arc;
+
+use clouds::digitalocean::DigitalOceanSettings;
+use clouds::{Bucket, Error, Result};
+use http::Method;
+use zeroize::Zeroizing;
+
+use super::{AccessKey, Spaces};
+use crate::pacing::Pacing;
+use crate::requests::{self, Sender};
+
+/// A service with the API of S3. Has no `Debug`, because the key is secret.
+pub struct S3Service {
+    /// Its URL.
+    pub endpoint: String,
+    /// The region in signatures.
+    pub region: String,
+    /// The ID of the access key.
+    pub key_id: String,
+    /// The secret of the access key.
+    pub secret_key: Zeroizing<String>,
+}
+
+/// Returns an existing bucket.
+///
+/// # Errors
+///
+/// [`Error::NotFound`] if it does not exist.
+pub async fn s3_bucket(service: S3Service, name: &str) -> Result<Box<dyn Bucket>> {
+    let S3Service {
+        endpoint,
+        region,
+        key_id,
+        secret_key,
+    } = service;
+    requests::endpoint("s3_endpoint", &endpoint)?;
+    let sender = Sender::new(Pacing::new(&DigitalOceanSettings::default(), |_| None)?);
+    let key = AccessKey {
+        id: key_id,
+        secret: secret_key,
+        region: region.clone(),
+    };
+    let bucket = Spaces::new(Arc::new(sender), &endpoint, &region, Arc::new(key))?.bucket(name);
+    let object = format!("bucket `{name}` at `{endpoint}`");
+    let head = bucket.request("s3:HeadBucket", Method::HEAD).send().await;
+    match head {
+        Ok(_) => Ok(Box::new(bucket)),
+        Err(failure) if failure.status == Some(404) => Err(Error::NotFound {
+            object,
+            message: "create this bucket".to_owned(),
+        }),
+        // The response to `HEAD` has no body that would say which of them is wrong.
+        Err(failure) if matches!(failure.status, Some(301 | 400 | 403)) => {
+            Err(Error::Credentials {
+                operation: "s3:HeadBucket",
+                object,
+                message: failure.message,
+                remedy: "Check the access key, its permissions, and `s3_region`.",
+            })
+        }
+        Err(failure) => Err(failure.into()),
+    }
+}

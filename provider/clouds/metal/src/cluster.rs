@@ -1,0 +1,170 @@
+//! Clusters: their endpoints, and the list of their machines.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+
+use clouds::tags::Tags;
+use clouds::{
+    AnchorResource, AnchorTag, ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState,
+    Endpoints, OwnershipId, RecordsApi, RegionState, ResourceKind, Result, TargetHealth,
+    VolumePolicy,
+};
+use clouds_macros::async_trait;
+use ipnet::Ipv4Net;
+use serde::{Deserialize, Serialize};
+
+use crate::anchors::{Anchor, cluster_id};
+use crate::store::Record;
+use crate::{Metal, unsupported};
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ClusterRecord {
+    pub(crate) anchor: Anchor,
+    api_address: String,
+    talos_api_address: Option<String>,
+    node_cidr: Option<Ipv4Net>,
+    /// The tags of each machine, by its ID.
+    pub(crate) machines: BTreeMap<String, Tags>,
+    /// The IDs of former machines. An outdated state would otherwise bring their records back.
+    pub(crate) removed: BTreeSet<String>,
+}
+
+impl Record for ClusterRecord {
+    const FOLDER: &str = "clusters";
+}
+
+impl ClusterRecord {
+    fn new(anchor: Anchor) -> Self {
+        Self {
+            anchor,
+            api_address: String::new(),
+            talos_api_address: None,
+            node_cidr: None,
+            machines: BTreeMap::new(),
+            removed: BTreeSet::new(),
+        }
+    }
+
+    fn state(&self) -> ClusterState {
+        let anywhere = vec![Ipv4Net::default()];
+        ClusterState {
+            anchor_id: self.anchor.resource(ResourceKind::Cluster).id,
+            api_address: self.api_address.clone(),
+            talos_api_address: self.talos_api_address.clone(),
+            node_cidr: self.node_cidr,
+            kubernetes_api_allowed_cidrs: anywhere.clone(),
+            talos_api_allowed_cidrs: anywhere,
+            tags: self.anchor.user_tags(),
+            ..ClusterState::default()
+        }
+    }
+}
+
+#[async_trait]
+impl RecordsApi for Metal {
+    async fn set_endpoints(&self, anchor_id: &str, endpoints: &Endpoints) -> Result<ClusterState> {
+        let set = |record: &mut ClusterRecord| {
+            record.api_address.clone_from(&endpoints.api_address);
+            record.talos_api_address = Some(endpoints.talos_api_address.clone());
+            Ok(record.state())
+        };
+        self.store.update(anchor_id, set).await
+    }
+
+    async fn restore_cluster(&self, anchor: &AnchorResource) -> Result<()> {
+        let owner = anchor
+            .ownership_id
+            .clone()
+            .unwrap_or_else(OwnershipId::random);
+        let restore = |record: &mut Option<ClusterRecord>| {
+            record.get_or_insert_with(|| {
+                let mut anchor = Anchor::new(&anchor.scope, &anchor.name, &owner);
+                anchor.set(&AnchorTag::Finished);
+                ClusterRecord::new(anchor)
+            });
+            Ok(())
+        };
+        self.store.change(&anchor.id, restore).await
+    }
+}
+
+/// The provider has neither a load balancer nor a firewall here. So there are no targets to set, and
+/// nobody to allow.
+#[async_trait]
+impl ClusterApi for Metal {
+    async fn apply_cluster(
+        &self,
+        spec: &ClusterSpec,
+        cx: &ApplyContext<'_, ClusterState>,
+    ) -> Result<ClusterState> {
+        let apply = |record: &mut Option<ClusterRecord>| {
+            let record = record.get_or_insert_with(|| {
+                ClusterRecord::new(Anchor::new(&spec.scope, &spec.name, cx.ownership_id))
+            });
+            record
+                .anchor
+                .check_owner(ResourceKind::Cluster, cx.ownership_id)?;
+            record.anchor.set_user_tags(&spec.tags);
+            record.node_cidr = spec.region.cidr;
+            Ok(record.state())
+        };
+        let state = self
+            .store
+            .change(&cluster_id(&spec.scope, &spec.name), apply)
+            .await?;
+        cx.observer.observe(&state);
+        Ok(state)
+    }
+
+    async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>> {
+        let record = self.store.read::<ClusterRecord>(anchor_id).await?;
+        Ok(record.map(|record| record.state()))
+    }
+
+    async fn cluster_drift(&self, _: &ClusterSpec, _: &ClusterState) -> Result<Vec<String>> {
+        Ok(Vec::new())
+    }
+
+    async fn import_details(&self, _: &ClusterState, _: &RegionState) -> Result<ClusterImport> {
+        Err(clouds::Error::Unsupported {
+            feature: "importing a cluster on `metal`".to_owned(),
+            message: "adopt it instead, as the guide \"Adopt a running cluster\" describes"
+                .to_owned(),
+        })
+    }
+
+    async fn delete_cluster(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        _: VolumePolicy,
+    ) -> Result<()> {
+        let delete = |record: &mut Option<ClusterRecord>| match record.take() {
+            Some(record) => record
+                .anchor
+                .check_owner(ResourceKind::Cluster, ownership_id),
+            None => Ok(()),
+        };
+        self.store.change(anchor_id, delete).await
+    }
+
+    async fn set_targets(&self, _: &[String], _: &[String]) -> Result<()> {
+        Ok(())
+    }
+
+    async fn set_own_targets(&self, _: &[String], _: &[String], _: &[String]) -> Result<()> {
+        Err(unsupported("an ingress load balancer"))
+    }
+
+    async fn targets(&self, _: &[String]) -> Result<BTreeMap<String, TargetHealth>> {
+        Ok(BTreeMap::new())
+    }
+
+    async fn allow_nodes(&self, _: &ClusterState, _: &[Ipv4Addr]) -> Result<()> {
+        Ok(())
+    }
+
+    async fn allow_ingress(&self, _: &ClusterState, _: &RegionState, _: bool) -> Result<()> {
+        Err(unsupported("an ingress load balancer"))
+    }
+}

@@ -1,0 +1,99 @@
+//! Regions: a name, and the CIDR block of the machines.
+
+use clouds::metal::REGION;
+use clouds::{
+    AnchorApi, ApplyContext, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
+    ResourceKind, Result, Subnet, check_no_members, existing_network_unsupported,
+};
+use clouds_macros::async_trait;
+use ipnet::Ipv4Net;
+use serde::{Deserialize, Serialize};
+
+use crate::Metal;
+use crate::anchors::{Anchor, region_id};
+use crate::store::Record;
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct RegionRecord {
+    pub(crate) anchor: Anchor,
+    cidr: Ipv4Net,
+}
+
+impl Record for RegionRecord {
+    const FOLDER: &str = "regions";
+}
+
+impl RegionRecord {
+    fn state(&self) -> RegionState {
+        let id = region_id(&self.anchor.scope());
+        RegionState {
+            anchor_id: id.clone(),
+            network_id: id.clone(),
+            cidr: Some(self.cidr),
+            subnets: vec![Subnet {
+                id,
+                zone: REGION.to_owned(),
+                cidr: self.cidr,
+            }],
+            tags: self.anchor.user_tags(),
+            ..RegionState::default()
+        }
+    }
+}
+
+#[async_trait]
+impl RegionApi for Metal {
+    async fn zones(&self) -> Result<Vec<String>> {
+        Ok(vec![REGION.to_owned()])
+    }
+
+    /// The networks are the user's, and the provider cannot list them.
+    async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>> {
+        Ok(Vec::new())
+    }
+
+    async fn apply_region(
+        &self,
+        spec: &RegionSpec,
+        cx: &ApplyContext<'_, RegionState>,
+    ) -> Result<RegionState> {
+        let cidr = match &spec.network {
+            NetworkSpec::New(cidr) => *cidr,
+            NetworkSpec::Existing(network) => {
+                return Err(existing_network_unsupported(&network.id));
+            }
+        };
+        let apply = |record: &mut Option<RegionRecord>| {
+            let record = record.get_or_insert_with(|| RegionRecord {
+                anchor: Anchor::new(&spec.scope, &spec.scope.region, cx.ownership_id),
+                cidr,
+            });
+            record
+                .anchor
+                .check_owner(ResourceKind::Region, cx.ownership_id)?;
+            record.anchor.set_user_tags(&spec.tags);
+            Ok(record.state())
+        };
+        let state = self.store.change(&region_id(&spec.scope), apply).await?;
+        cx.observer.observe(&state);
+        Ok(state)
+    }
+
+    async fn read_region(&self, anchor_id: &str) -> Result<Option<RegionState>> {
+        let record = self.store.read::<RegionRecord>(anchor_id).await?;
+        Ok(record.map(|record| record.state()))
+    }
+
+    async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()> {
+        let mut clusters = self.anchors(ResourceKind::Cluster).await?;
+        clusters.retain(|cluster| region_id(&cluster.scope) == anchor_id);
+        check_no_members(anchor_id, &clusters)?;
+        let delete = |record: &mut Option<RegionRecord>| match record.take() {
+            Some(record) => record
+                .anchor
+                .check_owner(ResourceKind::Region, ownership_id),
+            None => Ok(()),
+        };
+        self.store.change(anchor_id, delete).await
+    }
+}

@@ -1,0 +1,184 @@
+//! The directory or bucket with the records.
+//!
+//! | key | content |
+//! | --- | --- |
+//! | `regions/ENVIRONMENT/REGION.json` | the anchor of a region |
+//! | `clusters/ENVIRONMENT/REGION/NAME.json` | the anchor of a cluster, and its machines |
+//! | `secrets/ENVIRONMENT/REGION/NAME.yaml` | the secrets of a cluster |
+//!
+//! The part between the folder and the extension is the ID of the anchor.
+
+use clouds::metal::MetalSettings;
+use clouds::{Bucket, Error, Result, directory_bucket};
+use clouds_digitalocean::{S3Service, s3_bucket};
+use futures_util::future::try_join_all;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::sync::Mutex;
+use zeroize::Zeroizing;
+
+const SCHEME: &str = "s3://";
+
+/// A kind of JSON file.
+pub(crate) trait Record: Serialize + DeserializeOwned + Clone + PartialEq + Send {
+    const FOLDER: &str;
+}
+
+pub(crate) struct Store {
+    pub(crate) bucket: Box<dyn Bucket>,
+    pub(crate) location: String,
+    /// Held from the read to the write of a change. The lock of the state keeps other runs out.
+    changing: Mutex<()>,
+}
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// Opens a directory, or `s3://BUCKET`.
+pub(crate) async fn open_bucket(
+    settings: &MetalSettings,
+    location: &str,
+) -> Result<Box<dyn Bucket>> {
+    let Some(name) = location.strip_prefix(SCHEME) else {
+        return directory_bucket::open(location).await;
+    };
+    if name.is_empty() || name.contains('/') {
+        return Err(Error::Unsupported {
+            feature: format!("bucket `{location}`"),
+            message: "use `s3://BUCKET`, without a folder".to_owned(),
+        });
+    }
+    let key = variable("INFERADB_S3_ACCESS_KEY_ID").zip(variable("INFERADB_S3_SECRET_ACCESS_KEY"));
+    let (key_id, secret_key) = key.ok_or_else(|| Error::MissingCredentials {
+        cloud: "S3",
+        message: "set `INFERADB_S3_ACCESS_KEY_ID` and `INFERADB_S3_SECRET_ACCESS_KEY`".to_owned(),
+    })?;
+    let region = settings
+        .s3_region
+        .clone()
+        .or_else(|| variable("INFERADB_S3_REGION"));
+    let region = region.unwrap_or_else(|| "us-east-1".to_owned());
+    let endpoint = settings
+        .s3_endpoint
+        .clone()
+        .or_else(|| variable("INFERADB_S3_ENDPOINT"));
+    let service = S3Service {
+        endpoint: endpoint.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com")),
+        region,
+        key_id,
+        secret_key: Zeroizing::new(secret_key),
+    };
+    s3_bucket(service, name).await
+}
+
+fn key<R: Record>(id: &str) -> String {
+    format!("{}/{id}.json", R::FOLDER)
+}
+
+impl Store {
+    pub(crate) async fn open(settings: &MetalSettings) -> Result<Self> {
+        let location = settings
+            .records
+            .clone()
+            .or_else(|| variable("INFERADB_METAL_RECORDS"));
+        let location = location.ok_or_else(|| Error::Settings {
+            setting: "records",
+            message: "It is not set. Set it in the provider's block `metal`, or set the \
+                      environment variable `INFERADB_METAL_RECORDS`."
+                .to_owned(),
+        })?;
+        Ok(Self {
+            bucket: open_bucket(settings, &location).await?,
+            location,
+            changing: Mutex::default(),
+        })
+    }
+
+    pub(crate) fn is_directory(&self) -> bool {
+        !self.location.starts_with(SCHEME)
+    }
+
+    /// Returns the content of an object, or `None` if it does not exist.
+    pub(crate) async fn get(&self, key: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        let mut download = match self.bucket.download(key).await {
+            Err(Error::NotFound { .. }) => return Ok(None),
+            other => other?,
+        };
+        let mut content = Zeroizing::new(Vec::new());
+        while let Some(part) = download.next().await? {
+            content.extend_from_slice(&part);
+        }
+        Ok(Some(content))
+    }
+
+    pub(crate) async fn read<R: Record>(&self, id: &str) -> Result<Option<R>> {
+        let content = self.get(&key::<R>(id)).await?;
+        let record = content.map(|content| serde_json::from_slice(&content));
+        record
+            .transpose()
+            .map_err(|error| self.invalid::<R>(id, &error))
+    }
+
+    /// Returns all records of a kind.
+    pub(crate) async fn all<R: Record>(&self) -> Result<Vec<R>> {
+        let folder = format!("{}/", R::FOLDER);
+        let objects = self.bucket.list(&folder).await?;
+        let ids = objects
+            .iter()
+            .filter_map(|it| it.key.strip_prefix(&folder)?.strip_suffix(".json"));
+        let reads: Vec<_> = ids.map(|id| self.read(id)).collect();
+        Ok(try_join_all(reads).await?.into_iter().flatten().collect())
+    }
+
+    /// Creates, changes or deletes a record. Writes nothing if `change` fails or leaves it as it is.
+    pub(crate) async fn change<R: Record, T>(
+        &self,
+        id: &str,
+        change: impl FnOnce(&mut Option<R>) -> Result<T>,
+    ) -> Result<T> {
+        let _guard = self.changing.lock().await;
+        let before = self.read::<R>(id).await?;
+        let mut record = before.clone();
+        let result = change(&mut record)?;
+        match record {
+            _ if record == before => {}
+            None => self.bucket.delete(&[key::<R>(id)]).await?,
+            Some(record) => {
+                let content = serde_json::to_vec_pretty(&record);
+                let content = content.map_err(|error| self.invalid::<R>(id, &error))?;
+                self.bucket.put(&key::<R>(id), &content, None).await?;
+            }
+        }
+        Ok(result)
+    }
+
+    /// Changes a record that must exist.
+    pub(crate) async fn update<R: Record, T>(
+        &self,
+        id: &str,
+        change: impl FnOnce(&mut R) -> Result<T>,
+    ) -> Result<T> {
+        self.change(id, |record: &mut Option<R>| {
+            change(record.as_mut().ok_or_else(|| Error::NotFound {
+                object: self.describe::<R>(id),
+                message: "somebody has deleted it. Plan again".to_owned(),
+            })?)
+        })
+        .await
+    }
+
+    fn describe<R: Record>(&self, id: &str) -> String {
+        format!("`{}/{}`", self.location, key::<R>(id))
+    }
+
+    fn invalid<R: Record>(&self, id: &str, error: &serde_json::Error) -> Error {
+        Error::Failed {
+            operation: "decoding",
+            object: self.describe::<R>(id),
+            message: format!(
+                "it is not a record of this provider ({error}). Restore it, or move it away"
+            ),
+        }
+    }
+}

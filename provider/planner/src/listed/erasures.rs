@@ -1,0 +1,38 @@
+//! What a plan allows its apply to erase.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::record::{Record, Stage};
+use crate::identity::MachineId;
+
+/// The machines whose disks an apply may write to. The default allows none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Erasures {
+    /// The nodes that get their first machine config, and with it Talos.
+    pub installs: BTreeSet<String>,
+    /// The machines that are reset.
+    pub resets: BTreeSet<MachineId>,
+}
+
+impl Erasures {
+    /// Compares the names of the configured nodes with the records.
+    ///
+    /// Nothing else has a say. So no address, no unknown value and no state of a machine can cause
+    /// a reset, or an installation on a machine that has been in the cluster.
+    pub fn of(configured: &BTreeSet<String>, records: &[Record]) -> Self {
+        let mut erasures = Self {
+            installs: configured.clone(),
+            resets: BTreeSet::new(),
+        };
+        for record in records {
+            if !configured.contains(&record.node) {
+                erasures.resets.insert(record.id.clone());
+            } else if record.stage != Stage::Claimed {
+                erasures.installs.remove(&record.node);
+            }
+        }
+        erasures
+    }
+}

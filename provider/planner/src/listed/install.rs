@@ -1,0 +1,185 @@
+//! Whether a machine in maintenance mode may get its first config, and which disk that erases.
+//!
+//! Talos takes the first disk that matches, and overwrites it whatever it has. So the choice has to
+//! be unambiguous before Talos sees it.
+
+use std::fmt;
+
+use super::record::Record;
+
+/// What the configuration says about a machine.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct InstallRequest {
+    /// The name of its node.
+    pub node: String,
+    /// Its UUID, in lower case.
+    pub uuid: Option<String>,
+    /// Where to install Talos.
+    pub disk: Option<DiskRequest>,
+}
+
+/// The disk to install Talos to.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct DiskRequest {
+    /// Which one.
+    pub selector: DiskSelector,
+    /// Whether the user accepts the loss of what it has.
+    pub erases_data: bool,
+}
+
+/// How to tell a disk from the others.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum DiskSelector {
+    /// By its serial number.
+    Serial(String),
+    /// By its World Wide Identifier.
+    Wwid(String),
+    /// By its device and its size in bytes. Devices can change places at each boot.
+    Path(String, u64),
+}
+
+/// What a machine in maintenance mode says about itself.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct WaitingMachine {
+    /// Its UUID, in lower case.
+    pub uuid: String,
+    /// The disks that can be written to.
+    pub disks: Vec<HardDisk>,
+    /// Whether its upgrades need a disk in the config, even if Talos is installed.
+    pub needs_disk_in_config: bool,
+}
+
+/// A disk of a machine.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct HardDisk {
+    /// Its device, such as `/dev/sda`.
+    pub path: String,
+    /// Its size in bytes.
+    pub size: u64,
+    /// Its serial number.
+    pub serial: Option<String>,
+    /// Its World Wide Identifier.
+    pub wwid: Option<String>,
+    /// Whether it may have data: it is not known to have neither partitions nor a signature.
+    pub has_data: bool,
+    /// Whether Talos is installed on it. Talos then installs nothing, on any disk.
+    pub is_system_disk: bool,
+}
+
+/// Why a machine gets no config.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum InstallRefusal {
+    /// The configuration or the node's record has this other UUID.
+    OtherMachine(String),
+    /// The machine is this other node.
+    OtherNode(String),
+    /// The configuration selects no disk.
+    NoDisk,
+    /// The selector matches this number of disks, which is not 1.
+    Matches(usize),
+    /// The disk at this path has a serial number or a WWID, which must be used instead.
+    HasIdentifier(String),
+    /// The disk at this path has data.
+    HasData(String),
+    /// The disk at this path has data, and neither it nor its machine is identified.
+    Unidentified(String),
+    /// Talos is installed on the disk at this path, which is not the selected one.
+    InstalledElsewhere(String),
+}
+
+impl DiskSelector {
+    /// Returns whether it selects a disk.
+    pub fn matches(&self, disk: &HardDisk) -> bool {
+        match self {
+            Self::Serial(serial) => disk.serial.as_ref() == Some(serial),
+            Self::Wwid(wwid) => disk.wwid.as_ref() == Some(wwid),
+            Self::Path(path, size) => disk.path == *path && disk.size == *size,
+        }
+    }
+}
+
+impl fmt::Display for DiskSelector {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Serial(serial) => write!(formatter, "the disk with the serial {serial}"),
+            Self::Wwid(wwid) => write!(formatter, "the disk with the WWID {wwid}"),
+            Self::Path(path, size) => write!(formatter, "the disk {path} with {size} bytes"),
+        }
+    }
+}
+
+/// Checks a machine against the configuration and the cluster's records. Returns the disk that
+/// Talos will erase, or `None` if it is installed already.
+pub fn check_install<'m>(
+    request: &InstallRequest,
+    machine: &'m WaitingMachine,
+    records: &[Record],
+) -> Result<Option<&'m HardDisk>, InstallRefusal> {
+    check_identity(request, &machine.uuid, records)?;
+    let installed = machine.disks.iter().find(|disk| disk.is_system_disk);
+    let Some(DiskRequest {
+        selector,
+        erases_data,
+    }) = &request.disk
+    else {
+        let needs_none = installed.is_some() && !machine.needs_disk_in_config;
+        return if needs_none {
+            Ok(None)
+        } else {
+            Err(InstallRefusal::NoDisk)
+        };
+    };
+    let matches: Vec<&HardDisk> = machine
+        .disks
+        .iter()
+        .filter(|it| selector.matches(it))
+        .collect();
+    let [disk] = matches[..] else {
+        return Err(InstallRefusal::Matches(matches.len()));
+    };
+    let is_by_path = matches!(selector, DiskSelector::Path(..));
+    let path = disk.path.clone();
+    match installed {
+        _ if is_by_path && (disk.serial.is_some() || disk.wwid.is_some()) => {
+            Err(InstallRefusal::HasIdentifier(path))
+        }
+        Some(installed) if installed == disk => Ok(None),
+        Some(installed) => Err(InstallRefusal::InstalledElsewhere(installed.path.clone())),
+        None if !disk.has_data => Ok(Some(disk)),
+        None if !erases_data => Err(InstallRefusal::HasData(path)),
+        // Otherwise, the consent would hold for any disk that comes up at this path and address.
+        None if is_by_path && (request.uuid.is_none() || has_twin(machine, disk)) => {
+            Err(InstallRefusal::Unidentified(path))
+        }
+        None => Ok(Some(disk)),
+    }
+}
+
+/// Returns whether only the path tells a disk from another one.
+fn has_twin(machine: &WaitingMachine, disk: &HardDisk) -> bool {
+    machine.disks.iter().any(|other| {
+        let is_anonymous = other.serial.is_none() && other.wwid.is_none();
+        other.path != disk.path && other.size == disk.size && is_anonymous
+    })
+}
+
+fn check_identity(
+    request: &InstallRequest,
+    uuid: &str,
+    records: &[Record],
+) -> Result<(), InstallRefusal> {
+    let (own, others): (Vec<&Record>, Vec<&Record>) = records
+        .iter()
+        .partition(|record| record.node == request.node);
+    let mut expected = request
+        .uuid
+        .iter()
+        .chain(own.iter().map(|record| &record.uuid));
+    if let Some(expected) = expected.find(|expected| *expected != uuid) {
+        return Err(InstallRefusal::OtherMachine(expected.clone()));
+    }
+    match others.iter().find(|record| record.uuid == uuid) {
+        Some(record) => Err(InstallRefusal::OtherNode(record.node.clone())),
+        None => Ok(()),
+    }
+}

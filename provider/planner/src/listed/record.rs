@@ -1,0 +1,114 @@
+//! Whether the machine at an address is the one that the records know.
+
+use serde::{Deserialize, Serialize};
+
+use super::erasures::Erasures;
+use crate::identity::MachineId;
+
+/// What the records say about a machine.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Record {
+    /// The ID of the record.
+    pub id: MachineId,
+    /// The name of its node.
+    pub node: String,
+    /// What tells its hardware from any other.
+    pub uuid: String,
+    /// How far it has come.
+    pub stage: Stage,
+}
+
+/// The stages of a machine. Each is recorded before the call that it stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Stage {
+    /// It may have got its first config, but has never responded with the cluster's certificate.
+    Claimed,
+    /// It has responded with the cluster's certificate. It is never called without one again.
+    Known,
+    /// It has been drained, has left etcd, and may have been told to reset.
+    Resetting,
+}
+
+/// What a client with the cluster's CA finds at an address.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Answer {
+    /// A machine of the cluster with this UUID.
+    Member(String),
+    /// A machine in maintenance mode that claims this UUID. It is never asked for a known one.
+    Waiting(String),
+    /// Nothing, a stranger, or a machine in the middle of an installation or a reset.
+    Silence,
+}
+
+/// What an [`Answer`] means for a machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Presence {
+    /// It responds.
+    Responds,
+    /// It still waits for its first config.
+    Waits,
+    /// It may be anywhere.
+    Missing,
+    /// Another machine of the cluster has its address.
+    Misplaced,
+}
+
+/// What to do with a machine that leaves the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reset {
+    /// Erase its system volumes, and then delete its record.
+    Erase,
+    /// Only delete its record.
+    Skip,
+}
+
+/// Why a machine can neither be reset nor forgotten.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ResetRefusal {
+    /// The plan has not named it.
+    NotPlanned,
+    /// Another machine of the cluster has its address.
+    Misplaced,
+    /// It does not respond, and the user has not said that it is gone.
+    Unreachable,
+}
+
+impl Record {
+    /// Interprets the answer at the machine's address.
+    pub fn presence(&self, answer: &Answer) -> Presence {
+        match answer {
+            Answer::Member(uuid) if *uuid == self.uuid => Presence::Responds,
+            Answer::Member(_) => Presence::Misplaced,
+            Answer::Waiting(uuid) if *uuid == self.uuid && self.stage == Stage::Claimed => {
+                Presence::Waits
+            }
+            Answer::Waiting(_) | Answer::Silence => Presence::Missing,
+        }
+    }
+
+    /// Returns whether the machine may leave the cluster although it does not respond.
+    /// `is_given_up` is the user's word that it is gone.
+    ///
+    /// Without that word, silence is never enough. And maintenance mode, which anybody can
+    /// fake, counts only where the records expect it: before the first config, or after a reset.
+    pub fn may_skip_reset(&self, answer: &Answer, is_given_up: bool) -> bool {
+        let has_no_config = matches!(answer, Answer::Waiting(uuid) if *uuid == self.uuid);
+        is_given_up || (has_no_config && self.stage != Stage::Known)
+    }
+
+    /// Decides by the answer that the address has given just now.
+    pub fn check_reset(
+        &self,
+        answer: &Answer,
+        is_given_up: bool,
+        planned: &Erasures,
+    ) -> Result<Reset, ResetRefusal> {
+        match self.presence(answer) {
+            Presence::Misplaced => Err(ResetRefusal::Misplaced),
+            Presence::Responds if planned.resets.contains(&self.id) => Ok(Reset::Erase),
+            Presence::Responds => Err(ResetRefusal::NotPlanned),
+            _ if self.may_skip_reset(answer, is_given_up) => Ok(Reset::Skip),
+            Presence::Waits | Presence::Missing => Err(ResetRefusal::Unreachable),
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! The records of listed machines, and what responds at their addresses.
+
+use std::collections::BTreeMap;
+
+use clouds::Machine;
+use clouds::tags::{ADDRESS, Tags};
+use planner::MachineId;
+use planner::listed::{Answer, Record, Stage};
+use talos::client::{self, Client, Disk, Error, ErrorKind, Platform};
+
+use crate::machine::describe_disk;
+
+/// Tag with [`Record::uuid`].
+pub(crate) const UUID_TAG: &str = "inferadb.com/uuid";
+/// Tag with the name of the machine's installer in the Image Factory.
+pub(crate) const INSTALLER_TAG: &str = "inferadb.com/installer";
+/// Tag with the disk that has Talos, for the plan of a reset.
+pub(crate) const SYSTEM_DISK_TAG: &str = "inferadb.com/system-disk";
+/// Tag with [`Record::stage`]. Without it a machine is known, which allows the least.
+pub(crate) const STAGE_TAG: &str = "inferadb.com/stage";
+
+pub(crate) fn stage_name(stage: Stage) -> &'static str {
+    match stage {
+        Stage::Claimed => "claimed",
+        Stage::Known => "known",
+        Stage::Resetting => "resetting",
+    }
+}
+
+/// What a new record says about a machine.
+pub(crate) struct Hardware<'a> {
+    pub(crate) address: std::net::Ipv4Addr,
+    pub(crate) uuid: &'a str,
+    pub(crate) platform: &'a Platform,
+    /// `None` in a container.
+    pub(crate) system_disk: Option<&'a Disk>,
+}
+
+impl Hardware<'_> {
+    pub(crate) fn tags(&self, stage: Stage) -> Tags {
+        let tags = [
+            (ADDRESS, Some(self.address.to_string())),
+            (UUID_TAG, Some(self.uuid.to_owned())),
+            (INSTALLER_TAG, Some(self.platform.installer())),
+            (SYSTEM_DISK_TAG, self.system_disk.map(describe_disk)),
+            (STAGE_TAG, Some(stage_name(stage).to_owned())),
+        ];
+        tags.into_iter()
+            .filter_map(|(key, value)| Some((key.to_owned(), value?)))
+            .collect()
+    }
+}
+
+/// Returns `None` for a machine that a cloud has created.
+pub(crate) fn record_in(id: &str, node: String, tags: &BTreeMap<String, String>) -> Option<Record> {
+    let is_tagged = |stage: &Stage| {
+        tags.get(STAGE_TAG)
+            .is_some_and(|it| it == stage_name(*stage))
+    };
+    Some(Record {
+        id: MachineId(id.to_owned()),
+        node,
+        uuid: tags.get(UUID_TAG)?.clone(),
+        stage: [Stage::Claimed, Stage::Resetting]
+            .into_iter()
+            .find(is_tagged)
+            .unwrap_or(Stage::Known),
+    })
+}
+
+pub(crate) fn record_of(machine: &Machine) -> Option<Record> {
+    record_in(&machine.id, machine.name(), &machine.tags)
+}
+
+/// Asks who is at an address, with the cluster's credentials. The text says why that is not the
+/// machine of the record.
+pub(crate) async fn ask(client: &Client, record: &Record) -> (Answer, String) {
+    let answer = async {
+        let uuid = client.hardware_id().await?;
+        if uuid == record.uuid && record.stage != Stage::Known && is_busy(client).await? {
+            return Ok((Answer::Silence, "it installs Talos, or resets".to_owned()));
+        }
+        let text = format!("the machine `{uuid}` responds there, not `{}`", record.uuid);
+        Ok((Answer::Member(uuid), text))
+    };
+    let error: Error = match answer.await {
+        Ok(answer) => return answer,
+        Err(error) => error,
+    };
+    if record.stage != Stage::Known
+        && matches!(error.kind, ErrorKind::Untrusted(_))
+        && let Some(uuid) = waiting_at(client.address()).await
+    {
+        let text = format!("the machine `{uuid}` is in maintenance mode");
+        return (Answer::Waiting(uuid), text);
+    }
+    (Answer::Silence, error.kind.to_string())
+}
+
+/// Returns the UUID of the machine in maintenance mode at an address. It sends nothing secret.
+async fn waiting_at(address: &str) -> Option<String> {
+    let client = Client::for_maintenance_mode(address, None).ok()?;
+    let stage = client.machine_status().await.ok()?.stage;
+    client
+        .hardware_id()
+        .await
+        .ok()
+        .filter(|_| stage == client::Stage::Maintenance)
+}
+
+/// Since v1.14, a machine has the cluster's certificate before its installer has run. Whatever it is
+/// told then, it forgets at the reboot.
+async fn is_busy(client: &Client) -> Result<bool, Error> {
+    // The disk first: it also appears while the installer runs.
+    let is_installed = client.system_disk().await?.is_some();
+    let stage = client.machine_status().await?.stage;
+    Ok(!is_installed || !matches!(stage, client::Stage::Booting | client::Stage::Running))
+}

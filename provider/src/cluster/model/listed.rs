@@ -1,0 +1,222 @@
+//! The blocks of a cluster whose machines the user lists: `metal` and `machine`.
+
+use clouds::MachineRole;
+use tf_provider::{Model, Path, Set, Value, path};
+
+use super::cluster::ClusterModel;
+use super::validators;
+use crate::machine::{validate_address, validate_fingerprint};
+
+/// Settings for a cluster on machines that already exist.
+#[derive(Model, Clone, PartialEq)]
+pub(crate) struct MetalCluster {
+    /// URL of the Kubernetes API, `https://HOST:PORT`: a virtual IP, your own load balancer or DNS
+    /// name, or the only control-plane machine. You cannot change it on an existing cluster.
+    #[attr(required, validate = endpoint)]
+    pub(crate) endpoint: Value<String>,
+    /// Network link, such as `eth0`, on which the control-plane machines share the address of
+    /// `endpoint` as a virtual IP. Defaults to no virtual IP.
+    #[attr(optional)]
+    pub(crate) vip_link: Value<String>,
+    /// Whether workloads run on the control-plane nodes too. Defaults to `false`.
+    #[attr(optional)]
+    pub(crate) schedule_on_control_plane: Value<bool>,
+    /// Whether to leave out what the provider adds to the defaults of `talosctl`: a join token only
+    /// for workers, the endpoint in the certificates of the Talos API, and the region's
+    /// `cidr_block` as the network of the kubelet and etcd. An adopted cluster needs it. You cannot
+    /// change it on an existing cluster. Defaults to `false`.
+    #[attr(optional)]
+    pub(crate) talosctl_defaults: Value<bool>,
+    /// Whether a destroy resets all machines to maintenance mode. Apply this setting before you
+    /// destroy the cluster. Defaults to `false`, which leaves them running.
+    #[attr(optional)]
+    pub(crate) wipe_on_destroy: Value<bool>,
+    /// Names of the nodes that may be removed without a reset if they do not respond, such as
+    /// `control-plane-0`. Their disks keep the cluster's keys, so erase them yourself.
+    #[attr(optional)]
+    pub(crate) accept_unreachable: Value<Set<String>>,
+    /// Adopts the cluster that already runs on the machines, with `secrets_wo`. It has no effect on
+    /// an existing resource.
+    #[block]
+    pub(crate) adopt: Value<Adopt>,
+}
+
+/// A running cluster to adopt.
+#[derive(Model, Clone, PartialEq)]
+pub(crate) struct Adopt {
+    /// Talos version that its machine configs were generated for, such as `v1.12.0`.
+    #[attr(required, validate = validators::talos_version)]
+    pub(crate) config_contract: Value<String>,
+}
+
+/// A machine that already exists.
+#[derive(Model, Clone, PartialEq)]
+pub(crate) struct MachineBlock {
+    /// Number in the name of its node, from 0 to 999. It stands for this machine for as long as the
+    /// block exists, so give another machine another number. It must be known in the plan.
+    #[attr(required, validate = index)]
+    pub(crate) index: Value<i64>,
+    /// IPv4 address of the machine, in maintenance mode and afterwards. If you change it, the same
+    /// machine must respond at the new one.
+    #[attr(required, validate = validate_address)]
+    pub(crate) address: Value<String>,
+    /// UUID that the machine must have, as `inferadb_machine` shows it. Defaults to the one that it
+    /// has when it is installed.
+    #[attr(optional)]
+    pub(crate) uuid: Value<String>,
+    /// Fingerprint of its certificate in maintenance mode, as its console shows it. Required to
+    /// install a machine with a public address.
+    #[attr(optional, validate = validate_fingerprint)]
+    pub(crate) certificate_fingerprint: Value<String>,
+    /// Talos machine config patches for this machine, applied after all others.
+    #[attr(optional)]
+    pub(crate) config_patches: Value<Vec<Value<String>>>,
+    /// Disk to install Talos to, which erases it. Set `serial`, `wwid`, or both `path` and `size`.
+    /// Omit the block for an adopted machine, and for one that has booted a cloud's disk image.
+    #[block]
+    pub(crate) install_disk: Value<InstallDisk>,
+}
+
+/// The disk to install Talos to.
+#[derive(Model, Clone, PartialEq)]
+pub(crate) struct InstallDisk {
+    /// Serial number of the disk.
+    #[attr(optional, validate = identifier)]
+    pub(crate) serial: Value<String>,
+    /// World Wide Identifier of the disk.
+    #[attr(optional, validate = identifier)]
+    pub(crate) wwid: Value<String>,
+    /// Device of a virtual disk that has neither, such as `/dev/vda`.
+    #[attr(optional)]
+    pub(crate) path: Value<String>,
+    /// Size of the disk at `path`, in bytes.
+    #[attr(optional, validate = size)]
+    pub(crate) size: Value<i64>,
+    /// Whether to install although this disk has partitions or a file system. Defaults to `false`.
+    #[attr(optional)]
+    pub(crate) erase_data: Value<bool>,
+}
+
+fn endpoint(url: &str) -> Result<(), String> {
+    let is_host = |host: &str| {
+        !host.is_empty()
+            && host
+                .bytes()
+                .all(|it| it.is_ascii_alphanumeric() || b".-".contains(&it))
+    };
+    match url
+        .strip_prefix("https://")
+        .and_then(|address| address.split_once(':'))
+    {
+        Some((host, port)) if is_host(host) && port.parse::<u16>().is_ok() => Ok(()),
+        _ => Err(format!(
+            "`{url}` is not an endpoint. Use a form such as `https://10.8.0.10:6443`."
+        )),
+    }
+}
+
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "a validator takes a reference"
+)]
+fn index(number: &i64) -> Result<(), String> {
+    if (0..1000).contains(number) {
+        return Ok(());
+    }
+    Err(format!("{number} is not an index. Use 0 to 999."))
+}
+
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "a validator takes a reference"
+)]
+fn size(bytes: &i64) -> Result<(), String> {
+    if *bytes > 0 {
+        return Ok(());
+    }
+    Err(format!("{bytes} is not a size. Use the number of bytes."))
+}
+
+/// Talos would take `*` for a pattern, and an empty text for any disk.
+fn identifier(text: &str) -> Result<(), String> {
+    if text.is_empty() || text.contains('*') {
+        return Err(format!(
+            "`{text}` does not identify one disk. Use its whole identifier."
+        ));
+    }
+    Ok(())
+}
+
+/// A `machine` block, and where it is.
+pub(crate) struct ListedBlock<'a> {
+    pub(crate) path: Path,
+    pub(crate) role: MachineRole,
+    /// The name of its node. `None` while that is unknown.
+    pub(crate) node: Option<String>,
+    pub(crate) machine: &'a MachineBlock,
+}
+
+impl ClusterModel {
+    /// Returns whether the user lists the machines. The plan checks that this fits the cloud.
+    pub(crate) fn lists_machines(&self) -> bool {
+        !self.metal.is_null()
+    }
+
+    /// Returns whether a flag of the block `metal` is known to be set.
+    pub(crate) fn has_metal_flag(&self, flag: fn(&MetalCluster) -> &Value<bool>) -> bool {
+        self.metal
+            .known()
+            .is_some_and(|metal| flag(metal).known() == Some(&true))
+    }
+
+    pub(crate) fn adoption(&self) -> Option<&Adopt> {
+        self.metal.known()?.adopt.known()
+    }
+
+    /// Returns the known `machine` blocks, those of the control plane first.
+    pub(crate) fn machine_blocks(&self) -> Vec<ListedBlock<'_>> {
+        let control_plane = self.control_plane.known();
+        let control_plane = control_plane.map(|it| {
+            (
+                path!("control_plane"),
+                MachineRole::ControlPlane,
+                Some(""),
+                &it.machine,
+            )
+        });
+        let pools = self.worker_pool.known().into_iter().flatten().enumerate();
+        let pools = pools.map(|(index, it)| {
+            (
+                path!("worker_pool", [index]),
+                MachineRole::Worker,
+                it.name.as_str(),
+                &it.machine,
+            )
+        });
+        let mut blocks = Vec::new();
+        for (parent, role, pool, machines) in control_plane.into_iter().chain(pools) {
+            for (position, machine) in machines.known().into_iter().flatten().enumerate() {
+                let index = machine.index.known().and_then(|it| u32::try_from(*it).ok());
+                blocks.push(ListedBlock {
+                    path: parent.clone().attribute("machine").element(position),
+                    role,
+                    node: pool
+                        .zip(index)
+                        .map(|(pool, index)| clouds::machine_name(role, pool, index)),
+                    machine,
+                });
+            }
+        }
+        blocks
+    }
+
+    /// Returns the address of the control-plane machine with the lowest index.
+    pub(crate) fn first_address(&self) -> Value<String> {
+        let machines = self.control_plane.known().and_then(|it| it.machine.known());
+        let first = machines
+            .into_iter()
+            .flatten()
+            .min_by_key(|it| it.index.known());
+        first.map_or_else(Value::unknown, |machine| machine.address.clone())
+    }
+}

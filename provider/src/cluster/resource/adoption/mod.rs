@@ -1,0 +1,132 @@
+//! Adopts a cluster that already runs on listed machines.
+//!
+//! It is a creation, because an import cannot read addresses from the configuration. But it records
+//! the machines as they are, and then converges like an update whose plan allowed no disruption.
+//!
+//! `inspection` checks that the configuration describes the cluster, and `draft` writes one that
+//! does.
+
+pub(crate) mod draft;
+mod inspection;
+mod template;
+
+use clouds::{AnchorResource, AnchorTag, Cloud, Machine, MachineSpec, RootDisk};
+use planner::listed::Stage;
+use talos::version::TalosVersion;
+use tf_provider::{Diagnostic, Diagnostics, Value, path};
+use zeroize::Zeroizing;
+
+pub(super) use self::inspection::{RunningCluster, inspect};
+use crate::cluster::access::keyring::Keyring;
+use crate::cluster::access::listed::Hardware;
+use crate::cluster::access::machines::CONTRACT_TAG;
+use crate::cluster::execute::run::Run;
+use crate::cluster::model::ClusterModel;
+use crate::diagnostics;
+
+/// Tag of the anchor of a cluster that the provider has not installed.
+const TAG: &str = "inferadb.com/adopted";
+
+/// Returns `None` unless the plan adopts a cluster.
+pub(super) fn config_contract(plan: &ClusterModel) -> Option<Value<String>> {
+    let version = plan
+        .adoption()?
+        .config_contract
+        .as_str()
+        .map(TalosVersion::parse);
+    Some(
+        version
+            .and_then(Result::ok)
+            .map_or_else(Value::unknown, |it| it.to_string().into()),
+    )
+}
+
+/// Tags the anchor, before it has any machine.
+pub(super) async fn mark(
+    cloud: &dyn Cloud,
+    anchor: &AnchorResource,
+    plan: &ClusterModel,
+) -> clouds::Result<()> {
+    if plan.adoption().is_none() {
+        return Ok(());
+    }
+    let value = Some(true.to_string());
+    cloud
+        .tag_anchor(anchor, &AnchorTag::Note { key: TAG, value })
+        .await
+}
+
+/// Refuses to resume an adoption as a creation, which would change all nodes at once.
+pub(super) fn check_resumption(
+    anchor: &AnchorResource,
+    plan: &ClusterModel,
+) -> Result<(), Diagnostic> {
+    if !anchor.tags.contains_key(TAG) || plan.adoption().is_some() {
+        return Ok(());
+    }
+    Err(Diagnostic::error(format!(
+        "The adoption of cluster `{}` is unfinished",
+        anchor.name
+    ))
+    .detail("No machine was changed. Restore the block `adopt`, and apply.")
+    .at(path!("metal")))
+}
+
+impl RunningCluster {
+    /// Records the machines, in place of those of an interrupted adoption. It calls none of them.
+    pub(super) async fn record(
+        &self,
+        run: &Run<'_>,
+        keyring: &Keyring,
+        earlier: &[Machine],
+    ) -> Result<(), Diagnostics> {
+        let failed = |error| diagnostics::apply_error("Cannot record the machines", &error);
+        let ids: Vec<String> = earlier.iter().map(|machine| machine.id.clone()).collect();
+        run.cloud().terminate_machines(&ids).await.map_err(failed)?;
+        let configs = run.spec.configs(&keyring.bundle);
+        for (node, running) in &self.nodes {
+            let hardware = Hardware {
+                address: running.address,
+                uuid: &running.uuid,
+                platform: &running.platform,
+                system_disk: running.system_disk.as_ref(),
+            };
+            let mut tags = hardware.tags(Stage::Known);
+            tags.insert(CONTRACT_TAG.to_owned(), configs.contract().to_string());
+            let spec = MachineSpec {
+                role: node.role,
+                pool: node.pool.clone(),
+                index: node.index,
+                replaces: None,
+                machine_type: String::new(),
+                zone: String::new(),
+                subnet_id: String::new(),
+                public_address: false,
+                image_id: String::new(),
+                root_disk: RootDisk {
+                    size_gib: 0,
+                    volume_type: String::new(),
+                    encryption_key: None,
+                },
+                user_data: Zeroizing::default(),
+                bundle_fingerprint: configs.bundle_fingerprint(),
+                identity: None,
+                tags,
+            };
+            let machine = run
+                .cloud()
+                .create_machine(&run.cluster_ref(), &spec)
+                .await
+                .map_err(failed)?;
+            run.recorder.set_machine(
+                run.spec,
+                &machine,
+                &running.version,
+                running.schematic.as_deref(),
+            );
+            // It is in service with this config, so the planner must not take it for a new node.
+            run.recorder.set_config(&machine, Some(&running.config));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,371 @@
+//! Plans of a cluster whose machines the user lists.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
+use clouds::tags::ADDRESS;
+use clouds::{MachineRole, ResourceKind};
+use ipnet::Ipv4Net;
+use talos::config::Edit;
+use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
+
+use super::steps::renew;
+use crate::cluster::model::{ClusterModel, InstallDisk, MetalCluster, parse_region_id};
+use crate::cluster::resource::adoption;
+use crate::cluster::state::known_machines::KnownMachines;
+use crate::provider_data::ProviderData;
+use crate::values::list_value;
+use crate::{diagnostics, ownership};
+
+const DESTROY_FIRST: &str = "Its machines cannot run two clusters, and the plan of a replacement \
+    cannot name their disks. Restore the previous values. To start over, apply `wipe_on_destroy = \
+    true`, destroy the cluster, and apply again.";
+
+/// Refuses what cannot work, and plans the endpoints. `prior` is an existing cluster.
+pub(in crate::cluster::resource) async fn prepare(
+    cx: &PlanContext<ProviderData>,
+    prior: Option<(&ClusterModel, &KnownMachines)>,
+    plan: &mut ClusterModel,
+) -> Result<(), Diagnostics> {
+    if let Some((prior, _)) = prior.filter(|(prior, _)| prior.lists_machines()) {
+        check_not_replaced(prior, plan)?;
+    }
+    if !plan.lists_machines() {
+        plan.erased_disks = Value::Null;
+        return Ok(());
+    }
+    let metal = require_known(plan)?.clone();
+    let mut errors = Diagnostics::new();
+    if let Some((prior, known)) = prior {
+        check_update(prior, known, plan, &mut errors);
+        let addresses = |model: &ClusterModel| -> Vec<Value<String>> {
+            let blocks = model
+                .machine_blocks()
+                .into_iter()
+                .filter(|it| it.role == MachineRole::ControlPlane);
+            blocks.map(|it| it.machine.address.clone()).collect()
+        };
+        if addresses(prior) != addresses(plan) {
+            renew(&mut plan.talosconfig);
+        }
+    } else {
+        check_existing(cx, plan).await?;
+        plan.load_balancer_endpoint = metal.endpoint.clone();
+        plan.endpoint = metal.endpoint.clone();
+    }
+    plan.talos_endpoint = plan.first_address();
+    if metal.talosctl_defaults.is_null() || metal.talosctl_defaults.known() == Some(&false) {
+        check_addresses(network(cx, plan).await?, plan, &mut errors);
+    }
+    errors.into_result()
+}
+
+fn check_not_replaced(prior: &ClusterModel, plan: &ClusterModel) -> Result<(), Diagnostic> {
+    let attributes = [
+        ("name", &prior.name, &plan.name),
+        ("region_id", &prior.region_id, &plan.region_id),
+        ("pod_cidr", &prior.pod_cidr, &plan.pod_cidr),
+        ("service_cidr", &prior.service_cidr, &plan.service_cidr),
+    ];
+    match attributes
+        .into_iter()
+        .find(|(_, before, after)| before != after)
+    {
+        None => Ok(()),
+        Some((name, ..)) => Err(Diagnostic::error(format!(
+            "A change of `{name}` would replace cluster `{}`",
+            prior.name.display()
+        ))
+        .detail(DESTROY_FIRST)
+        .at(Path::root().attribute(name))),
+    }
+}
+
+/// Refuses `-replace`, and the creation of a cluster whose adoption is unfinished.
+async fn check_existing(
+    cx: &PlanContext<ProviderData>,
+    plan: &ClusterModel,
+) -> Result<(), Diagnostics> {
+    let (Ok(region), Some(name)) = (parse_region_id(&plan.region_id), plan.name.as_str()) else {
+        return Ok(());
+    };
+    let Some(connection) = cx
+        .provider_data
+        .connection_if_known(&region.cloud_region)
+        .await?
+    else {
+        return Ok(());
+    };
+    let anchor = ownership::find(
+        &*connection.cloud,
+        ResourceKind::Cluster,
+        &region.scope(),
+        name,
+    )
+    .await;
+    let Some(anchor) =
+        anchor.map_err(|error| diagnostics::read_error("Cannot read the records", &error))?
+    else {
+        return Ok(());
+    };
+    if !anchor.finished {
+        return Ok(adoption::check_resumption(&anchor, plan)?);
+    }
+    if anchor
+        .ownership_id
+        .is_some_and(|id| cx.provider_data.planned.is_in_state(&id.0))
+    {
+        return Err(
+            Diagnostic::error(format!("Cluster `{name}` cannot be replaced"))
+                .detail(DESTROY_FIRST)
+                .into(),
+        );
+    }
+    Ok(())
+}
+
+/// Refuses unknown values where they would decide what is erased. Terraform plans again during the
+/// apply, and nobody sees that plan.
+fn require_known(plan: &ClusterModel) -> Result<&MetalCluster, Diagnostic> {
+    let unknown = |path: Path| {
+        Diagnostic::error(format!("`{path}` must be known in the plan"))
+            .detail(
+                "The plan names each disk that the apply erases. Use a value that does not depend on \
+                 another resource. An `address` may do that.",
+            )
+            .at(path)
+    };
+    let metal = plan.metal.known().ok_or_else(|| unknown(path!("metal")))?;
+    let given_up = metal.accept_unreachable.known().into_iter().flatten();
+    let mut values = vec![
+        (metal.adopt.is_unknown(), path!("metal", "adopt")),
+        (
+            metal.accept_unreachable.is_unknown() || given_up.into_iter().any(Value::is_unknown),
+            path!("metal", "accept_unreachable"),
+        ),
+        (
+            plan.control_plane
+                .known()
+                .is_none_or(|it| it.machine.is_unknown()),
+            path!("control_plane", "machine"),
+        ),
+        (plan.worker_pool.is_unknown(), path!("worker_pool")),
+    ];
+    for (index, pool) in plan.worker_pool.known().into_iter().flatten().enumerate() {
+        values.push((
+            pool.name.is_unknown(),
+            path!("worker_pool", [index]).attribute("name"),
+        ));
+        values.push((
+            pool.machine.is_unknown(),
+            path!("worker_pool", [index]).attribute("machine"),
+        ));
+    }
+    for block in plan.machine_blocks() {
+        let disk = &block.machine.install_disk;
+        // An unknown disk is refused in the apply unless it is empty.
+        let may_have_data = |it: &InstallDisk| {
+            it.erase_data.is_unknown()
+                || (it.erase_data.known() == Some(&true) && it.selector().is_none())
+        };
+        values.push((
+            block.machine.index.is_unknown(),
+            block.path.clone().attribute("index"),
+        ));
+        values.push((
+            disk.is_unknown() || disk.known().is_some_and(may_have_data),
+            block.path.attribute("install_disk"),
+        ));
+    }
+    match values.into_iter().find(|(is_unknown, _)| *is_unknown) {
+        Some((_, path)) => Err(unknown(path)),
+        None => Ok(metal),
+    }
+}
+
+fn check_update(
+    prior: &ClusterModel,
+    known: &KnownMachines,
+    plan: &ClusterModel,
+    errors: &mut Diagnostics,
+) {
+    let mut refuse = |path: Path, detail: String| {
+        errors.push(
+            Diagnostic::error(format!("`{path}` cannot change"))
+                .detail(detail)
+                .at(path),
+        );
+    };
+    if let (Some(before), Some(after)) = (prior.metal.known(), plan.metal.known()) {
+        if after.endpoint.is_known() && after.endpoint != before.endpoint {
+            let detail = format!(
+                "The tokens of all pods name it. Set it to `{}`.",
+                before.endpoint.display()
+            );
+            refuse(path!("metal", "endpoint"), detail);
+        }
+        let has_defaults = |model: &ClusterModel| model.has_metal_flag(|it| &it.talosctl_defaults);
+        if !after.talosctl_defaults.is_unknown() && has_defaults(prior) != has_defaults(plan) {
+            refuse(
+                path!("metal", "talosctl_defaults"),
+                "Restore the previous value.".to_owned(),
+            );
+        }
+    }
+    let blocks = plan.machine_blocks();
+    let records = known.listed();
+    let mut leaving: BTreeMap<_, _> = records
+        .iter()
+        .map(|(record, tags)| (&record.node, (record, *tags)))
+        .collect();
+    let selector = |disk: &Value<InstallDisk>| disk.known()?.selector();
+    let before = prior.machine_blocks();
+    let before: BTreeMap<_, _> = before
+        .iter()
+        .filter_map(|it| Some((it.node.as_ref()?, selector(&it.machine.install_disk)?)))
+        .collect();
+    for block in &blocks {
+        let Some((record, _)) = block.node.as_ref().and_then(|name| leaving.remove(name)) else {
+            continue;
+        };
+        let node = &record.node;
+        if block
+            .machine
+            .uuid
+            .as_str()
+            .is_some_and(|uuid| uuid.to_lowercase() != record.uuid)
+        {
+            let detail = format!(
+                "Node `{node}` is the machine `{}`. To use another machine, give it another `index`.",
+                record.uuid
+            );
+            refuse(block.path.clone().attribute("uuid"), detail);
+        }
+        if let (Some(before), Some(after)) =
+            (before.get(node), selector(&block.machine.install_disk))
+            && *before != after
+        {
+            let detail = format!(
+                "Node `{node}` is installed on {before}. To move it, remove the machine, wipe that disk, and add it again."
+            );
+            refuse(block.path.clone().attribute("install_disk"), detail);
+        }
+    }
+    // Kubernetes and etcd could not tell two nodes with one address apart.
+    for (record, tags) in leaving.into_values() {
+        if let Some(block) = blocks
+            .iter()
+            .find(|it| it.machine.address.known() == tags.get(ADDRESS))
+        {
+            errors.push(
+                Diagnostic::error(format!("Node `{}` still has this address", record.node))
+                    .detail("First apply only its removal. Then use the address for another node.")
+                    .at(block.path.clone().attribute("address")),
+            );
+        }
+    }
+}
+
+/// Returns the region's `cidr_block`, or `None` while that is unknown.
+async fn network(
+    cx: &PlanContext<ProviderData>,
+    plan: &ClusterModel,
+) -> Result<Option<Ipv4Net>, Diagnostics> {
+    let Ok(region) = parse_region_id(&plan.region_id) else {
+        return Ok(None);
+    };
+    let known = cx
+        .provider_data
+        .planned
+        .network(&region)
+        .or_else(|| plan.node_cidr.as_str()?.parse().ok());
+    let connection = cx
+        .provider_data
+        .connection_if_known(&region.cloud_region)
+        .await?;
+    let (None, Some(connection)) = (known, connection) else {
+        return Ok(known);
+    };
+    let failed = |error| diagnostics::read_error("Cannot read the records", &error);
+    let Some(anchor) = ownership::region(&*connection.cloud, &region.scope())
+        .await
+        .map_err(failed)?
+    else {
+        return Ok(None);
+    };
+    let state = connection
+        .cloud
+        .read_region(&anchor.id)
+        .await
+        .map_err(failed)?;
+    Ok(state.and_then(|state| state.cidr))
+}
+
+fn check_addresses(network: Option<Ipv4Net>, plan: &ClusterModel, errors: &mut Diagnostics) {
+    for block in plan.machine_blocks() {
+        let address = block
+            .machine
+            .address
+            .as_str()
+            .and_then(|it| it.parse::<Ipv4Addr>().ok());
+        if let Some((network, address)) = network
+            .zip(address)
+            .filter(|(it, address)| !it.contains(address))
+        {
+            errors.push(
+                Diagnostic::error(format!("`{address}` is outside the region's `cidr_block`"))
+                    .detail(format!("The kubelet and etcd take their address from `{network}`. Use the machine's address in that block."))
+                    .at(block.path.attribute("address")),
+            );
+        }
+    }
+}
+
+/// Reads the cluster to adopt, and lists what will change on its nodes.
+pub(super) async fn plan_adoption(
+    cx: &PlanContext<ProviderData>,
+    plan: &mut ClusterModel,
+) -> Result<(), Diagnostics> {
+    if plan.adoption().is_none() {
+        return Ok(());
+    }
+    let name = plan.name.display().to_string();
+    let Some(running) = Box::pin(adoption::inspect(plan, network(cx, plan).await?)).await? else {
+        cx.warn(
+            Diagnostic::warning(format!(
+                "Cannot show what the adoption of cluster `{name}` changes"
+            ))
+            .detail(
+                "It depends on values that are known only in the apply. The apply stops unless the \
+             configuration fits the nodes.",
+            ),
+        );
+        plan.rollout = Value::unknown();
+        return Ok(());
+    };
+    if let Some(rollout) = plan.rollout.known_mut() {
+        let paths = |edit| {
+            let changes = running.changes.keys().filter(|change| change.edit == edit);
+            list_value(&changes.map(|change| &change.path).collect::<Vec<_>>())
+        };
+        rollout.added_paths = paths(Edit::Add);
+        rollout.changed_paths = paths(Edit::Change);
+        rollout.removed_paths = paths(Edit::Remove);
+    }
+    let lines = running.changes.iter().map(|(change, nodes)| {
+        let nodes: Vec<&str> = nodes.iter().map(String::as_str).collect();
+        format!(
+            "\n- {:?} `{}` on {}",
+            change.edit,
+            change.path,
+            nodes.join(", ")
+        )
+    });
+    cx.warn(Diagnostic::warning(format!("This apply adopts the running cluster `{name}`")).detail(format!(
+        "No node is drained or rebooted, and no disk is erased. {} settings change, one node at a \
+         time.{}",
+        running.changes.len(),
+        lines.collect::<Vec<_>>().concat()
+    )));
+    Ok(())
+}

@@ -1,0 +1,54 @@
+//! The settings of the installer, which Talos reads when a machine gets its first config.
+
+use super::MachineConfig;
+use crate::value::ConfigValue;
+
+const DOCUMENT: &str = "UnattendedInstallConfig";
+
+impl MachineConfig {
+    /// Returns whether both configs select the same disk to install to, in the same way.
+    pub fn installs_like(&self, other: &Self) -> bool {
+        let settings = |config: &Self| {
+            let install = |field| config.documents.machine(&["install", field]).cloned();
+            [
+                install("disk"),
+                install("diskSelector"),
+                config.documents.get(DOCUMENT).cloned(),
+            ]
+        };
+        settings(self)
+            .iter()
+            .zip(&settings(other))
+            .all(|pair| match pair {
+                (Some(one), Some(other)) => one.is_equivalent(other),
+                (one, other) => one.is_none() && other.is_none(),
+            })
+    }
+
+    /// Returns the config without the installer's image, extensions and kernel arguments. The
+    /// provider chooses the installer of each upgrade, and its image has the other two.
+    #[must_use]
+    pub fn without_installer(&self) -> Self {
+        let strip = |document: &ConfigValue| {
+            let mut document = document.clone();
+            let is_unattended = document.text_at(&["kind"]) == Some(DOCUMENT);
+            let path: &[&str] = if is_unattended {
+                &["installer"]
+            } else {
+                &["machine", "install"]
+            };
+            let section = path
+                .iter()
+                .try_fold(&mut document, |value, key| value.as_map_mut()?.get_mut(key));
+            if let Some(section) = section.and_then(ConfigValue::as_map_mut) {
+                for field in ["image", "extensions", "extraKernelArgs"] {
+                    section.remove(field);
+                }
+            }
+            document
+        };
+        Self::new(super::Documents::new(
+            self.documents.iter().map(strip).collect(),
+        ))
+    }
+}
