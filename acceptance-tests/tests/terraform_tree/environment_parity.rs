@@ -85,7 +85,7 @@ fn documentation_covers_all_required_aspects() {
         "replicas.control.min",
         "replicas.control.max",
         "replicas.dashboard",
-        "tailscale",
+        "subnet_routers",
         "TLS_ISSUER",
         "SECRET_STORE",
         "observability_retention_days.logs",

@@ -123,6 +123,10 @@ fn refreshed_network(state: &RegionModel, existing: &RegionState) -> Value<Netwo
 /// Keeps the order in the state if the CIDR blocks are the same.
 fn refreshed_cidrs(state: &RegionModel, existing: &RegionState) -> Value<Vec<Value<String>>> {
     let Some(ingress) = &existing.ingress else {
+        // After an import, nothing else would set the default.
+        if state.ingress_allowed_cidrs.is_null() && !state.has_load_balancer() {
+            return list_value(&[crate::firewall::ANYWHERE]);
+        }
         return state.ingress_allowed_cidrs.clone();
     };
     let cidrs: Vec<String> = ingress

@@ -237,7 +237,7 @@ provider "inferadb" {{
         let (network, vip) = (&self.network, self.vip());
         self.write(&format!(
             r#"
-resource "inferadb_region" "lab" {{
+resource "inferadb_region" "nyc1" {{
   name          = "lab"
   provider_type = "metal"
   cidr_block    = "{network}0/24"
@@ -245,7 +245,7 @@ resource "inferadb_region" "lab" {{
 
 resource "inferadb_cluster" "demo" {{
   name               = "demo"
-  region_id          = inferadb_region.lab.id
+  region_id          = inferadb_region.nyc1.id
   talos_version      = "{talos_version}"
   kubernetes_version = "{kubernetes_version}"
   {extra}

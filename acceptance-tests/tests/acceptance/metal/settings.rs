@@ -32,7 +32,7 @@ async fn what_cannot_work_is_a_plan_error(kind: Kind) {
         .fails()
         .says(&["count` is not supported on `metal`"]);
     lab.cluster = valid.clone();
-    lab.cluster.others = "resource \"inferadb_fdb_backup\" \"a\" {\nname = \"backups\"\nregion_id = inferadb_region.lab.id\n}".to_owned();
+    lab.cluster.others = "resource \"inferadb_fdb_backup\" \"a\" {\nname = \"backups\"\nregion_id = inferadb_region.nyc1.id\n}".to_owned();
     lab.plan()
         .await
         .fails()

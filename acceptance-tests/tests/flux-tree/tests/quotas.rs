@@ -3,28 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
+use test_support::resources::quantity;
 
 use crate::tree::{BuiltObject, built_objects, clusters};
-
-/// Parses a Kubernetes quantity into thousandths.
-pub(crate) fn quantity(value: &Json) -> u64 {
-    let text = value
-        .as_str()
-        .map_or_else(|| value.to_string(), str::to_owned);
-    let (number, unit) = text.split_at(
-        text.find(|character: char| !character.is_ascii_digit())
-            .unwrap_or(text.len()),
-    );
-    let factor: u64 = match unit {
-        "m" => 1,
-        "" => 1000,
-        "Mi" => 1000 << 20,
-        "Gi" => 1000 << 30,
-        "Ti" => 1000 << 40,
-        _ => panic!("unsupported quantity {text}"),
-    };
-    number.parse::<u64>().unwrap() * factor
-}
 
 fn containers(pod: &Json) -> impl Iterator<Item = &Json> {
     ["containers", "initContainers"]

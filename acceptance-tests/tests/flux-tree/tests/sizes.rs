@@ -4,42 +4,13 @@
 use inferadb_environment::{Draft, Environment, Size};
 use serde_json::{Value as Json, json};
 use test_support::repository;
+use test_support::resources::{
+    DAEMONS, RESOURCES, allocatable, quantity, requests, requests_outside_of_tree,
+};
 
 use crate::apps::{find, list};
 use crate::oracle::answers_for;
-use crate::quotas::quantity;
 use crate::tree::{built_objects, clusters, is_full_size, region_of, setting};
-
-const RESOURCES: [&str; 2] = ["cpu", "memory"];
-/// Releases with a pod on every node.
-const DAEMONS: [&str; 2] = ["alloy", "node-exporter"];
-
-/// Sums all requests for a resource in an object, in thousandths. Init containers and jobs count as
-/// if they kept running.
-pub(crate) fn requests(value: &Json, resource: &str) -> u64 {
-    match value {
-        Json::Array(items) => items.iter().map(|item| requests(item, resource)).sum(),
-        Json::Object(fields) => {
-            let own = value["resources"]["requests"]
-                .get(resource)
-                .map_or(0, quantity);
-            let processes = fields.get("processCounts").and_then(Json::as_object);
-            let processes = processes.map(|counts| counts.values().filter_map(Json::as_u64).sum());
-            let copies = processes
-                .or(["replicas", "replicaCount", "agentCount"]
-                    .iter()
-                    .find_map(|key| value[key].as_u64()))
-                .unwrap_or(1);
-            copies
-                * (own
-                    + fields
-                        .values()
-                        .map(|field| requests(field, resource))
-                        .sum::<u64>())
-        }
-        _ => 0,
-    }
-}
 
 fn environment(cluster: &str) -> Environment {
     Environment::open(repository(), &setting(cluster, "ENVIRONMENT")).unwrap()
@@ -55,15 +26,6 @@ fn room(environment: &Environment, cluster: &str, pool: &str, resource: &str) ->
                 .unwrap(),
         )
         .unwrap();
-    // The hypervisor and the kernel keep up to 5% of the memory.
-    let capacity = if resource == "cpu" {
-        quantity(&facts["vcpus"])
-    } else {
-        (quantity(&facts["memory_gib"]) << 30) / 100 * 95
-    };
-    let reserved_by_talos = json!({"cpu": "50m", "memory": "484Mi"});
-    // The defaults of the charts of Cilium and the EBS CSI driver.
-    let defaults = json!({"cpu": "130m", "memory": "130Mi"});
     let daemons: u64 = DAEMONS
         .iter()
         .map(|name| {
@@ -73,7 +35,7 @@ fn room(environment: &Environment, cluster: &str, pool: &str, resource: &str) ->
             )
         })
         .sum();
-    capacity - quantity(&reserved_by_talos[resource]) - quantity(&defaults[resource]) - daemons
+    allocatable(facts, resource) - daemons
 }
 
 /// Builds the Kustomization `database` of a cluster with another ConfigMap `cluster-settings`.
@@ -194,9 +156,6 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn controllers_and_observability_fit_the_general_nodes() {
-    // Pods whose requests are not in the tree: Flux' controllers, CoreDNS and the defaults of
-    // charts.
-    let others = json!({"cpu": "1200m", "memory": "2Gi"});
     for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let environment = environment(cluster);
         let count = region_of(cluster)["worker_pools"]["general"]["count"]
@@ -224,7 +183,7 @@ fn controllers_and_observability_fit_the_general_nodes() {
                 .iter()
                 .map(|built| requests(&built.object, resource))
                 .sum::<u64>()
-                + quantity(&others[resource]);
+                + requests_outside_of_tree(resource);
             let available = nodes * room(&environment, cluster, "general", resource);
             println!(
                 "{cluster}: {resource}: {}% of {nodes} nodes",

@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 
 use regex::Regex;
 use serde_json::{Value as Json, json};
+use test_support::resources::{RESOURCES, quantity, requests, requests_outside_of_tree};
 
 use crate::apps::{find, list};
-use crate::quotas::quantity;
-use crate::sizes::requests;
 use crate::tree::{BuiltObject, built_objects, region_of};
 
 const CLUSTER: &str = "trial-nyc1";
@@ -29,14 +28,11 @@ fn all_pods_fit_on_one_worker() {
     // The smallest worker of the profile is DigitalOcean's s-4vcpu-8gb. This is what Talos and the
     // kubelet leave of it.
     let allocatable = json!({"cpu": "3950m", "memory": "7300Mi"});
-    // Pods whose requests are not in the tree: Flux' controllers, CoreDNS and the defaults of
-    // charts.
-    let others = json!({"cpu": "1200m", "memory": "2Gi"});
-    for resource in ["cpu", "memory"] {
+    for resource in RESOURCES {
         let in_tree: u64 = objects()
             .map(|built| requests(&built.object, resource))
             .sum();
-        let needed = in_tree + quantity(&others[resource]);
+        let needed = in_tree + requests_outside_of_tree(resource);
         let available = quantity(&allocatable[resource]);
         println!("{resource}: {in_tree} in the tree, {needed} of {available}");
         assert!(

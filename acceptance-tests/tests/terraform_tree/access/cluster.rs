@@ -69,6 +69,7 @@ impl Cluster {
         let definitions = schemas().join("crd-manifests");
         let flux = repository().join("flux");
         let policies = flux.join("infrastructure/shared/controllers/admission-policies");
+        let optional = |path: &str| flux.join("optional").join(path);
         for (option, path) in [
             (
                 "-f",
@@ -77,6 +78,9 @@ impl Cluster {
             ("-f", definitions.join("cilium.io/ciliumnodes.yaml")),
             ("-f", flux.join("database/base/admins.yaml")),
             ("-k", flux.join("infrastructure/base/controllers/access")),
+            ("-f", optional("inferadb/controllers/database-admins.yaml")),
+            ("-f", optional("logs/controllers/operators.yaml")),
+            ("-f", optional("monitoring/controllers/operators.yaml")),
             ("-f", policies.join("cilium-nodes.yaml")),
             ("-f", policies.join("node-certificates.yaml")),
             ("-f", policies.join("node-roles.yaml")),

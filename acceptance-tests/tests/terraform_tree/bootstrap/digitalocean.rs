@@ -28,7 +28,7 @@ const SMALL: &str = "--set regions.nyc1.control_plane.count=1 --set database.red
                      --set regions.nyc1.worker_pools.database.count=1";
 
 impl Laptop {
-    async fn on_digitalocean(kind: Kind) -> Self {
+    pub(super) async fn on_digitalocean(kind: Kind) -> Self {
         let mut laptop = Self::without_providers(kind).await;
         laptop.variables.retain(|name, _| !name.starts_with("AWS_"));
         for (name, value) in [

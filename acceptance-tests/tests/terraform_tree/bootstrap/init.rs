@@ -135,7 +135,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
     let mut errors = String::new();
     for arguments in [
         "trial".to_owned(),
-        format!("trial {values} --admin-cidrs 203.0.113.7/32 --domain example.com"),
+        format!("trial {values} --admin-cidrs 203.0.113.7/32 --components costs"),
         format!("trial {values} --git-url https://me:planted@example.com/deploy.git"),
         format!("trial {values} --image-tag ledger=v1"),
         format!("staging {values} --domain example.com --no-tailscale"),

@@ -139,6 +139,11 @@ impl LiveCluster {
     }
 
     pub(super) async fn kubectl(&self, arguments: &str) -> String {
+        let answer = self.try_kubectl(arguments).await;
+        answer.unwrap_or_else(|error| panic!("kubectl {arguments}: {error}"))
+    }
+
+    pub(super) async fn try_kubectl(&self, arguments: &str) -> Result<String, String> {
         let mut kubectl = Command::new(program("kubectl"));
         let output = kubectl
             .args(["--kubeconfig", &self.kubeconfig])
@@ -146,11 +151,9 @@ impl LiveCluster {
             .output()
             .await
             .unwrap();
-        assert!(
-            output.status.success(),
-            "kubectl {arguments}: {}",
-            String::from_utf8_lossy(&output.stderr)
-        );
-        String::from_utf8(output.stdout).unwrap()
+        if output.status.success() {
+            return Ok(String::from_utf8(output.stdout).unwrap());
+        }
+        Err(String::from_utf8_lossy(&output.stderr).into_owned())
     }
 }

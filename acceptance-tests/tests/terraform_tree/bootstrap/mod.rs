@@ -2,9 +2,9 @@
 //! `destroy`, with the commands of the guides and runbooks.
 //!
 //! A `laptop` has a sandbox as its AWS account, and `hosting` as its Git server and registry, from
-//! which it installs the `product`. In `live`, `change`, `ordered_changes` and `upgrade`, the Kubernetes API is that of
-//! `live_cluster`. No test depends on another. With `KEEP=1`, one that fails keeps everything
-//! running, and prints how to enter its laptop.
+//! which it installs the `product`. In `live`, `change`, `ordered_changes`, `own_app` and
+//! `upgrade`, the Kubernetes API is that of `live_cluster`. No test depends on another. With
+//! `KEEP=1`, one that fails keeps everything running, and prints how to enter its laptop.
 
 mod change;
 mod checks;
@@ -21,6 +21,7 @@ mod live_cluster;
 mod lost_region;
 mod ordered_changes;
 mod outage;
+mod own_app;
 mod product;
 mod runbooks;
 mod running;

@@ -20,6 +20,7 @@ pub mod machinery;
 pub mod oracle;
 mod paths;
 pub mod random;
+pub mod resources;
 pub mod versions;
 
 pub use cached::cached;

@@ -30,7 +30,8 @@ pub(crate) enum Record<'a> {
 
 impl<'a> Record<'a> {
     pub(crate) fn of(state: &ClusterModel, keyring: Option<&'a Keyring>) -> Self {
-        if state.uses_secret_store() {
+        // Listed machines have no user data, so their store always has a copy.
+        if state.uses_secret_store() || (keyring.is_none() && state.fills_secret_store()) {
             Self::SecretStore
         } else {
             Self::State(keyring)

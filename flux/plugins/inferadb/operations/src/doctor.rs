@@ -2,13 +2,17 @@
 
 use std::path::Path;
 
+use clap::ValueEnum as _;
 use inferadb_environment::Environment;
 use inferadb_fleet::ExtraCheck;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::Error;
 
-use crate::provider::Provider;
-use crate::terraform::Tool;
+use crate::phases::Phase;
+use crate::phases::prerequisites::{missing_programs, provider, terraform};
 use crate::{releases, variables};
+
+/// The programs that `doctor` checks in every repository.
+const OF_OFFLINE_COMMANDS: [&str; 3] = ["flux", "git", "helm"];
 
 /// Describes Terraform and the provider, and says what keeps an environment from being deployed.
 pub fn check_programs(repository: &Path) -> Vec<ExtraCheck> {
@@ -32,6 +36,11 @@ pub fn check_programs(repository: &Path) -> Vec<ExtraCheck> {
     for name in names.unwrap_or_default() {
         // `validate` reports a file that cannot be read.
         let environment = Environment::open(repository, &name).ok();
+        let programs = environment
+            .iter()
+            .flat_map(|it| missing_programs(it, Phase::value_variants()))
+            .filter(|(program, _)| !OF_OFFLINE_COMMANDS.contains(program));
+        checks.extend(programs.map(|(_, error)| warning(error.context(&name))));
         let regions = environment.iter().flat_map(Environment::regions);
         let clouds: Vec<_> = regions.map(|region| region.cloud).collect();
         let results = [
@@ -42,19 +51,4 @@ pub fn check_programs(repository: &Path) -> Vec<ExtraCheck> {
         checks.extend(errors.map(|error| ExtraCheck::Problem(error.context(&name).to_string())));
     }
     checks
-}
-
-async fn terraform() -> Result<String> {
-    let (path, name, version) = Tool::identify().await?;
-    Ok(format!("{name} {version} ({})", path.display()))
-}
-
-async fn provider() -> Result<String> {
-    let provider = Provider::locate()?;
-    provider.check_version().await?;
-    let version = env!("CARGO_PKG_VERSION");
-    Ok(format!(
-        "provider {version} ({})",
-        provider.path().display()
-    ))
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use clouds::tags::ADDRESS;
+use clouds::tags::{COMPLETION, UNFINISHED};
 use clouds::{MachineRole, ResourceKind};
 use ipnet::Ipv4Net;
 use talos::config::Edit;
@@ -81,7 +82,7 @@ fn check_not_replaced(prior: &ClusterModel, plan: &ClusterModel) -> Result<(), D
     }
 }
 
-/// Refuses `-replace`, and the creation of a cluster whose adoption is unfinished.
+/// Refuses `-replace`, and the creation of a cluster that exists or whose adoption is unfinished.
 async fn check_existing(
     cx: &PlanContext<ProviderData>,
     plan: &ClusterModel,
@@ -121,7 +122,20 @@ async fn check_existing(
                 .into(),
         );
     }
-    Ok(())
+    // On a cloud, the next step would be an import.
+    let detail = format!(
+        "An earlier apply created it, so a state may already manage it. Nothing was changed.\n\n\
+         If that apply was killed before Terraform saved the cluster, change `{COMPLETION}` to \
+         `{UNFINISHED}` in the record `clusters/{}.json`, and apply the same configuration.\n\n\
+         If its state is lost, adopt the cluster with an empty place for `records`.",
+        anchor.id
+    );
+    Err(
+        Diagnostic::error(format!("Cluster `{name}` already exists"))
+            .detail(detail)
+            .at(path!("name"))
+            .into(),
+    )
 }
 
 /// Refuses unknown values where they would decide what is erased. Terraform plans again during the

@@ -221,6 +221,8 @@ cases! { dns {
         deleting_a_record_requires_its_exact_values
         deleting_a_record_keeps_other_types_with_the_same_identifier
         rejects_a_second_primary_record
+        a_cname_record_shares_its_name_with_nothing
+        returns_a_wildcard_as_an_escape_code
         rejects_a_simple_record_next_to_failover_records
         an_alias_requires_the_hosted_zone_of_its_load_balancer
         rejects_unknown_health_checks

@@ -5,19 +5,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clouds::ProviderType;
-use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::process::find_on_path;
+use inferadb_terminal::error::Result;
 
 use super::git::{self, Git};
 use super::run::{Phase, Run};
 use super::secrets::{self, Secrets};
-use super::{delegation, flux, images, quotas};
+use super::{delegation, flux, images, prerequisites, quotas};
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
-use crate::process::Program;
 use crate::progress::Step;
 use crate::readiness::Expected;
-use crate::variables;
 
 /// What the checks have found out.
 #[derive(Default)]
@@ -53,13 +50,6 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         }
     }
     tools(run).await?;
-    let applied: Vec<ProviderType> = run
-        .clusters
-        .iter()
-        .filter(|_| run.includes(Phase::Infrastructure))
-        .map(|cluster| cluster.provider_type)
-        .collect();
-    variables::check(&applied)?;
 
     let step = Step::start("Checking the account");
     deployment.check_credentials(&run.clusters).await?;
@@ -128,50 +118,12 @@ async fn images_and_secrets(run: &Run<'_>) -> Result<(bool, Secrets)> {
 }
 
 async fn tools(run: &Run<'_>) -> Result<()> {
-    const HELM: &str = "Install Helm 4: https://helm.sh/docs/intro/install/";
-    let tool = &run.deployment.tool;
-    let is_on_docker = run.deployment.is_on_docker();
-    let mut found = format!("{} {}", tool.name, tool.version);
-    let needs_flux = run.includes(Phase::Flux);
-    for (program, is_needed, next) in [
-        ("git", true, "Install Git: https://git-scm.com/downloads"),
-        ("helm", needs_flux, HELM),
-        (
-            "docker",
-            needs_flux && is_on_docker,
-            "Install the Docker CLI: https://docs.docker.com/get-started/get-docker/",
-        ),
-        (
-            "flux",
-            needs_flux && is_on_docker,
-            "Install the Flux CLI: https://fluxcd.io/flux/installation/",
-        ),
-    ] {
-        if is_needed && find_on_path(program).is_none() {
-            return Err(Error::new(format!("cannot find `{program}`")).next(next));
-        }
-    }
-    if needs_flux {
-        let version = Program::new("helm")
-            .args(["version", "--short"])
-            .output()
-            .await?;
-        let version = version
-            .expose()
-            .trim()
-            .trim_start_matches('v')
-            .split('+')
-            .next()
-            .unwrap_or_default();
-        if version
-            .split('.')
-            .next()
-            .and_then(|major| major.parse::<u32>().ok())
-            .is_none_or(|major| major < 4)
-        {
-            return Err(Error::new(format!("Helm {version} is too old")).next(HELM));
-        }
-        found = format!("{found} and Helm {version}");
+    let deployment = run.deployment;
+    let clouds: Vec<ProviderType> = run.clusters.iter().map(|it| it.provider_type).collect();
+    prerequisites::check(&deployment.environment, &run.options.phases, &clouds).await?;
+    let mut found = format!("{} {}", deployment.tool.name, deployment.tool.version);
+    if run.includes(Phase::Flux) {
+        found = format!("{found} and Helm {}", prerequisites::helm_version().await?);
         flux::age_key(run).await?;
     }
     Step::done(&found);

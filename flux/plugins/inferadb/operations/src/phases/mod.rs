@@ -12,6 +12,7 @@ pub(crate) mod images;
 pub(crate) mod infrastructure;
 pub(crate) mod keys;
 mod manifests;
+pub(crate) mod prerequisites;
 mod quotas;
 mod run;
 mod secrets;

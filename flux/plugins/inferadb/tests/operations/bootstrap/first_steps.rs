@@ -54,6 +54,21 @@ fn doctor_checks_terraform_and_the_provider_of_a_deployment() {
 }
 
 #[test]
+fn bootstrap_names_all_missing_prerequisites_at_once() {
+    let workspace = trial();
+    workspace.write("provider/version", "0.0.1");
+    workspace.write("home/bin/terraform", "#!/bin/sh\necho Terraform v1.9.0\n");
+    workspace.write("home/bin/helm", "#!/bin/sh\necho v3.19.0+g3d8990f\n");
+    workspace.shell("chmod +x home/bin/helm");
+    run(&workspace, "bootstrap trial")
+        .exits(2)
+        .says("3 prerequisites are missing")
+        .says("another version than this plugin")
+        .says("Terraform 1.9.0 is too old")
+        .says("Helm 3.19.0 is too old");
+}
+
+#[test]
 fn init_says_how_to_add_a_cloud_that_the_provider_was_built_without() {
     let advice = "Run `make install CLOUDS=aws`.";
     let problem = provider_requests::Problem {

@@ -3,8 +3,12 @@
 use std::collections::BTreeSet;
 
 use clap::ValueEnum as _;
-use inferadb_environment::{Component, Profile};
-use serde_json::json;
+use inferadb_environment::{Component, Environment, Profile};
+use serde_json::{Value, json};
+use test_support::repository;
+use test_support::resources::{
+    DAEMONS, RESOURCES, allocatable, requests, requests_outside_of_tree,
+};
 
 use super::user::{Objects, User};
 
@@ -41,7 +45,7 @@ const fn marks(component: Component) -> &'static [&'static str] {
 }
 
 fn assert_has_only(objects: &Objects, listed: &BTreeSet<Component>) {
-    let name = |object: &serde_json::Value| {
+    let name = |object: &Value| {
         let metadata = &object["metadata"];
         let name = format!(
             " {} {}/{}",
@@ -57,6 +61,45 @@ fn assert_has_only(objects: &Objects, listed: &BTreeSet<Component>) {
             !own.is_empty(),
             listed.contains(component),
             "{component} in {listed:?}: {own:?}"
+        );
+    }
+}
+
+/// Production must fit without one of its general nodes. The tests of `flux/` check the pools of
+/// InferaDB's database and services.
+fn assert_fits(user: &User, objects: &Objects) {
+    let environment = user.environment();
+    let region = &environment.regions()[0];
+    let pool =
+        &user.yaml("environments/qa.yaml")["regions"][&region.name]["worker_pools"]["general"];
+    let spare = u64::from(environment.profile() == Profile::Production);
+    let nodes = pool["count"].as_u64().unwrap() - spare;
+    let committed = Environment::open(repository(), "production").unwrap();
+    let prices = committed.prices().unwrap().of(region.cloud);
+    let (_, facts) = prices
+        .instance_type(pool["machine_type"].as_str().unwrap())
+        .unwrap();
+    let has_own_pool = |object: &Value| {
+        let name = object["metadata"]["name"].as_str().unwrap();
+        object["metadata"]["namespace"] == "inferadb" && name.starts_with("inferadb-")
+            || object
+                .to_string()
+                .contains(r#""inferadb.com/pool":"database""#)
+    };
+    for resource in RESOURCES {
+        let of_object = |object: &Value| {
+            let is_daemon = DAEMONS.iter().any(|it| object["metadata"]["name"] == *it);
+            requests(object, resource) * if is_daemon { nodes } else { 1 }
+        };
+        let on_pool = objects.0.iter().filter(|object| !has_own_pool(object));
+        let needed = on_pool.map(of_object).sum::<u64>() + requests_outside_of_tree(resource);
+        let available = nodes * allocatable(facts, resource);
+        let components = &environment.settings().components;
+        let share = 100 * needed / available;
+        println!("{components:?}: {share}% of the {resource} of {nodes} nodes");
+        assert!(
+            needed <= available,
+            "{components:?}: {share}% of {resource}"
         );
     }
 }
@@ -78,7 +121,9 @@ fn assert_works(home: &str, components: &BTreeSet<Component>) {
     user.init_for_apps("production", home, &options);
     user.succeeds(APP);
     user.validates();
-    assert_has_only(&user.objects("qa-fra1"), components);
+    let objects = user.objects("qa-fra1");
+    assert_has_only(&objects, components);
+    assert_fits(&user, &objects);
 }
 
 fn assert_each_works(home: &str) {
@@ -87,7 +132,11 @@ fn assert_each_works(home: &str) {
         assert_works(home, &needed.chain([component]).copied().collect());
     }
     assert_works(home, &BTreeSet::new());
-    assert_works(home, &Component::value_variants().iter().copied().collect());
+    let mut all: BTreeSet<_> = Component::value_variants().iter().copied().collect();
+    assert_works(home, &all);
+    // Without it, the nodes are smaller.
+    all.remove(&Component::InferaDb);
+    assert_works(home, &all);
 }
 
 #[test]
@@ -190,6 +239,7 @@ fn a_component_brings_its_bucket_and_takes_it_along() {
 }
 
 #[test]
+#[ignore = "needs kustomize"]
 fn one_app_with_a_certificate_and_paging_is_affordable() {
     for (profile, components, limit) in [
         ("trial", "monitoring", 110.0),
@@ -202,6 +252,7 @@ fn one_app_with_a_certificate_and_paging_is_affordable() {
             &format!("--components {components} {EMAIL}"),
         );
         user.succeeds(APP);
+        assert_fits(&user, &user.objects("qa-fra1"));
         let plan = user.succeeds("plan qa --offline --base HEAD");
         let cost = plan
             .split_once("about $")

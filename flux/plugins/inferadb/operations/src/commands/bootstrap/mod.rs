@@ -21,7 +21,7 @@ use crate::deployment::Deployment;
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
-use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys};
+use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys, prerequisites};
 use crate::procedures::check_creation;
 use crate::secret_store::export_record;
 use crate::smoke::{self, Target, TargetArgs};
@@ -121,13 +121,18 @@ impl BootstrapArgs {
 }
 
 pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
-    let deployment = Deployment::open(args.repository.root()?, &args.environment).await?;
+    let (root, name) = (args.repository.root()?, &args.environment);
+    let options = args.options();
+    let deployment = match Deployment::open(root.clone(), name).await {
+        Ok(deployment) => deployment,
+        Err(error) => return Err(prerequisites::complete(error, root, name, &options.phases).await),
+    };
     let clusters = match &args.region {
         Some(region) => vec![deployment.cluster(region)?],
         None => deployment.clusters()?,
     };
     let run = Run {
-        options: args.options(),
+        options,
         deployment: &deployment,
         clusters,
     };

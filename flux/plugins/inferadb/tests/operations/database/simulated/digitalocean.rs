@@ -27,7 +27,7 @@ fn a_promotion_rewrites_the_record_without_the_lost_region() {
     let outcome = world.run(&format!("{PROMOTE} -o json")).exits(0).json();
     assert_eq!(
         outcome["dns"],
-        json!({ "name": "api.example.com", "address": "203.0.113.7", "error": null })
+        json!([{ "name": "api.example.com", "address": "203.0.113.7", "error": null }])
     );
     assert_eq!(
         workspace.read("provider/record"),

@@ -1,0 +1,219 @@
+//! Follows `docs/deploy/your-app.md` on DigitalOcean with real Flux, and then changes the
+//! environment's components and hosts.
+
+use std::fs;
+
+use serde_json::json;
+use terraform_driver::Kind;
+use test_server::{Response, TlsServer};
+
+use super::digitalocean::{KEY_FILE, assert_fails};
+use super::domain::Resolver;
+use super::guide::section;
+use super::laptop::Laptop;
+use super::live_cluster::LiveCluster;
+use crate::tree::read;
+
+struct Trial {
+    laptop: Laptop,
+    cluster: LiveCluster,
+    resolver: Resolver,
+}
+
+/// Plays the gateway with a healthy app. Returns the options that send the smoke test there.
+fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
+    let server = TlsServer::start(host, |request| {
+        Response::empty(if request.path == "/healthz/hello" {
+            200
+        } else {
+            404
+        })
+    });
+    let ca = laptop.home().join("gateway.crt");
+    fs::write(&ca, &server.ca_certificate).unwrap();
+    let options = format!("--connect-to {} --ca-file {}", server.address, ca.display());
+    (server, options)
+}
+
+impl Trial {
+    async fn bootstrap() -> Self {
+        let mut laptop = Laptop::on_digitalocean(Kind::Terraform).await;
+        let commands = section("deploy/your-app.md", "Run it on DigitalOcean");
+        let [init, create, bootstrap, _curl] = &commands[..] else {
+            panic!("the guide has other commands: {commands:?}")
+        };
+        let answers = format!(
+            "--secret-recipients {} --allowed-client-cidrs 127.0.0.0/8 --admin-cidrs 127.0.0.0/8 {}",
+            laptop.new_age_key(KEY_FILE).await,
+            laptop.network("nyc1", 0)
+        );
+        laptop
+            .run(&format!("{init} {answers} && {create}"))
+            .await
+            .succeeds();
+        let resolver = Resolver::start();
+        resolver.delegate(&["ns1.digitalocean.com", "ns2.digitalocean.com"]);
+        let (_gateway, smoke) = start_gateway(&laptop, "example.com");
+        let bootstrap = format!("{bootstrap} --yes --resolver {} {smoke}", resolver.address);
+        let both = "Set `INFERADB_SECRET_DNS_TOKEN`, `INFERADB_SECRET_WEBHOOK_URL`";
+        assert_fails(
+            &laptop,
+            &format!("INFERADB_SECRET_DNS_TOKEN= {bootstrap}"),
+            both,
+        )
+        .await;
+
+        let url = "https://pager.example.com".to_owned();
+        laptop
+            .variables
+            .insert("INFERADB_SECRET_WEBHOOK_URL".to_owned(), url);
+        let cluster = LiveCluster::start(&laptop, "trial-nyc1").await;
+        let output = laptop.run(&bootstrap).await.succeeds();
+        for expected in [
+            "operations is ready",
+            "app-hello is ready",
+            "serves your apps",
+        ] {
+            assert!(output.contains(expected), "{expected}: {output}");
+        }
+        Self {
+            laptop,
+            cluster,
+            resolver,
+        }
+    }
+
+    fn records(&self) -> Vec<String> {
+        let records = self.laptop.documents_of("domain_record").into_iter();
+        let names = records.filter(|record| record["type"] == "A");
+        names
+            .map(|record| record["name"].as_str().unwrap().to_owned())
+            .collect()
+    }
+
+    /// Merges a change of the file, and approves its plan.
+    async fn apply(&self, options: &str, host: &str) -> String {
+        let init = format!("git pull -q && flux inferadb init trial {options}");
+        self.laptop.run(&init).await.succeeds();
+        self.laptop.push().await;
+        let (_gateway, smoke) = start_gateway(&self.laptop, host);
+        let script = format!(
+            "flux inferadb plan trial --out ~/plan.json && \
+             flux inferadb apply trial --plan ~/plan.json --resolver {} {smoke}",
+            self.resolver.address
+        );
+        self.laptop.run(&script).await.succeeds()
+    }
+
+    async fn releases(&self) -> String {
+        self.cluster.kubectl("get helmreleases -A -o name").await
+    }
+
+    /// Asserts whether the API server lets Flux apply an object of the app.
+    async fn assert_applies(&self, object: serde_json::Value, refusal: Option<&str>) {
+        let file = self.laptop.home().join("object.json");
+        fs::write(&file, object.to_string()).unwrap();
+        let command = format!(
+            "apply --server-side --dry-run=server --as system:serviceaccount:flux-system:app-hello -f {}",
+            file.display()
+        );
+        match (self.cluster.try_kubectl(&command).await, refusal) {
+            (Ok(_), None) => {}
+            (Err(error), Some(refusal)) if error.contains(refusal) => {}
+            (answer, _) => panic!("{object}: {answer:?}"),
+        }
+    }
+
+    async fn assert_is_confined(&self) {
+        let object = |version: &str, kind: &str, namespace: &str, spec| {
+            let metadata = json!({ "name": "other", "namespace": namespace });
+            json!({ "apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec })
+        };
+        let service = |namespace, addresses| {
+            let spec = json!({ "ports": [{ "port": 443 }], "externalIPs": addresses });
+            object("v1", "Service", namespace, spec)
+        };
+        let policy = |merge_type| {
+            let route = json!({ "group": "gateway.networking.k8s.io", "kind": "HTTPRoute", "name": "hello" });
+            let spec = json!({ "targetRefs": [route], "cors": {}, "mergeType": merge_type });
+            object(
+                "gateway.envoyproxy.io/v1alpha1",
+                "SecurityPolicy",
+                "hello",
+                spec,
+            )
+        };
+        let issuer = json!({ "kind": "ClusterIssuer", "name": "letsencrypt-production" });
+        let certificate =
+            json!({ "secretName": "a", "dnsNames": ["a.example.com"], "issuerRef": issuer });
+        for (object, refusal) in [
+            (service("hello", json!([])), None),
+            (service("hello", json!(["192.0.2.1"])), Some("external IPs")),
+            (
+                service("envoy-gateway-system", json!([])),
+                Some("forbidden"),
+            ),
+            (policy(Some("StrategicMerge")), None),
+            (policy(None), Some("would admit all clients")),
+            (
+                object("cert-manager.io/v1", "Certificate", "hello", certificate),
+                Some("forbidden"),
+            ),
+        ] {
+            self.assert_applies(object, refusal).await;
+        }
+    }
+
+    /// Runs the command of `own-apps.md`.
+    async fn store_a_secret(&self) {
+        let guide = read("docs/operate/own-apps.md");
+        let command = guide
+            .split("```sh\n")
+            .nth(1)
+            .unwrap()
+            .split("```")
+            .next()
+            .unwrap();
+        let kubectl = test_support::program("kubectl");
+        let command = command.replace("/qa/", "/trial/").replace("shop", "hello");
+        let command = command.replace("kubectl", &kubectl.to_string_lossy());
+        self.laptop
+            .run(&format!("set -o pipefail; {command}"))
+            .await
+            .succeeds();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip, age, sops"]
+async fn an_app_gets_its_name_and_components_come_and_go() {
+    let trial = Trial::bootstrap().await;
+    assert_eq!(trial.records(), ["@"]);
+    assert!(trial.releases().await.contains("kube-prometheus-stack"));
+    trial.assert_is_confined().await;
+
+    trial.store_a_secret().await;
+    let output = trial.apply("--components", "example.com").await;
+    assert!(output.contains("operations is ready"), "{output}");
+    let releases = trial.releases().await;
+    assert!(
+        !releases.contains("prometheus") && !releases.contains("blackbox"),
+        "{releases}"
+    );
+    trial
+        .cluster
+        .kubectl("get secret apps-hello -n secret-store")
+        .await;
+
+    // The old name fails until the change is complete.
+    let moved = "--with policies --set apps.hello.hosts=[www.example.com] \
+                 --set apps.hello.registries=[ghcr.io/stefanprodan]";
+    let output = trial.apply(moved, "www.example.com").await;
+    assert!(output.contains("DNS record example.com"), "{output}");
+    assert_eq!(trial.records(), ["www"]);
+    assert!(trial.releases().await.contains("kyverno"));
+
+    let destroy = "git pull -q && flux inferadb destroy trial --confirm trial";
+    trial.laptop.run(destroy).await.succeeds();
+    assert_eq!(trial.records(), [""; 0]);
+}

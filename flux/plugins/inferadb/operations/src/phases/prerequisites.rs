@@ -1,0 +1,143 @@
+//! The programs and variables that the phases need on the user's machine. All that are missing are
+//! reported in one run.
+
+use std::path::PathBuf;
+
+use clouds::ProviderType;
+use inferadb_environment::{Environment, SecretCopies};
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::process::find_on_path;
+
+use super::run::Phase;
+use crate::process::{Program, blocking};
+use crate::provider::Provider;
+use crate::terraform::Tool;
+use crate::variables;
+
+const HELM: &str = "Install Helm 4: https://helm.sh/docs/intro/install/";
+
+/// Fails with everything that is missing, except Terraform and the provider. Terraform manages the
+/// regions on `clouds`.
+pub(super) async fn check(
+    environment: &Environment,
+    phases: &[Phase],
+    clouds: &[ProviderType],
+) -> Result<()> {
+    joined(missing(environment, phases, clouds).await).map_or(Ok(()), Err)
+}
+
+/// Adds what else is missing to the error of opening a deployment, if Terraform or the provider
+/// has caused it.
+pub(crate) async fn complete(error: Error, root: PathBuf, name: &str, phases: &[Phase]) -> Error {
+    let programs = [provider().await, terraform().await];
+    let mut errors: Vec<Error> = programs.into_iter().filter_map(Result::err).collect();
+    if !errors.iter().any(|it| it.problem() == error.problem()) {
+        return error;
+    }
+    let name = name.to_owned();
+    if let Ok(environment) = blocking(move || Ok(Environment::open(&root, &name)?)).await {
+        let clouds: Vec<_> = environment.regions().iter().map(|it| it.cloud).collect();
+        errors.extend(missing(&environment, phases, &clouds).await);
+    }
+    joined(errors).unwrap_or(error)
+}
+
+async fn missing(
+    environment: &Environment,
+    phases: &[Phase],
+    clouds: &[ProviderType],
+) -> Vec<Error> {
+    let programs = missing_programs(environment, phases).into_iter();
+    let mut errors: Vec<Error> = programs.map(|(_, error)| error).collect();
+    if phases.contains(&Phase::Flux) && find_on_path("helm").is_some() {
+        errors.extend(helm_version().await.err());
+    }
+    if phases.contains(&Phase::Infrastructure) {
+        errors.extend(variables::check(clouds).err());
+    }
+    errors
+}
+
+/// Returns the programs that are not on `PATH`, by name.
+pub(crate) fn missing_programs(
+    environment: &Environment,
+    phases: &[Phase],
+) -> Vec<(&'static str, Error)> {
+    let installs_flux = phases.contains(&Phase::Flux);
+    let uses_docker = installs_flux && !environment.profile().is_on_cloud();
+    let has_secrets_in_git = environment
+        .home()
+        .is_some_and(|home| home.facts().secret_copies == SecretCopies::Git);
+    // A new cluster gets its own key, for which the secrets are encrypted.
+    let encrypts = installs_flux && phases.contains(&Phase::Secrets) && has_secrets_in_git;
+    [
+        ("git", true, "Install Git: https://git-scm.com/downloads"),
+        ("helm", installs_flux, HELM),
+        (
+            "docker",
+            uses_docker,
+            "Install the Docker CLI: https://docs.docker.com/get-started/get-docker/",
+        ),
+        (
+            "flux",
+            uses_docker,
+            "Install the Flux CLI: https://fluxcd.io/flux/installation/",
+        ),
+        ("sops", encrypts, "Install SOPS: https://getsops.io"),
+        (
+            "age-keygen",
+            encrypts,
+            "Install age: https://age-encryption.org",
+        ),
+    ]
+    .into_iter()
+    .filter(|(name, is_needed, _)| *is_needed && find_on_path(name).is_none())
+    .map(|(name, _, next)| (name, Error::new(format!("cannot find `{name}`")).next(next)))
+    .collect()
+}
+
+fn joined(mut errors: Vec<Error>) -> Option<Error> {
+    if errors.len() < 2 {
+        return errors.pop();
+    }
+    let item = |error: &Error| {
+        let text = error.to_string().replace("\n\n", "\n");
+        format!("\n- {}", text.replace('\n', "\n  "))
+    };
+    let items: String = errors.iter().map(item).collect();
+    let problem = format!("{} prerequisites are missing:{items}\n", errors.len());
+    Some(Error::new(problem).next("Nothing was changed."))
+}
+
+/// Fails for a Helm before 4.
+pub(super) async fn helm_version() -> Result<String> {
+    let output = Program::new("helm")
+        .args(["version", "--short"])
+        .output()
+        .await?;
+    let version = output.expose().trim().trim_start_matches('v');
+    let version = version.split('+').next().unwrap_or_default();
+    let major = version.split('.').next().unwrap_or_default();
+    if major.parse::<u32>().is_ok_and(|major| major >= 4) {
+        Ok(version.to_owned())
+    } else {
+        Err(Error::new(format!("Helm {version} is too old")).next(HELM))
+    }
+}
+
+/// Describes the Terraform or OpenTofu that would be used.
+pub(crate) async fn terraform() -> Result<String> {
+    let (path, name, version) = Tool::identify().await?;
+    Ok(format!("{name} {version} ({})", path.display()))
+}
+
+/// Describes the provider that would be used.
+pub(crate) async fn provider() -> Result<String> {
+    let provider = Provider::locate()?;
+    provider.check_version().await?;
+    let version = env!("CARGO_PKG_VERSION");
+    Ok(format!(
+        "provider {version} ({})",
+        provider.path().display()
+    ))
+}
