@@ -253,9 +253,10 @@ fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
             .iter()
             .map(|built| (built.namespace(), built.name()))
             .collect();
+        let of_gateway = policies.iter().find(|it| it.object["spec"] == closed);
         assert_eq!(
             gateways,
-            [(policies[0].namespace(), "public")],
+            [(of_gateway.unwrap().namespace(), "public")],
             "{cluster}: the policy must cover every Gateway"
         );
         let exempt = list(&spec(objects, cluster, "HTTPRoute", "health-check")["rules"])

@@ -143,6 +143,12 @@ impl Trial {
                 spec,
             )
         };
+        let mut with_own_rules = policy(Some("StrategicMerge"));
+        with_own_rules["spec"]["authorization"] = json!({ "defaultAction": "Allow" });
+        let mut on_purpose = with_own_rules.clone();
+        on_purpose["metadata"]["annotations"] = json!({ "inferadb.com/bypass-allow-list": "true" });
+        let mut balancer = service("hello", json!([]));
+        balancer["spec"]["type"] = json!("LoadBalancer");
         let issuer = json!({ "kind": "ClusterIssuer", "name": "letsencrypt-production" });
         let certificate =
             json!({ "secretName": "a", "dnsNames": ["a.example.com"], "issuerRef": issuer });
@@ -154,7 +160,10 @@ impl Trial {
                 Some("forbidden"),
             ),
             (policy(Some("StrategicMerge")), None),
-            (policy(None), Some("would admit all clients")),
+            (policy(None), Some("would replace allowed_client_cidrs")),
+            (with_own_rules, Some("would replace allowed_client_cidrs")),
+            (on_purpose, None),
+            (balancer, Some("without allowed_client_cidrs")),
             (
                 object("cert-manager.io/v1", "Certificate", "hello", certificate),
                 Some("forbidden"),

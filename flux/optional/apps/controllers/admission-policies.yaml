@@ -1,4 +1,4 @@
-# A route's SecurityPolicy replaces the gateway's, which has the allow list.
+# A route's SecurityPolicy replaces the gateway's, which has the allow list. Even in a merge, its own rules replace that.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -12,11 +12,13 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [securitypolicies]
   validations:
-    - expression: has(object.spec.mergeType) || has(object.spec.authorization)
+    - expression: >-
+        has(object.spec.mergeType) && !has(object.spec.authorization) ||
+        object.metadata.?annotations[?'inferadb.com/bypass-allow-list'].orValue('') == 'true'
       reason: Forbidden
       message: >-
-        This policy would admit all clients. Set spec.mergeType to StrategicMerge, which keeps allowed_client_cidrs, or set
-        spec.authorization.
+        This policy would replace allowed_client_cidrs. Set spec.mergeType to StrategicMerge and no spec.authorization, or set the
+        annotation inferadb.com/bypass-allow-list to "true".
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -48,6 +50,13 @@ spec:
       reason: Forbidden
       message: >-
         An app's Service cannot have external IPs. Remove them, and attach a route to the gateway.
+    - expression: >-
+        !(object.spec.type in ['LoadBalancer', 'NodePort']) ||
+        object.metadata.?annotations[?'inferadb.com/bypass-allow-list'].orValue('') == 'true'
+      reason: Forbidden
+      message: >-
+        Clients could reach this Service without allowed_client_cidrs. Remove spec.type and attach a route to the gateway, or set the
+        annotation inferadb.com/bypass-allow-list to "true".
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -32,8 +32,9 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [grpcroutes, httproutes]
     verbs: [get, list, watch, create, update, patch, delete]
+  # No ServiceMonitors: with `bearerTokenFile`, one gets the token of Prometheus.
   - apiGroups: [monitoring.coreos.com]
-    resources: [podmonitors, prometheusrules, servicemonitors]
+    resources: [podmonitors, prometheusrules]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]

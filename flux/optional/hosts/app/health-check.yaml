@@ -1,12 +1,12 @@
-# Probes, `flux inferadb smoke` and the health checks of DNS ask this path, on any of the gateway's names.
+# Probes, `flux inferadb smoke` and the health checks of DNS ask this path. It is not on the names of other apps, whose
+# cookies the app would get.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
   name: health-${APP}
   namespace: envoy-gateway-system
 spec:
-  parentRefs:
-    - name: public
+  parentRefs: ${APP_LISTENERS} # a list in JSON
   rules:
     - matches:
         - method: GET
@@ -65,6 +65,8 @@ spec:
     - group: gateway.networking.k8s.io
       kind: HTTPRoute
       name: health-${APP}
+  requestBuffer:
+    limit: 1Ki # it also turns off WebSockets, through which everybody could talk to the app
   responseOverride:
     - source: Backend
       match:

@@ -1,7 +1,7 @@
-# For an app with `hosts`. Its listeners are in the cluster's kustomization.yaml.
+# For an app with `hosts`. Its listeners are in the cluster's kustomization.yaml, and each host has
+# its own Kustomization for its certificate.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - certificate.yaml
   - health-check.yaml
   - network-policies.yaml

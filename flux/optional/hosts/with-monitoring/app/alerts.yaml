@@ -19,6 +19,17 @@ spec:
           expr: |
             sum(rate(envoy_cluster_upstream_rq{envoy_cluster_name=~"(http|grpc)route/${APP}/.+", envoy_response_code=~"5.."}[2m]))
             or 0 * sum(app:requests:rate2m{app="${APP}"})
+        # A request that hangs gets no status, because apps have no deadline.
+        - record: app:started:rate2m
+          labels:
+            app: ${APP}
+          expr: |
+            sum(rate(envoy_cluster_upstream_rq_total{envoy_cluster_name=~"(http|grpc)route/${APP}/.+"}[2m]))
+        - record: app:failed:rate2m
+          labels:
+            app: ${APP}
+          expr: |
+            sum(app:started:rate2m{app="${APP}"}) - (sum(app:requests:rate2m{app="${APP}"} - app:errors:rate2m) or vector(0))
         - record: app:timed:rate2m
           labels:
             app: ${APP}
@@ -31,12 +42,13 @@ spec:
             sum(app:timed:rate2m{app="${APP}"})
             - sum(rate(envoy_cluster_upstream_rq_time_bucket{envoy_cluster_name=~"(http|grpc)route/${APP}/.+", le=~"${APP_LATENCY_MS}([.]0)?"}[2m]))
         # One alert for all symptoms, because an email or a webhook would be sent again for each. Without a pod, the gateway
-        # counts a request for no route, so only the probes notice. The errors use 2% of a month's budget in an hour, and are
-        # more than one stray request.
+        # counts a request for no route, so only the probes notice. Otherwise, most requests fail or hang, or the errors use 2%
+        # of a month's budget in an hour. Both need more than one stray request.
         - alert: AppDown
           expr: |
             group by (app) (
               probe_success{app="${APP}"} == 0
+              or (app:failed:rate2m{app="${APP}"} / app:started:rate2m > 0.5 and app:failed:rate2m > 0.02)
               or (
                 sum_over_time(app:errors:rate2m{app="${APP}"}[1h]) / sum_over_time(app:requests:rate2m{app="${APP}"}[1h]) > 14.4 * (1 - ${APP_AVAILABILITY} / 100)
                 and app:errors:rate2m / app:requests:rate2m > 14.4 * (1 - ${APP_AVAILABILITY} / 100)
@@ -49,7 +61,7 @@ spec:
             incident: app-${APP}
           annotations:
             summary: The app ${APP} fails in ${CLUSTER_NAME}.
-            description: Its health check fails, or its requests get 5xx. Run `flux inferadb status`.
+            description: Its health check fails, or its requests hang or get 5xx. Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/app-errors.md
         - alert: AppErrorBudgetBurning

@@ -1,12 +1,20 @@
 //! Adds an app to an environment's file, and proposes its manifests. The user owns them.
 
 use clap::Args;
+use regex::Regex;
 use serde_json::json;
 
 use super::file::Draft;
 use crate::error::{EnvironmentError, Result};
 use crate::settings::Component;
 use crate::validation::check_value;
+
+/// The grammar of `github.com/distribution/reference`, without IPv6 addresses.
+const IMAGE: &str = r"(?x)
+    ^([a-zA-Z0-9-]+(\.[a-zA-Z0-9-]+)*(:[0-9]+)?/)?
+    [a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*
+    (:[a-zA-Z0-9_][a-zA-Z0-9_.-]{0,127})?
+    (@sha256:[a-f0-9]{64}|@sha512:[a-f0-9]{128})?$";
 
 /// What the user chooses about a new app.
 #[derive(Args, Clone, Debug)]
@@ -102,15 +110,14 @@ impl Draft {
 
 /// Returns the name of an image with its registry, as Docker completes it, and its publisher.
 fn full_name(image: &str) -> Result<(String, String), String> {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-/:@".contains(c);
-    if !image.chars().all(is_allowed) || image.split('/').any(str::is_empty) {
+    if !Regex::new(IMAGE).is_ok_and(|grammar| grammar.is_match(image)) {
         return Err(format!(
             "`{image}` is not the name of an image. Use one such as `ghcr.io/example/web:1.0.0`."
         ));
     }
     let name = match image.split_once('/') {
         None => format!("docker.io/library/{image}"),
-        Some((first, _)) if first.contains(['.', ':']) => image.to_owned(),
+        Some((first, _)) if first.contains(['.', ':']) || first == "localhost" => image.to_owned(),
         Some(_) => format!("docker.io/{image}"),
     };
     let (publisher, last) = name.rsplit_once('/').unwrap_or_default();

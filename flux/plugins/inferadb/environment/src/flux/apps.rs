@@ -3,16 +3,18 @@
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
+use sha2::{Digest as _, Sha256};
 
 use super::parts::Parts;
 use crate::environment::Environment;
 use crate::error::Result;
-use crate::settings::{App, Settings, name_for};
+use crate::settings::{App, Settings, listener_of, name_for, secret_of};
 use crate::yaml_edit;
 
 const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
 
-/// Returns the Kustomizations `platform-NAME` and `app-NAME`, which are templates in `folder`.
+/// Returns the Kustomizations `platform-NAME` and `app-NAME`, and one for each host. They are
+/// templates in `folder`.
 pub(super) fn layers(
     environment: &Environment,
     (name, app): (&str, &App),
@@ -29,7 +31,7 @@ pub(super) fn layers(
     };
     let folders = parts.of_app(app).folders(release, "app");
     let components = folders.iter().map(|folder| format!("../../{folder}"));
-    let variables = variables(environment.settings(), name, app);
+    let variables = variables(name, app);
     let platform = edited(
         "platform",
         &[
@@ -42,18 +44,42 @@ pub(super) fn layers(
         (&["spec", "targetNamespace"], Json::Null),
     ];
     let own = edited("app", if app.cluster_admin { limits } else { &[] })?;
-    Ok(format!("{platform}---\n{own}"))
+    let mut documents = vec![platform, own];
+    for host in &app.hosts {
+        let variables = json!({
+            "LISTENER": listener_of(host),
+            "DNS_NAMES": json!([host]).to_string(),
+            "ISSUER": environment.settings().issuer_of_apps(),
+        });
+        documents.push(edited(
+            "host",
+            &[
+                (&["metadata", "name"], layer_of_host(name, host).into()),
+                (&["spec", "postBuild", "substitute"], variables),
+            ],
+        )?);
+    }
+    Ok(documents.join("---\n"))
 }
 
-fn variables(settings: &Settings, name: &str, app: &App) -> Json {
+/// Flux puts the name into a label, which has at most 63 characters. No app's name has a dot.
+fn layer_of_host(app: &str, host: &str) -> String {
+    let hash = Sha256::digest(host);
+    let hash: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+    format!("platform-{app:.45}.{hash:.8}")
+}
+
+fn variables(name: &str, app: &App) -> Json {
     let Some(first) = app.hosts.first() else {
         return json!({ "APP": name });
     };
+    let listeners = app.hosts.iter().map(|host| listener_of(host));
+    let listeners = listeners.chain(["health-check".to_owned()]);
+    let parents = listeners.map(|listener| json!({ "name": "public", "sectionName": listener }));
     json!({
         "APP": name,
-        "APP_HOSTS": json!(app.hosts).to_string(),
+        "APP_LISTENERS": parents.collect::<Json>().to_string(),
         "APP_HOST": name_for(first),
-        "APP_ISSUER": settings.issuer_of_apps(),
         "APP_HEALTH": app.health,
         "APP_SERVICE": app.service.as_deref().unwrap_or(name),
         "APP_PORT": app.port.to_string(),
@@ -73,13 +99,12 @@ pub(super) fn listeners(settings: &Settings) -> Option<Json> {
             "values": [name, GATEWAY_NAMESPACE],
         });
         for host in &app.hosts {
-            // A host has a dot, and the names of the platform's listeners have none.
             let listener = json!({
-                "name": host.replace('*', "any--name"),
+                "name": listener_of(host),
                 "protocol": "HTTPS",
                 "port": 443,
                 "hostname": host,
-                "tls": { "mode": "Terminate", "certificateRefs": [{ "name": format!("app-{name}-tls") }] },
+                "tls": { "mode": "Terminate", "certificateRefs": [{ "name": secret_of(host) }] },
                 "allowedRoutes": {
                     "namespaces": { "from": "Selector", "selector": { "matchExpressions": [namespaces] } },
                 },

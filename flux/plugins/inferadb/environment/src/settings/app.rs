@@ -113,6 +113,17 @@ pub fn name_for(host: &str) -> String {
     host.replace('*', "healthz")
 }
 
+/// Returns the name of a host's listener and Certificate. A host has a dot, and the names of the
+/// platform's listeners have none.
+pub fn listener_of(host: &str) -> String {
+    host.replace('*', "any--name")
+}
+
+/// Returns the name of the Secret with a host's certificate.
+pub fn secret_of(host: &str) -> String {
+    format!("{}-tls", listener_of(host))
+}
+
 /// Returns the name of a host's record in a zone: `@` for the zone's own.
 pub fn record_name<'a>(host: &'a str, zone: &str) -> Option<&'a str> {
     match host.strip_suffix(zone)? {

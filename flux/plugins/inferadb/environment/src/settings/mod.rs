@@ -24,7 +24,7 @@ mod scope;
 mod workload;
 
 pub use alerts::{Alerts, Email};
-pub use app::{App, health_path, name_for, record_name};
+pub use app::{App, health_path, listener_of, name_for, record_name, secret_of};
 pub use change::{Change, Order, Way};
 pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
 pub use component::Component;

@@ -6,6 +6,8 @@ use crate::settings::{
 
 /// A Gateway has at most 64 listeners, and the platform needs up to four.
 const MAX_HOSTS: usize = 60;
+/// A route has at most 32 parents, and that of the health check needs one more.
+const MAX_HOSTS_OF_APP: usize = 31;
 /// Flux substitutes names without quotes, and YAML 1.1 reads no string in these.
 const YAML_WORDS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
@@ -28,6 +30,11 @@ pub(super) fn check(settings: &Settings) -> Checked {
             )?;
         }
         let path = ["apps", name, "hosts"];
+        require(
+            app.hosts.len() <= MAX_HOSTS_OF_APP,
+            &path,
+            format!("an app can have at most {MAX_HOSTS_OF_APP} hosts. Use a wildcard for some."),
+        )?;
         for host in &app.hosts {
             check_zone(settings, host).map_err(|why| Problem::new(&path, why))?;
             let mut others = taken.iter().filter(|(owner, _)| owner != name);
@@ -38,13 +45,10 @@ pub(super) fn check(settings: &Settings) -> Checked {
                 );
                 return Err(Problem::new(&path, message));
             }
-            // Boulder, `checkWildcardOverlap`.
+            // A browser would send its requests over a connection to the wildcard's listener.
             let wildcard = host.split_once('.').map(|(_, rest)| format!("*.{rest}"));
             if let Some(wildcard) = wildcard.filter(|it| it != host && app.hosts.contains(it)) {
-                let message = format!(
-                    "`{wildcard}` includes `{host}`, and Let's Encrypt refuses a certificate for \
-                     both. Remove `{host}`."
-                );
+                let message = format!("`{wildcard}` includes `{host}`. Remove `{host}`.");
                 return Err(Problem::new(&path, message));
             }
             taken.push((name, host));

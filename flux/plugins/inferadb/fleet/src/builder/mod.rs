@@ -76,6 +76,12 @@ impl Cluster {
         self.kustomizations.iter().chain(&self.releases)
     }
 
+    /// Whether an object is a Kustomization or a release whose own objects are unknown.
+    pub fn fails_to_build(&self, object: &Object) -> bool {
+        let mut failed = self.appliers().filter(|it| it.outcome.is_err());
+        failed.any(|it| it.object.id() == object.id())
+    }
+
     /// Whether the cluster applies an object, and the repository has all that builds need of it.
     /// Secrets may be encrypted, and most providers fetch their inputs.
     fn defines(&self, object: &Object) -> bool {

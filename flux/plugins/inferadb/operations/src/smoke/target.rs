@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use http::Uri;
 use http::uri::{Authority, Scheme};
-use inferadb_environment::settings::name_for;
+use inferadb_environment::settings::{name_for, secret_of};
 use inferadb_terminal::error::{Error, Result};
 use rustls::RootCertStore;
 
@@ -128,9 +128,9 @@ impl Target {
     pub async fn with_apps(cluster: &Cluster, args: &TargetArgs) -> Result<Self> {
         let mut target = Self::of(cluster, args).await?;
         for (app, hosts) in cluster.app_hosts()? {
-            // Only Docker has no domain for Let's Encrypt.
-            let secret = cluster.is_on_docker().then(|| format!("app-{app}-tls"));
             for host in hosts {
+                // Only Docker has no domain for Let's Encrypt.
+                let secret = cluster.is_on_docker().then(|| secret_of(&host));
                 let url = Some(Origin::of(cluster, name_for(&host)));
                 let endpoint = Endpoint::find(cluster, args, url, secret.as_deref()).await?;
                 target.apps.push((app.clone(), endpoint));

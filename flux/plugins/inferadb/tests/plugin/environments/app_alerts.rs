@@ -20,6 +20,11 @@ fn responses(app: &str, code: u16, values: &str) -> Value {
     series(RESPONSES, &labels, values)
 }
 
+fn started(values: &str) -> Value {
+    let labels = r#"envoy_cluster_name="httproute/shop/web/rule/0""#;
+    series("envoy_cluster_upstream_rq_total", labels, values)
+}
+
 fn probe(app: &str, job: &str, values: &str) -> Value {
     series(
         "probe_success",
@@ -67,9 +72,24 @@ fn cases() -> Vec<Value> {
         before.clone(),
         during.clone(),
     ];
-    let one_error = [healthy(), responses("shop", 500, "_x119 0 1x120")];
+    let usual = || started("0+300x240");
+    let hanging = [healthy(), usual(), before.clone()];
+    let failing_alone = [healthy(), usual(), before, during];
+    let some_errors = [
+        healthy(),
+        usual(),
+        responses("shop", 200, "0+300x120 36200+200x120"),
+        responses("shop", 500, "_x120 0+100x120"),
+    ];
+    let impatient = [healthy(), usual(), responses("shop", 200, "0+240x240")];
+    let one_error = [
+        healthy(),
+        started("_x119 0 1x120"),
+        responses("shop", 500, "_x119 0 1x120"),
+    ];
     let repaired = [
         healthy(),
+        usual(),
         responses("shop", 200, "0+300x120 36000x10 36000+300x110"),
         responses("shop", 500, "_x120 0+300x10 3000x110"),
     ];
@@ -92,12 +112,11 @@ fn cases() -> Vec<Value> {
             65,
             &["AppDown"],
         ),
-        case(
-            "500 behind a healthy path",
-            &[healthy(), before, during],
-            69,
-            &["AppDown"],
-        ),
+        case("500 but healthy", &failing_alone, 65, &["AppDown"]),
+        case("hanging but healthy", &hanging, 65, &["AppDown"]),
+        case("never an answer", &[healthy(), usual()], 5, &["AppDown"]),
+        case("a third fails", &some_errors, 80, &["AppDown"]),
+        case("a fifth of the clients leaves", &impatient, 100, &[]),
         case("all symptoms", &all_symptoms, 70, &["AppDown"]),
         case("one stray request", &one_error, 64, &[]),
         case("after the repair", &repaired, 70, &[]),

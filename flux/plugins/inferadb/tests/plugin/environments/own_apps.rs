@@ -71,12 +71,25 @@ fn the_guide_adds_an_app_beside_inferadb() {
             "{listener}"
         );
     }
-    let certificate = &objects.get("Certificate", "app-shop")["spec"];
-    assert_eq!(
-        certificate["dnsNames"],
-        json!(["example.com", "www.example.com"])
-    );
-    assert_eq!(certificate["issuerRef"]["name"], "letsencrypt-production");
+    // A browser would reuse its connection for another name of the same certificate.
+    for host in ["example.com", "www.example.com"] {
+        let certificate = &objects.get("Certificate", host)["spec"];
+        assert_eq!(certificate["dnsNames"], json!([host]));
+        assert_eq!(certificate["issuerRef"]["name"], "letsencrypt-production");
+        let mut listeners = listeners.into_iter().flatten();
+        let listener = listeners.find(|it| it["hostname"] == host).unwrap();
+        assert_eq!(
+            listener["tls"]["certificateRefs"][0]["name"],
+            certificate["secretName"]
+        );
+    }
+    let parents = objects.get("HTTPRoute", "health-shop")["spec"]["parentRefs"].as_array();
+    let sections: Vec<_> = parents
+        .unwrap()
+        .iter()
+        .map(|it| &it["sectionName"])
+        .collect();
+    assert_eq!(sections, ["example.com", "www.example.com", "health-check"]);
     let solver = &objects.get("ClusterIssuer", "letsencrypt-production")["spec"]["acme"]["solvers"];
     assert!(solver[0]["dns01"]["route53"].is_object(), "{solver}");
     let root = user.read("terraform/environments/qa/fra1/main.tf");
@@ -112,13 +125,15 @@ fn a_new_app_runs_on_docker_without_any_component() {
     user.succeeds(&format!("{CREATE} --host shop.localhost"));
     user.validates();
     let objects = user.objects("qa-local");
-    let issuer = &objects.get("Certificate", "app-shop")["spec"]["issuerRef"]["name"];
+    let issuer = &objects.get("Certificate", "shop.localhost")["spec"]["issuerRef"]["name"];
     assert!(objects.get("ClusterIssuer", issuer.as_str().unwrap())["spec"]["ca"].is_object());
     let pod = &objects.get("Deployment", "shop")["spec"]["template"]["spec"];
     assert_eq!(
         pod["containers"][0]["image"],
         "docker.io/nginxinc/nginx-unprivileged:1.29"
     );
+    user.init("qa --set apps.shop.cluster_admin=true");
+    user.validates();
 }
 
 #[test]
@@ -175,6 +190,32 @@ fn validate_says_why_an_app_would_not_run_or_get_no_requests() {
 }
 
 #[test]
+#[ignore = "needs kustomize, charts, schemas"]
+fn validate_finds_what_breaks_the_manifests_of_create_app() {
+    let user = User::new();
+    user.init_for_apps(
+        "staging",
+        "digitalocean",
+        "--components monitoring,canaries",
+    );
+    user.succeeds(&format!("{CREATE} --host example.com"));
+    let policy = "apps/qa/shop/network-policy.yaml";
+    user.edit(policy, "io/part-of: shop", "io/name: shop");
+    user.repo.write(
+        policy,
+        &(user.read(policy) + include_str!("app-mistakes.yaml")),
+    );
+    insta::assert_snapshot!(user.validate().out);
+
+    user.repo.write(policy, "{");
+    let found = user.validate().out;
+    assert!(
+        found.contains(policy) && !found.contains("no route"),
+        "{found}"
+    );
+}
+
+#[test]
 fn no_app_can_take_a_name_that_is_not_its_own() {
     let user = User::with("production");
     user.init(r#"qa --set apps.shop.hosts=["example.com","*.shop.example.com"]"#);
@@ -193,7 +234,7 @@ fn no_app_can_take_a_name_that_is_not_its_own() {
         ("myexample.com", "is not within `example.com`"),
         (
             "*.blog.example.com,a.blog.example.com",
-            "Let's Encrypt refuses",
+            "includes `a.blog.example.com`",
         ),
         ("a.*.example.com", "is invalid"),
     ] {
@@ -216,6 +257,8 @@ fn create_app_writes_nothing_that_would_not_work() {
             "already has the app",
         ),
         ("blog --image nginx --host a.localhost", "Add the tag"),
+        ("blog --image nginx: --host a.localhost", "not the name"),
+        ("blog --image Nginx:1 --host a.localhost", "not the name"),
         (
             "blog --image nginx:latest --host a.localhost",
             "Add the tag",

@@ -2,6 +2,7 @@
 //! requests. What the platform demands is read from the cluster's own objects.
 
 mod pods;
+mod policies;
 mod traffic;
 
 use inferadb_fleet::checks::{Checker, Subject, Violation};
@@ -27,9 +28,13 @@ pub(super) fn find_obstacles<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
             .subjects()
             .filter(|it| it.cluster.name == cluster.name);
         let subjects: Vec<Subject<'c>> = subjects.collect();
-        for app in subjects.iter().filter_map(|it| App::of(*it, &subjects)) {
+        let built = subjects
+            .iter()
+            .filter(|it| !cluster.fails_to_build(it.object));
+        for app in built.filter_map(|it| App::of(*it, &subjects)) {
             obstacles.extend(app.forbidden_kinds());
             obstacles.extend(pods::obstacles(&app));
+            obstacles.extend(policies::obstacles(&app));
             obstacles.extend(traffic::obstacles(&app));
         }
     }

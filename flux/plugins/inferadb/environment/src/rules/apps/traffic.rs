@@ -1,4 +1,4 @@
-//! Why requests would not reach an app's pods, or would bypass the allow list.
+//! Why requests would not reach an app's pods.
 
 use inferadb_fleet::checks::{Subject, admits_ingress};
 use inferadb_fleet::kubernetes::object::Object;
@@ -43,11 +43,6 @@ pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
                     report("spec.service", message);
                 }
             }
-            "SecurityPolicy" if spec["mergeType"].is_null() && spec["authorization"].is_null() => {
-                let message = "this policy would replace `allowed_client_cidrs`, so the cluster \
-                               refuses it. Set `spec.mergeType` to `StrategicMerge`.";
-                report("spec", message.to_owned());
-            }
             _ => {}
         }
     }
@@ -83,10 +78,18 @@ fn unserved(app: &App<'_, '_>, parents: &Json, hosts: &Json) -> Option<String> {
              `{GATEWAY_NAMESPACE}`."
         ));
     }
-    let certificate = format!("app-{}-tls", app.name);
+    if parents
+        .iter()
+        .any(|it| !it["port"].is_null() && it["port"] != 443)
+    {
+        return Some("the gateway only serves apps on port 443. Remove `port`.".to_owned());
+    }
     let listeners = items(&app.platform("Gateway", "public")?["spec"]["listeners"]);
     let own: Vec<&Json> = listeners
-        .filter(|listener| listener["tls"]["certificateRefs"][0]["name"] == certificate)
+        .filter(|listener| {
+            let selector = &listener["allowedRoutes"]["namespaces"]["selector"];
+            selector["matchExpressions"][0]["values"][0] == app.name
+        })
         .collect();
     let is_served = |host: &&str| {
         let mut names = own
@@ -119,8 +122,20 @@ fn unserved(app: &App<'_, '_>, parents: &Json, hosts: &Json) -> Option<String> {
 /// Returns why the gateway cannot connect to the pods of a route's backend.
 fn unreachable(app: &App<'_, '_>, backend: &Json) -> Option<String> {
     let is_service = backend["kind"].is_null() || backend["kind"] == "Service";
-    if !is_service || !backend["namespace"].is_null() && backend["namespace"] != app.name {
+    if !is_service {
         return None;
+    }
+    if let Some(other) = backend["namespace"].as_str().filter(|it| *it != app.name) {
+        let mut objects = app.cluster.iter().map(|subject| subject.object);
+        let is_granted = objects.any(|it| {
+            (it.kind(), it.namespace()) == ("ReferenceGrant", other)
+                && items(&it.0["spec"]["from"]).any(|from| from["namespace"] == app.name)
+        });
+        return (!is_granted).then(|| {
+            format!(
+                "no ReferenceGrant in `{other}` admits this route. Use a Service of the app itself."
+            )
+        });
     }
     let name = backend["name"].as_str().unwrap_or_default();
     let Some((workloads, port)) = backend_of(app, backend) else {
@@ -130,6 +145,13 @@ fn unreachable(app: &App<'_, '_>, backend: &Json) -> Option<String> {
             backend["port"]
         ));
     };
+    if let Some(deaf) = workloads.iter().find(|it| !may_listen(&it.object.0, port)) {
+        return Some(format!(
+            "no container of `{}` has the port {port}. Correct `targetPort`, or the container's \
+             `ports`.",
+            deaf.object.name()
+        ).replace('"', "`"));
+    }
     let proxy = Object(json!({
         "kind": "Pod",
         "metadata": {
@@ -142,13 +164,49 @@ fn unreachable(app: &App<'_, '_>, backend: &Json) -> Option<String> {
         "spec": { "containers": [] },
     }));
     let objects: Vec<&Object> = app.cluster.iter().map(|subject| subject.object).collect();
-    let mut workloads = workloads.iter().map(|subject| subject.object);
+    let primaries: Vec<Object> = workloads
+        .iter()
+        .filter_map(|it| primary_of(app, it.object))
+        .collect();
+    let mut workloads = workloads
+        .iter()
+        .map(|subject| subject.object)
+        .chain(&primaries);
     let closed = workloads.find(|it| admits_ingress(&objects, &proxy, it, port) == Some(false))?;
     Some(format!(
         "no network policy lets the gateway connect to port {port} of `{}`. Add a NetworkPolicy \
          that admits the namespace `{GATEWAY_NAMESPACE}`.",
         closed.name()
     ).replace('"', "`"))
+}
+
+/// A container can listen on a number without declaring any port.
+fn may_listen(workload: &Json, port: &Json) -> bool {
+    let pod = pod_template(workload).map_or(&Json::Null, |(template, _)| &template["spec"]);
+    let containers = items(&pod["initContainers"]).chain(items(&pod["containers"]));
+    let declared: Vec<&Json> = containers.flat_map(|it| items(&it["ports"])).collect();
+    declared.is_empty() && port.is_number()
+        || declared
+            .iter()
+            .any(|it| it["name"] == *port || it["containerPort"] == *port)
+}
+
+/// Returns the copy that Flagger makes of a Canary's target. It serves all requests between
+/// releases, and has another value in the first of Flagger's `selectorLabels` that it has.
+fn primary_of(app: &App<'_, '_>, target: &Object) -> Option<Object> {
+    let mut canaries = app.in_namespace("Canary");
+    canaries.find(|it| it.object.0["spec"]["targetRef"]["name"] == target.name())?;
+    let flagger = app.platform("HelmRelease", "flagger")?;
+    let mut keys = flagger["spec"]["values"]["selectorLabels"]
+        .as_str()?
+        .split(',');
+    let selector = &target.0["spec"]["selector"]["matchLabels"];
+    let (key, value) = keys.find_map(|key| Some((key, selector[key].as_str()?)))?;
+    let mut primary = target.0.clone();
+    *primary.pointer_mut("/metadata/name")? = json!(format!("{}-primary", target.name()));
+    let labels = primary.pointer_mut("/spec/template/metadata/labels")?;
+    *labels.get_mut(key)? = json!(format!("{value}-primary"));
+    Some(Object(primary))
 }
 
 /// Returns the workloads behind a Service's port, and the name or number of their own port. Flagger

@@ -1,0 +1,5 @@
+# What each host of an app gets.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - certificate.yaml
