@@ -103,7 +103,7 @@ impl HomeApi for DigitalOcean {
         let bucket = self.spaces.bucket(bucket);
         let key = format!("lock-probe/{:016x}", rand::random::<u64>());
         let write = bucket
-            .object("spaces:PutObject", Method::PUT, &key)
+            .object("s3:PutObject", Method::PUT, &key)
             .header("if-none-match", "*")
             .body(b"probe");
         let mut is_refused = false;

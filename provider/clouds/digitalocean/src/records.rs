@@ -219,7 +219,7 @@ impl Records {
     ) -> Result<()> {
         let bucket = self.bucket(vpc);
         let request = bucket
-            .object("spaces:PutObject", Method::PUT, &key(kind, record))
+            .object("s3:PutObject", Method::PUT, &key(kind, record))
             .header("if-none-match", "*");
         let written = request
             .body(json!(record).to_string().as_bytes())
@@ -286,17 +286,13 @@ async fn exists(bucket: &Space) -> Result<bool> {
     if bucket.is_own().await? {
         return Ok(true);
     }
-    match bucket
-        .request("spaces:HeadBucket", Method::HEAD)
-        .send()
-        .await
-    {
+    match bucket.request("s3:HeadBucket", Method::HEAD).send().await {
         Err(failure) if failure.status == Some(404) => Ok(false),
         Err(failure) if failure.status != Some(403) => Err(failure.into()),
         // Another apply may have just created it.
         _ if bucket.is_own().await? => Ok(true),
         _ => Err(Error::Credentials {
-            operation: "spaces:HeadBucket",
+            operation: "s3:HeadBucket",
             object: format!("bucket `{}`", bucket.name),
             message: "the team of the Spaces access key does not own it".to_owned(),
             remedy: "Use a key with full access, from the same team as the API token.",
@@ -315,7 +311,7 @@ async fn read<T: DeserializeOwned>(bucket: &Space, key: &str) -> Result<Option<T
         .map(|content| serde_json::from_slice(&content))
         .transpose()
         .map_err(|error| Error::Failed {
-            operation: "spaces:GetObject",
+            operation: "s3:GetObject",
             object: format!("`{key}` in bucket `{}`", bucket.name),
             message: format!(
                 "it is not a record of this provider ({error}). Restore it, or move it out of the \

@@ -96,7 +96,7 @@ impl From<Failure> for Error {
                 operation,
                 object,
                 message,
-                remedy: "Check the ID and the secret of the Spaces access key.",
+                remedy: "Check the ID and the secret of the access key.",
             },
             (Some(403), _) if !message.contains(BUSY) => Self::Denied {
                 operation,
@@ -184,10 +184,7 @@ impl Sender {
         let pause = move |failed: &FailedAttempt, throttled: Option<Duration>| match failed {
             FailedAttempt::Throttled(response) if started.elapsed() < THROTTLE_TIMEOUT => {
                 let pause = throttled? + time_until_reset(response.headers(), SystemTime::now());
-                tracing::info!(
-                    seconds = pause.as_secs(),
-                    "waiting for DigitalOcean's rate limit"
-                );
+                tracing::info!(seconds = pause.as_secs(), "waiting for the rate limit");
                 Some(pause)
             }
             FailedAttempt::NoResponse(_) | FailedAttempt::ServerError(_)
@@ -215,7 +212,7 @@ impl Sender {
     async fn attempt(&self, request: &BuildRequest<'_>) -> Result<Response<Bytes>, FailedAttempt> {
         self.pacing.wait_for_turn().await;
         let request = request().map_err(FailedAttempt::InvalidRequest)?;
-        tracing::debug!(method = %request.method(), uri = %request.uri(), "calling DigitalOcean");
+        tracing::debug!(method = %request.method(), uri = %request.uri(), "sending a request");
         let _slot = self.slots.acquire().await;
         let response = self
             .send_once(request)

@@ -12,7 +12,7 @@ impl Space {
     /// Returns whether the ACL grants something to anyone but the owner.
     async fn has_foreign_acl(&self) -> Result<bool> {
         let request = self
-            .request("spaces:GetBucketAcl", Method::GET)
+            .request("s3:GetBucketAcl", Method::GET)
             .query("acl", "");
         let acl: AccessControlPolicy = request.read("AccessControlPolicy").await?;
         Ok(acl
@@ -24,7 +24,7 @@ impl Space {
 
     /// Returns the policy if it grants access. One that only denies is the user's.
     async fn granting_policy(&self) -> Result<Option<Json>> {
-        const OPERATION: &str = "spaces:GetBucketPolicy";
+        const OPERATION: &str = "s3:GetBucketPolicy";
         let request = self.request(OPERATION, Method::GET).query("policy", "");
         let Some(response) = if_exists(request.send().await)? else {
             return Ok(None);
@@ -77,7 +77,7 @@ impl Space {
 
     pub(crate) async fn make_private(&self) -> Result<()> {
         if self.has_foreign_acl().await? {
-            self.request("spaces:PutBucketAcl", Method::PUT)
+            self.request("s3:PutBucketAcl", Method::PUT)
                 .query("acl", "")
                 .header("x-amz-acl", "private")
                 .send()
@@ -89,10 +89,10 @@ impl Space {
         let mut denials = policy::statements(&document).to_vec();
         denials.retain(|statement| !policy::is_grant(statement));
         let request = if denials.is_empty() {
-            self.request("spaces:DeleteBucketPolicy", Method::DELETE)
+            self.request("s3:DeleteBucketPolicy", Method::DELETE)
         } else {
             document["Statement"] = denials.into();
-            self.request("spaces:PutBucketPolicy", Method::PUT)
+            self.request("s3:PutBucketPolicy", Method::PUT)
                 .body(document.to_string().as_bytes())
         };
         request.query("policy", "").send().await?;

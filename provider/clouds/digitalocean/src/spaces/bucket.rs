@@ -32,7 +32,7 @@ impl Spaces {
     /// can allow every request.
     pub(crate) async fn own_buckets(&self) -> Result<Vec<String>> {
         let list: BucketList = self
-            .request("spaces:ListBuckets", Method::GET, String::new())
+            .request("s3:ListBuckets", Method::GET, String::new())
             .read("ListAllMyBucketsResult")
             .await?;
         let buckets = list.buckets.entries.into_iter();
@@ -62,7 +62,7 @@ impl Space {
         let object = format!("bucket `{}`", self.name);
         // A name that is taken may still be the team's own, if the request was repeated.
         let is_taken = match self
-            .request("spaces:CreateBucket", Method::PUT)
+            .request("s3:CreateBucket", Method::PUT)
             .header("x-amz-acl", "private")
             .send()
             .await
@@ -89,7 +89,7 @@ impl Space {
 
     pub(crate) async fn lifecycle_rules(&self) -> Result<Vec<LifecycleRule>> {
         let request = self
-            .request("spaces:GetBucketLifecycleConfiguration", Method::GET)
+            .request("s3:GetBucketLifecycleConfiguration", Method::GET)
             .query("lifecycle", "");
         let lifecycle: Option<Lifecycle> = if_exists(request.read("LifecycleConfiguration").await)?;
         Ok(lifecycle
@@ -99,7 +99,7 @@ impl Space {
 
     pub(crate) async fn delete_lifecycle_rules(&self) -> Result<()> {
         if !self.lifecycle_rules().await?.is_empty() {
-            self.request("spaces:DeleteBucketLifecycle", Method::DELETE)
+            self.request("s3:DeleteBucketLifecycle", Method::DELETE)
                 .query("lifecycle", "")
                 .send()
                 .await?;
@@ -108,12 +108,10 @@ impl Space {
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Bytes>> {
-        Ok(if_exists(
-            self.object("spaces:GetObject", Method::GET, key)
-                .send()
-                .await,
-        )?
-        .map(http::Response::into_body))
+        Ok(
+            if_exists(self.object("s3:GetObject", Method::GET, key).send().await)?
+                .map(http::Response::into_body),
+        )
     }
 
     /// Decrypts the content of an object, which need not be encrypted.
@@ -124,7 +122,7 @@ impl Space {
     /// Returns key and version of the first objects and delete markers.
     pub(crate) async fn first_versions(&self) -> Result<Vec<(String, Option<String>)>> {
         let list: VersionList = self
-            .request("spaces:ListObjectVersions", Method::GET)
+            .request("s3:ListObjectVersions", Method::GET)
             .query("versions", "")
             .read("ListVersionsResult")
             .await?;
@@ -147,7 +145,7 @@ impl Space {
                 "<Quiet>true</Quiet>{}",
                 batch.iter().map(entry).collect::<String>()
             );
-            self.request("spaces:DeleteObjects", Method::POST)
+            self.request("s3:DeleteObjects", Method::POST)
                 .query("delete", "")
                 .xml("Delete", &content)
                 .document("DeleteResult")
@@ -172,11 +170,7 @@ impl Space {
 
     /// Deletes the bucket, which must be empty.
     pub(crate) async fn delete_bucket(&self) -> Result<()> {
-        match if_exists(
-            self.request("spaces:DeleteBucket", Method::DELETE)
-                .send()
-                .await,
-        ) {
+        match if_exists(self.request("s3:DeleteBucket", Method::DELETE).send().await) {
             Err(failure) if failure.code == "BucketNotEmpty" => Err(self.not_empty()),
             deleted => Ok(deleted.map(drop)?),
         }

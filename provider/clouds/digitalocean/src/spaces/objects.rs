@@ -28,7 +28,7 @@ impl Bucket for Space {
     }
 
     async fn put(&self, key: &str, content: &[u8], _: Option<&str>) -> Result<()> {
-        self.object("spaces:PutObject", Method::PUT, key)
+        self.object("s3:PutObject", Method::PUT, key)
             .body(content)
             .send()
             .await?;
@@ -37,7 +37,7 @@ impl Bucket for Space {
 
     async fn upload(&self, key: &str, _: Option<&str>) -> Result<Box<dyn Upload>> {
         let request = self
-            .object("spaces:CreateMultipartUpload", Method::POST, key)
+            .object("s3:CreateMultipartUpload", Method::POST, key)
             .query("uploads", "");
         let upload: NewUpload = request.read("InitiateMultipartUploadResult").await?;
         Ok(Box::new(MultipartUpload {
@@ -51,7 +51,7 @@ impl Bucket for Space {
 
     async fn abort_uploads(&self, prefix: &str) -> Result<()> {
         let request = self
-            .request("spaces:ListMultipartUploads", Method::GET)
+            .request("s3:ListMultipartUploads", Method::GET)
             .query("uploads", "")
             .query("prefix", prefix);
         loop {
@@ -71,7 +71,7 @@ impl Bucket for Space {
         loop {
             let marker = objects.last().map_or("", |last| &last.key);
             let request = self
-                .request("spaces:ListObjects", Method::GET)
+                .request("s3:ListObjects", Method::GET)
                 .query("prefix", prefix)
                 .query("marker", marker);
             let list: ObjectList = request.read("ListBucketResult").await?;
@@ -97,7 +97,7 @@ impl Bucket for Space {
     }
 
     async fn download(&self, key: &str) -> Result<Box<dyn Download>> {
-        const OPERATION: &str = "spaces:HeadObject";
+        const OPERATION: &str = "s3:HeadObject";
         let object = format!("object `{key}`");
         let Some(head) = if_exists(self.object(OPERATION, Method::HEAD, key).send().await)? else {
             return Err(Error::NotFound {
@@ -131,7 +131,7 @@ fn header<'r>(response: &'r Response<Bytes>, name: &str) -> &'r str {
 async fn abort(bucket: &Space, key: &str, id: &str) -> Result<bool> {
     Ok(if_exists(
         bucket
-            .object("spaces:AbortMultipartUpload", Method::DELETE, key)
+            .object("s3:AbortMultipartUpload", Method::DELETE, key)
             .query("uploadId", id)
             .send()
             .await,
@@ -151,9 +151,7 @@ struct MultipartUpload {
 impl MultipartUpload {
     async fn flush(&mut self) -> Result<()> {
         let number = (self.parts.len() + 1).to_string();
-        let request = self
-            .bucket
-            .object("spaces:UploadPart", Method::PUT, &self.key);
+        let request = self.bucket.object("s3:UploadPart", Method::PUT, &self.key);
         let response = request
             .query("uploadId", &self.id)
             .query("partNumber", &number)
@@ -183,7 +181,7 @@ impl Upload for MultipartUpload {
         self.flush().await?;
         let request = self
             .bucket
-            .object("spaces:CompleteMultipartUpload", Method::POST, &self.key)
+            .object("s3:CompleteMultipartUpload", Method::POST, &self.key)
             .query("uploadId", &self.id);
         request
             .xml("CompleteMultipartUpload", &self.parts.concat())
@@ -218,9 +216,7 @@ impl Download for RangeDownload {
             return Ok(None);
         }
         let end = self.size.min(self.offset + PART_SIZE as u64);
-        let request = self
-            .bucket
-            .object("spaces:GetObject", Method::GET, &self.key);
+        let request = self.bucket.object("s3:GetObject", Method::GET, &self.key);
         let response = request
             .header("range", &format!("bytes={}-{}", self.offset, end - 1))
             .send()
@@ -228,7 +224,7 @@ impl Download for RangeDownload {
         if header(&response, "etag") != self.etag {
             let message = "it has changed during the download. Apply again".to_owned();
             return Err(Error::Failed {
-                operation: "spaces:GetObject",
+                operation: "s3:GetObject",
                 object: format!("object `{}`", self.key),
                 message,
             });

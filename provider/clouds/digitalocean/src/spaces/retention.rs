@@ -33,14 +33,14 @@ fn is_own(rule: &LifecycleRule) -> bool {
 impl Space {
     pub(crate) async fn is_versioned(&self) -> Result<bool> {
         let request = self
-            .request("spaces:GetBucketVersioning", Method::GET)
+            .request("s3:GetBucketVersioning", Method::GET)
             .query("versioning", "");
         let versioning: Versioning = request.read("VersioningConfiguration").await?;
         Ok(versioning.status.as_deref() == Some("Enabled"))
     }
 
     pub(crate) async fn enable_versioning(&self) -> Result<()> {
-        self.request("spaces:PutBucketVersioning", Method::PUT)
+        self.request("s3:PutBucketVersioning", Method::PUT)
             .query("versioning", "")
             .xml("VersioningConfiguration", "<Status>Enabled</Status>")
             .send()
@@ -87,7 +87,7 @@ impl Space {
             "<Rule><ID>{RULE}</ID><Filter><Prefix></Prefix></Filter><Status>Enabled</Status>\
              {actions}</Rule>"
         );
-        self.request("spaces:PutBucketLifecycleConfiguration", Method::PUT)
+        self.request("s3:PutBucketLifecycleConfiguration", Method::PUT)
             .query("lifecycle", "")
             .xml("LifecycleConfiguration", &rule)
             .send()
