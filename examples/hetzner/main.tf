@@ -1,4 +1,5 @@
-# A cluster on servers of Hetzner Cloud. It has never run against Hetzner or its provider.
+# A cluster on servers of Hetzner Cloud. Its attributes were compared by hand with the source of
+# hetznercloud/hcloud 1.68. That provider has never run it, not even with `terraform validate`.
 # Terraform must reach the private network, for example through a VPN.
 # Read docs/guides/existing-machines.md first.
 
@@ -8,7 +9,7 @@ variable "records" {
 }
 
 variable "snapshot" {
-  description = "ID of a snapshot of Talos' disk image for the platform hcloud."
+  description = "ID of a snapshot of Talos' disk image for the platform hcloud. New servers need the minor version of talos_version."
   type        = string
 }
 
@@ -63,9 +64,9 @@ resource "hcloud_server" "node" {
   labels       = { cluster = "lab", role = each.value.role }
 
   network {
-    network_id = hcloud_network_subnet.nodes.network_id
-    ip         = each.value.address
-    alias_ips  = []
+    subnet_id = hcloud_network_subnet.nodes.id
+    ip        = each.value.address
+    alias_ips = []
   }
 
   lifecycle {

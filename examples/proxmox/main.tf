@@ -1,4 +1,5 @@
-# A cluster on VMs of Proxmox VE. It has never run against Proxmox or its provider.
+# A cluster on VMs of Proxmox VE. Its attributes were compared by hand with the source of
+# bpg/proxmox 0.111. That provider has never run it, not even with `terraform validate`.
 # Read docs/guides/existing-machines.md first.
 
 variable "records" {
@@ -7,7 +8,7 @@ variable "records" {
 }
 
 variable "iso" {
-  description = "Talos ISO for the platform nocloud, such as local:iso/nocloud-amd64.iso."
+  description = "Talos ISO for the platform nocloud, such as local:iso/nocloud-amd64.iso. New VMs need the minor version of talos_version."
   type        = string
 }
 

@@ -8,7 +8,7 @@ terraform {
     }
     proxmox = {
       source  = "bpg/proxmox"
-      version = "~> 0.80"
+      version = "~> 0.111"
     }
   }
 }
