@@ -2,7 +2,7 @@
 
 use clouds_macros::async_trait;
 
-use crate::{AnchorResource, ClusterState, Result};
+use crate::{AnchorResource, ClusterState, OwnershipId, Result};
 
 /// Records what another cloud would report by itself.
 ///
@@ -12,6 +12,9 @@ use crate::{AnchorResource, ClusterState, Result};
 pub trait RecordsApi: Send + Sync {
     /// Records where a cluster is reached, and returns the cluster.
     async fn set_endpoints(&self, anchor_id: &str, endpoints: &Endpoints) -> Result<ClusterState>;
+
+    /// Returns whether a cluster has no record, although its owner has not deleted it.
+    async fn is_lost(&self, anchor_id: &str, owner: &OwnershipId) -> Result<bool>;
 
     /// Writes the record of a cluster again, without machines, unless it exists.
     async fn restore_cluster(&self, anchor: &AnchorResource) -> Result<()>;

@@ -40,6 +40,10 @@ pub(crate) fn explain(refusal: &InstallRefusal, machine: &Waiting) -> String {
             "Talos is already installed on `{path}`, and would ignore `install_disk`. Select that \
              disk, or wipe it first."
         ),
+        InstallRefusal::VolumesElsewhere(path) => format!(
+            "`{path}` has partitions of an earlier installation of Talos. The node would use them, \
+             and its reset would erase them. Disconnect that disk, or wipe them."
+        ),
     };
     let disks = machine.disks.iter().map(|disk| {
         let content = match (disk.is_system_disk, disk.has_data) {

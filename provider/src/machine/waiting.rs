@@ -16,6 +16,8 @@ pub(crate) struct Waiting {
     pub(crate) platform: Platform,
     /// `None` for versions that do not tell it in maintenance mode.
     pub(crate) version: Option<TalosVersion>,
+    /// Whether it is one of those, which are older than v1.14.
+    hides_version: bool,
 }
 
 /// Why a machine cannot be read.
@@ -93,15 +95,26 @@ impl Waiting {
                 kind: ErrorKind::Unimplemented(_),
                 ..
             }) => None,
-            version => TalosVersion::parse(&version?).ok(),
+            version => Some(version?),
         };
         Ok(Self {
             client,
             uuid,
             disks,
             platform,
-            version,
+            hides_version: version.is_none(),
+            version: version.and_then(|it| TalosVersion::parse(&it).ok()),
         })
+    }
+
+    /// Returns whether its first config can lead to a node of this minor version. The running Talos
+    /// must understand that config, and it stays unless an installer runs.
+    pub(crate) fn can_become(&self, version: &TalosVersion, runs_installer: bool) -> bool {
+        match &self.version {
+            Some(running) if runs_installer => running.minor() >= version.minor(),
+            Some(running) => running.minor() == version.minor(),
+            None => !self.hides_version || version.minor() < 14,
+        }
     }
 
     /// Returns the machine in the planner's terms.
@@ -112,6 +125,7 @@ impl Waiting {
             serial: disk.serial.clone(),
             wwid: disk.wwid.clone(),
             has_data: disk.has_data,
+            has_system_volumes: disk.has_system_volumes,
             is_system_disk: disk.is_system_disk,
         };
         WaitingMachine {

@@ -16,7 +16,7 @@ use talos::version::{KubernetesVersion, TalosVersion};
 use terraform_driver::Kind;
 use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, TALOS};
 
-use super::lab::{Lab, disk};
+use super::lab::{Lab, disk, installed};
 
 const MACHINES: [u8; 4] = [1, 2, 3, 4];
 const PASSWORD: &str = "registry-password";
@@ -28,7 +28,7 @@ fn registry_patch() -> String {
 }
 
 /// Starts three control-plane nodes and a worker with the configs of `talosctl gen config`.
-async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str) {
+async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str, has_hostnames: bool) {
     let secrets = SecretsBundle::generate().unwrap();
     let version = TalosVersion::parse(TALOS).unwrap();
     let contract = TalosVersion::parse(contract).unwrap();
@@ -60,7 +60,8 @@ async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str) {
             json!({ "machine": { "network": { "hostname": name } } })
         };
         let vip = json!({ "apiVersion": "v1alpha1", "kind": "Layer2VIPConfig", "name": lab.vip(), "link": "eth0" });
-        let mut texts = vec![hostname.to_string(), shared_patch.to_owned()];
+        let mut texts = vec![shared_patch.to_owned()];
+        texts.extend(has_hostnames.then(|| hostname.to_string()));
         texts.extend((role == Role::ControlPlane).then(|| vip.to_string()));
         let patches: Vec<Patch> = texts
             .iter()
@@ -162,7 +163,7 @@ async fn adopts_a_running_cluster_without_disturbing_it(kind: Kind) {
     for contract in [TALOS, "v1.11.0"] {
         let mut lab = Lab::start(kind).await;
         let sysctl = json!({ "machine": { "sysctls": { "vm.swappiness": "${one}" } } });
-        start_cluster(&mut lab, contract, &sysctl.to_string()).await;
+        start_cluster(&mut lab, contract, &sysctl.to_string(), true).await;
         let before = configs(&lab);
         let hcl = draft(&lab, &[1, 2, 3], &[4]).await;
         lab.write(&hcl);
@@ -202,9 +203,31 @@ async fn adopts_a_running_cluster_without_disturbing_it(kind: Kind) {
 }
 
 #[acceptance(slow)]
+async fn a_new_machine_joins_adopted_ones_that_share_their_patches(kind: Kind) {
+    for contract in [TALOS, "v1.11.0"] {
+        let mut lab = Lab::start(kind).await;
+        start_cluster(&mut lab, contract, "machine: {sysctls: {a: b}}", false).await;
+        let hcl = draft(&lab, &[1, 2, 3], &[4]).await;
+        lab.write(&hcl);
+        lab.workspace.apply().await.unwrap().succeeds();
+        lab.boot(5).await;
+        let block = format!(
+            "control_plane {{\nmachine {{\nindex = 3\naddress = \"{}\"\n\
+             install_disk {{\nserial = \"SYSTEM5\"\n}}\n}}",
+            lab.address(5)
+        );
+        lab.write(&hcl.replace("control_plane {", &block));
+        lab.workspace.apply().await.unwrap().succeeds();
+        assert_eq!(lab.nodes().take_erasures(), installed(&[5]));
+        // Without it, the installer of an upgrade would refuse the config.
+        assert!(lab.nodes().config("m1").unwrap().contains("/dev/sda"));
+    }
+}
+
+#[acceptance(slow)]
 async fn a_failed_adoption_leaves_the_cluster_alone(kind: Kind) {
     let mut lab = Lab::start(kind).await;
-    start_cluster(&mut lab, "v1.11.0", &registry_patch()).await;
+    start_cluster(&mut lab, "v1.11.0", &registry_patch(), true).await;
     let before = lab.world.ledger().newest();
     let hcl = draft(&lab, &[1, 2, 3], &[4]).await;
     assert!(!hcl.contains(PASSWORD) && hcl.contains("Left out"), "{hcl}");
@@ -246,6 +269,10 @@ async fn a_failed_adoption_leaves_the_cluster_alone(kind: Kind) {
         lab.write(&wrong);
         lab.workspace.plan().await.unwrap().fails().says(&[error]);
     }
+    let workers = hcl.find("\n  worker_pool {").unwrap();
+    lab.write(&format!("{}}}\n", &hcl[..workers]));
+    let plan = lab.workspace.plan().await.unwrap();
+    plan.has_changes().warns(&["are not listed", "node-4"]);
     lab.world.assert_unchanged_since(before);
 
     lab.write(&hcl);

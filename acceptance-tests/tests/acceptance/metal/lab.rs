@@ -15,6 +15,7 @@ use crate::harness::world::World;
 
 pub(super) const SIZE: u64 = 64 << 30;
 pub(super) const BUCKET: &str = "lab-records";
+const VIP: u8 = 250;
 
 /// The sandbox, and a workspace. Machine N is `mN`, with the address `NETWORK.N`.
 pub(super) struct Lab {
@@ -31,6 +32,8 @@ pub(super) struct Cluster {
     pub(super) kubernetes_version: String,
     pub(super) control_plane: Vec<Block>,
     pub(super) workers: Vec<Block>,
+    /// The attributes `endpoint` and `vip_link`.
+    pub(super) endpoint: String,
     /// Further HCL for the block `metal`, for the resource, and for the file.
     pub(super) metal: String,
     pub(super) extra: String,
@@ -75,6 +78,13 @@ pub(super) fn reset(numbers: &[u8]) -> Vec<String> {
         .collect()
 }
 
+/// Returns the block `adopt` that an error suggests.
+pub(super) fn suggested_adoption(refused: &Outcome) -> String {
+    let report = refused.report();
+    let block = &report[report.find("adopt {").expect(&report)..];
+    block[..=block.find('}').unwrap()].to_owned()
+}
+
 impl Lab {
     /// Starts without machines, and with the records in a directory.
     pub(super) async fn start(kind: Kind) -> Self {
@@ -91,6 +101,7 @@ impl Lab {
             kubernetes_version: KUBERNETES.to_owned(),
             control_plane: Vec::new(),
             workers: Vec::new(),
+            endpoint: format!("endpoint = \"https://{network}{VIP}:6443\"\nvip_link = \"eth0\""),
             metal: String::new(),
             extra: String::new(),
             others: String::new(),
@@ -158,7 +169,7 @@ impl Lab {
     }
 
     pub(super) fn vip(&self) -> Ipv4Addr {
-        self.address(250)
+        self.address(VIP)
     }
 
     pub(super) fn machine(&self, number: u8, disks: Vec<HardDisk>) -> Machine {
@@ -227,6 +238,7 @@ provider "inferadb" {{
         let Cluster {
             talos_version,
             kubernetes_version,
+            endpoint,
             metal,
             extra,
             others,
@@ -234,7 +246,7 @@ provider "inferadb" {{
         } = &self.cluster;
         let control_plane = blocks(&self.cluster.control_plane);
         let workers = blocks(&self.cluster.workers);
-        let (network, vip) = (&self.network, self.vip());
+        let network = &self.network;
         self.write(&format!(
             r#"
 resource "inferadb_region" "nyc1" {{
@@ -251,8 +263,7 @@ resource "inferadb_cluster" "demo" {{
   {extra}
 
   metal {{
-    endpoint = "https://{vip}:6443"
-    vip_link = "eth0"
+    {endpoint}
     {metal}
   }}
 

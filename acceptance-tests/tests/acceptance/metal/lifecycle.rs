@@ -8,12 +8,14 @@ use sandbox::ledger::{Call, Plane};
 use terraform_driver::{Kind, Outcome};
 use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
-use super::lab::{BUCKET, Lab, installed, reset, uuid};
+use super::lab::{Lab, installed, reset, suggested_adoption, uuid};
 use crate::harness::assertions::{cluster, etcd_kept_its_quorum, valid_configs};
 use crate::harness::imports::import_finished;
 use crate::harness::kubernetes::node_names;
 use crate::harness::signals::Signal;
 use crate::harness::world::is_change;
+
+const WIPE: &str = "wipe_on_destroy = true";
 
 /// How each apply of the life cycle runs.
 #[derive(Clone, Copy, PartialEq)]
@@ -23,20 +25,16 @@ enum Course {
 }
 
 /// Follows the error about a resource that was finished, and then killed before the state had it.
-async fn recover_finished(lab: &Lab, refused: Outcome) {
-    const RECORD: &str = "clusters/test/lab/demo.json";
+async fn recover_finished(lab: &mut Lab, refused: Outcome) {
     if !refused.report().contains("Cluster `demo` already exists") {
         return import_finished(&lab.workspace, &refused).await;
     }
-    refused.says(&[RECORD, "to `unfinished`"]);
-    let spaces = lab.world.digitalocean();
-    let record = String::from_utf8(spaces.objects(BUCKET).unwrap()[RECORD].to_vec()).unwrap();
-    let record = record.replace("\"finished\"", "\"unfinished\"");
-    spaces.put_object(BUCKET, RECORD, record.into()).unwrap();
+    lab.cluster.metal = format!("{WIPE}\n{}", suggested_adoption(&refused));
+    lab.configure();
 }
 
 /// Kills the provider at each change that it has not been killed at, until the command succeeds.
-async fn run_with_kills(lab: &Lab, command: &str) {
+async fn run_with_kills(lab: &mut Lab, command: &str) {
     let seen = Arc::new(Mutex::new(BTreeSet::new()));
     let changes_of_nodes = Arc::new(Mutex::new(BTreeSet::new()));
     for kills in 0..300 {
@@ -74,7 +72,7 @@ async fn run_with_kills(lab: &Lab, command: &str) {
     panic!("{command} does not end");
 }
 
-async fn run(lab: &Lab, command: &str, course: Course) {
+async fn run(lab: &mut Lab, command: &str, course: Course) {
     lab.configure();
     match course {
         Course::KilledAtEachChange => run_with_kills(lab, command).await,
@@ -91,7 +89,7 @@ async fn life_cycle(kind: Kind, course: Course) {
         lab.use_bucket();
     }
     lab.cluster.talos_version = PREVIOUS_TALOS.to_owned();
-    lab.cluster.metal = "wipe_on_destroy = true".to_owned();
+    lab.cluster.metal = WIPE.to_owned();
     lab.list(3, 3).await;
     let hostname = "{ apiVersion = \"v1alpha1\", kind = \"HostnameConfig\", auto = \"off\", hostname = \"storage\" }";
     lab.cluster.workers[2].extra = format!("config_patches = [yamlencode({hostname})]");
@@ -99,7 +97,7 @@ async fn life_cycle(kind: Kind, course: Course) {
         .await
         .has_changes()
         .warns(&["will be erased", "general-2", "serial SYSTEM6"]);
-    run(&lab, "apply", course).await;
+    run(&mut lab, "apply", course).await;
     assert_eq!(lab.nodes().take_erasures(), installed(&[1, 2, 3, 4, 5, 6]));
     let names = ["m1", "m2", "m3", "m4", "m5", "storage"];
     assert_eq!(
@@ -109,7 +107,7 @@ async fn life_cycle(kind: Kind, course: Course) {
 
     lab.cluster.talos_version = TALOS.to_owned();
     lab.plan().await.has_changes();
-    run(&lab, "apply", course).await;
+    run(&mut lab, "apply", course).await;
     for number in 1..=6 {
         assert_eq!(
             lab.nodes().talos_version(&format!("m{number}")).unwrap(),
@@ -122,14 +120,15 @@ async fn life_cycle(kind: Kind, course: Course) {
         .await
         .has_changes()
         .warns(&["control-plane-0", "Reset erases", "SYSTEM1", &uuid(1)]);
-    run(&lab, "apply", course).await;
+    run(&mut lab, "apply", course).await;
     assert_eq!(lab.nodes().take_erasures(), reset(&[1]));
+    assert!(!node_names(&lab.workspace).await.contains("m1"));
     lab.nodes().wait_for_maintenance_mode("m1").await;
 
     lab.boot(7).await;
     lab.cluster.control_plane.push(lab.block(3, 7));
     lab.plan().await.has_changes().warns(&["Install 1 node"]);
-    run(&lab, "apply", course).await;
+    run(&mut lab, "apply", course).await;
     assert_eq!(lab.nodes().take_erasures(), installed(&[7]));
     let state = cluster(&lab.workspace).await;
     assert_eq!(
@@ -138,17 +137,15 @@ async fn life_cycle(kind: Kind, course: Course) {
     );
     assert_eq!(state["talos_endpoint"], lab.address(2).to_string());
     let names = ["m2", "m3", "m4", "m5", "m7", "storage"];
-    let mut registered = node_names(&lab.workspace).await;
-    if course == Course::KilledAtEachChange {
-        // A known limit: a kill right after a reset leaves the Node object.
-        registered.remove("m1");
-    }
-    assert_eq!(registered, names.map(str::to_owned).into());
+    assert_eq!(
+        node_names(&lab.workspace).await,
+        names.map(str::to_owned).into()
+    );
     lab.plan().await.is_empty_plan();
     etcd_kept_its_quorum(&lab.world);
     valid_configs(&lab.world);
 
-    run(&lab, "destroy", Course::Undisturbed).await;
+    run(&mut lab, "destroy", course).await;
     assert_eq!(lab.nodes().take_erasures(), reset(&[2, 3, 4, 5, 6, 7]));
     lab.world.assert_valid_nodes();
 }
@@ -168,7 +165,7 @@ async fn restores_a_snapshot_on_the_same_machines(kind: Kind) {
     let mut lab = Lab::start(kind).await;
     lab.list(1, 1).await;
     let bucket = lab.records().to_str().unwrap().to_owned();
-    lab.cluster.metal = "wipe_on_destroy = true".to_owned();
+    lab.cluster.metal = WIPE.to_owned();
     lab.cluster.extra = format!("etcd_snapshots {{\nbucket = \"{bucket}\"\n}}");
     lab.cluster.kubernetes_version = test_support::versions::PREVIOUS_KUBERNETES.to_owned();
     lab.apply().await.succeeds();

@@ -3,10 +3,13 @@
 use std::path::Path;
 
 use acceptance_macros::acceptance;
+use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::Kind;
 
-use super::lab::{BUCKET, Lab, reset};
+use super::lab::{BUCKET, Lab, reset, suggested_adoption};
+use crate::harness::imports::import_finished;
 use crate::harness::kubernetes::node_names;
+use crate::harness::signals::Signal;
 
 /// Returns the paths of all files below a folder.
 pub(super) fn files(folder: &Path) -> Vec<String> {
@@ -85,4 +88,72 @@ async fn a_bucket_has_no_unencrypted_key(kind: Kind) {
             "{key}"
         );
     }
+}
+
+#[acceptance(slow)]
+async fn errors_of_a_bucket_name_no_other_service(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.use_bucket();
+    lab.list(1, 0).await;
+    let refusal = Fault::Refuse {
+        code: "InvalidAccessKeyId".to_owned(),
+        message: "unknown key".to_owned(),
+    };
+    let write = Matcher::cloud("spaces", "PutObject");
+    lab.world
+        .ledger()
+        .inject(write, Injection::Fault(refusal), None);
+    let report = lab.apply().await.fails().says(&["s3:PutObject"]).report();
+    assert!(!report.to_lowercase().contains("spaces"), "{report}");
+}
+
+#[acceptance(slow)]
+async fn another_state_takes_a_finished_cluster_only_with_its_ownership_id(kind: Kind) {
+    let mut lab = Lab::with_cluster(kind, 1, 1).await;
+    let forget = async |lab: &Lab| {
+        let arguments = ["state", "rm", "inferadb_cluster.demo"];
+        lab.workspace.run(&arguments).await.unwrap().succeeds();
+    };
+    let before = lab.world.ledger().newest();
+    forget(&lab).await;
+    let adoption = suggested_adoption(&lab.plan().await.fails());
+    lab.cluster.metal = adoption.replace("ownership_id", "# ownership_id");
+    lab.plan().await.fails().says(&["already exists"]);
+
+    // It is in service, so it gets no change that a resumed creation would make without a drain.
+    lab.cluster.metal = adoption;
+    lab.cluster.extra =
+        "config_patches = [\"machine: {sysctls: {vm.swappiness: '1'}}\"]".to_owned();
+    lab.plan().await.fails().says(&["machine.sysctls"]);
+    lab.cluster.extra = String::new();
+    lab.apply().await.succeeds();
+    lab.plan().await.is_empty_plan();
+
+    // The block works once, and also after the loss of the whole state.
+    forget(&lab).await;
+    lab.plan().await.fails().says(&["already exists"]);
+    std::fs::remove_file(lab.workspace.path().join("terraform.tfstate")).unwrap();
+    lab.cluster.metal = suggested_adoption(&lab.plan().await.fails());
+    import_finished(&lab.workspace, &lab.apply().await.fails()).await;
+    lab.apply().await.succeeds();
+    lab.world.assert_unchanged_since(before);
+}
+
+#[acceptance(slow)]
+async fn the_records_of_a_destroyed_cluster_are_not_taken_for_lost(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.use_bucket();
+    lab.list(1, 0).await;
+    lab.cluster.metal = "wipe_on_destroy = true".to_owned();
+    lab.apply().await.succeeds();
+    let destroy = ["destroy", "-json", "-auto-approve"];
+    // The first deletion is that of the secrets.
+    let at = Matcher::cloud("spaces", "DeleteObjects").after(1);
+    lab.world
+        .signal_at(&lab.workspace, &destroy, Signal::KillProvider, at)
+        .await;
+    let objects = || lab.world.digitalocean().objects(BUCKET).unwrap();
+    assert!(objects().keys().eq(["regions/test/lab.json"]));
+    lab.workspace.destroy().await.unwrap().succeeds();
+    assert!(objects().is_empty());
 }

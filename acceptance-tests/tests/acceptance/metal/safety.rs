@@ -83,7 +83,31 @@ async fn installs_only_to_one_identified_disk_whose_data_is_given_up(kind: Kind)
         named,
         "Installation erases the disk with the WWID naa.MBR, with all its data"
     );
+    // Otherwise, a machine with a BIOS would boot without the kernel arguments of its schematic.
+    let config = lab.nodes().config("m1").unwrap();
+    assert!(config.contains("grubUseUKICmdline: true"));
     lab.world.assert_valid_nodes();
+}
+
+#[acceptance(slow)]
+async fn refuses_a_machine_with_volumes_of_talos_on_another_disk(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    for (number, selected, other) in [
+        (1, Content::Empty, Content::Ephemeral),
+        (2, Content::Talos, Content::Talos),
+    ] {
+        let serial = format!("SYSTEM{number}");
+        let disks = vec![
+            disk("sda", Some(&serial), selected),
+            disk("sdb", Some("OLD"), other),
+        ];
+        lab.boot_with(number, disks).await;
+        lab.cluster.control_plane = vec![lab.block(0, number)];
+        lab.plan()
+            .await
+            .fails()
+            .says(&["`/dev/sdb` has partitions of an earlier installation"]);
+    }
 }
 
 #[acceptance(slow)]

@@ -4,6 +4,7 @@ use acceptance_macros::acceptance;
 use sandbox::nodes::Content;
 use serde_json::{Value as Json, json};
 use terraform_driver::Kind;
+use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 use super::lab::{Lab, SIZE, disk, uuid};
 
@@ -67,6 +68,46 @@ async fn what_cannot_work_is_a_plan_error(kind: Kind) {
         .await
         .fails()
         .says(&["`general-0` still has this address"]);
+}
+
+#[acceptance(slow)]
+async fn a_plan_finds_a_boot_medium_that_is_too_old(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.cluster.talos_version = PREVIOUS_TALOS.to_owned();
+    lab.list(1, 0).await;
+    lab.cluster.talos_version = TALOS.to_owned();
+    lab.plan()
+        .await
+        .fails()
+        .says(&["another minor version of Talos", TALOS]);
+}
+
+#[acceptance(slow)]
+async fn a_plan_warns_about_a_virtual_ip_on_a_missing_link(kind: Kind) {
+    const WARNING: &str = "has no link `bond1`";
+    let mut lab = Lab::start(kind).await;
+    lab.list(1, 0).await;
+    lab.cluster.endpoint = lab.cluster.endpoint.replace("eth0", "bond1");
+    lab.plan().await.has_changes().warns(&[WARNING, "eth0"]);
+    let bond = r#"{ apiVersion = "v1alpha1", kind = "BondConfig", name = "bond1", links = ["eth0"], bondMode = "active-backup" }"#;
+    lab.cluster.control_plane[0].extra = format!("config_patches = [yamlencode({bond})]");
+    assert!(!lab.plan().await.has_changes().report().contains(WARNING));
+}
+
+#[acceptance(slow)]
+async fn keeps_the_machine_that_is_the_endpoint(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.list(2, 0).await;
+    lab.cluster.endpoint = format!("endpoint = \"https://{}:6443\"", lab.address(1));
+    lab.apply().await.succeeds();
+    let both = lab.cluster.control_plane.clone();
+    lab.cluster.control_plane.remove(0);
+    lab.plan().await.fails().says(&["would lose its endpoint"]);
+    lab.cluster.control_plane = both.clone();
+    lab.cluster.control_plane[0].address = lab.block(0, 9).address;
+    lab.plan().await.fails().says(&["would lose its endpoint"]);
+    lab.cluster.control_plane = both[..1].to_vec();
+    lab.plan().await.has_changes();
 }
 
 #[acceptance(slow, opentofu)]

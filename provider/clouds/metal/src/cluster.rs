@@ -14,6 +14,7 @@ use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
 use crate::anchors::{Anchor, cluster_id};
+use crate::region::RegionRecord;
 use crate::store::Record;
 use crate::{Metal, unsupported};
 
@@ -60,8 +61,26 @@ impl ClusterRecord {
     }
 }
 
+/// The ID of a cluster starts with that of its region.
+fn region_of(anchor_id: &str) -> &str {
+    anchor_id
+        .rsplit_once('/')
+        .map_or(anchor_id, |(region, _)| region)
+}
+
 #[async_trait]
 impl RecordsApi for Metal {
+    async fn is_lost(&self, anchor_id: &str, owner: &OwnershipId) -> Result<bool> {
+        if self.store.read::<ClusterRecord>(anchor_id).await?.is_some() {
+            return Ok(false);
+        }
+        let region = self
+            .store
+            .read::<RegionRecord>(region_of(anchor_id))
+            .await?;
+        Ok(region.is_none_or(|it| it.deleted_clusters.get(anchor_id) != Some(&owner.0)))
+    }
+
     async fn set_endpoints(&self, anchor_id: &str, endpoints: &Endpoints) -> Result<ClusterState> {
         let set = |record: &mut ClusterRecord| {
             record.api_address.clone_from(&endpoints.api_address);
@@ -139,6 +158,14 @@ impl ClusterApi for Metal {
         ownership_id: &OwnershipId,
         _: VolumePolicy,
     ) -> Result<()> {
+        let note = |region: &mut Option<RegionRecord>| {
+            if let Some(region) = region {
+                let owner = ownership_id.0.clone();
+                region.deleted_clusters.insert(anchor_id.to_owned(), owner);
+            }
+            Ok(())
+        };
+        self.store.change(region_of(anchor_id), note).await?;
         let delete = |record: &mut Option<ClusterRecord>| match record.take() {
             Some(record) => record
                 .anchor

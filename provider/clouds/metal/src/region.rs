@@ -1,5 +1,7 @@
 //! Regions: a name, and the CIDR block of the machines.
 
+use std::collections::BTreeMap;
+
 use clouds::metal::REGION;
 use clouds::{
     AnchorApi, ApplyContext, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
@@ -17,6 +19,10 @@ use crate::store::Record;
 pub(crate) struct RegionRecord {
     pub(crate) anchor: Anchor,
     cidr: Ipv4Net,
+    /// The last owner of each deleted cluster. After a killed destroy, its state would otherwise
+    /// take the record for lost, and bring it back.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) deleted_clusters: BTreeMap<String, String>,
 }
 
 impl Record for RegionRecord {
@@ -67,6 +73,7 @@ impl RegionApi for Metal {
             let record = record.get_or_insert_with(|| RegionRecord {
                 anchor: Anchor::new(&spec.scope, &spec.scope.region, cx.ownership_id),
                 cidr,
+                deleted_clusters: BTreeMap::new(),
             });
             record
                 .anchor

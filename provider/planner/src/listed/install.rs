@@ -62,6 +62,8 @@ pub struct HardDisk {
     pub wwid: Option<String>,
     /// Whether it may have data: it is not known to have neither partitions nor a signature.
     pub has_data: bool,
+    /// Whether it has a partition that Talos would take for one of its system volumes.
+    pub has_system_volumes: bool,
     /// Whether Talos is installed on it. Talos then installs nothing, on any disk.
     pub is_system_disk: bool,
 }
@@ -85,6 +87,8 @@ pub enum InstallRefusal {
     Unidentified(String),
     /// Talos is installed on the disk at this path, which is not the selected one.
     InstalledElsewhere(String),
+    /// The disk at this path has system volumes, although Talos will not run from it.
+    VolumesElsewhere(String),
 }
 
 impl DiskSelector {
@@ -116,6 +120,21 @@ pub fn check_install<'m>(
     records: &[Record],
 ) -> Result<Option<&'m HardDisk>, InstallRefusal> {
     check_identity(request, &machine.uuid, records)?;
+    let erased = select_disk(request, machine)?;
+    // Talos finds its volumes by their labels, on any disk. It would write to those of an earlier
+    // installation, and a reset would erase them.
+    let is_other = |disk: &&HardDisk| !disk.is_system_disk && erased != Some(*disk);
+    let mut others = machine.disks.iter().filter(is_other);
+    match others.find(|disk| disk.has_system_volumes) {
+        Some(disk) => Err(InstallRefusal::VolumesElsewhere(disk.path.clone())),
+        None => Ok(erased),
+    }
+}
+
+fn select_disk<'m>(
+    request: &InstallRequest,
+    machine: &'m WaitingMachine,
+) -> Result<Option<&'m HardDisk>, InstallRefusal> {
     let installed = machine.disks.iter().find(|disk| disk.is_system_disk);
     let Some(DiskRequest {
         selector,

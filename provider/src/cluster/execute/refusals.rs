@@ -82,7 +82,9 @@ fn misplaced(cluster: &str, nodes: &[NodeName], severity: fn(String) -> Diagnost
     .detail(format!(
         "Another machine of the cluster responds at the address of these nodes:\n{}\n\n\
          Correct `address` in their blocks, or give the machines their addresses back. Before you \
-         remove such a block, apply its correct address.",
+         remove such a block, apply its correct address.\n\n\
+         If a machine has got another UUID, for example with a new mainboard, switch it off, and \
+         remove it as a dead machine. Then wipe its disk, and add it with another `index`.",
         bullets(nodes)
     ))
 }

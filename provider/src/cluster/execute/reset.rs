@@ -22,21 +22,24 @@ pub(crate) struct Resetter<'a> {
     pub(crate) talos: &'a Clients,
     pub(crate) erasures: &'a Erasures,
     pub(crate) given_up_nodes: &'a BTreeSet<String>,
+    /// Whether to delete a record as soon as its machine has accepted the reset. Without its config,
+    /// the machine may come back at another address, where no resumed run would find it.
+    pub(crate) deletes_records: bool,
 }
 
 impl Resetter<'_> {
-    /// Resets machines and deletes their records. Resets none unless all can go. Returns warnings.
-    pub(crate) async fn remove(
+    /// Resets machines, and waits until they stop. Resets none unless all can go. Returns warnings.
+    pub(crate) async fn reset(
         &self,
         machines: &[&Machine],
     ) -> Result<Vec<Diagnostic>, Diagnostics> {
         let checks: Vec<_> = machines.iter().map(|machine| self.check(machine)).collect();
         collect(join_all(checks).await)?;
-        let removals: Vec<_> = machines
+        let resets: Vec<_> = machines
             .iter()
-            .map(|machine| self.remove_one(machine))
+            .map(|machine| self.reset_one(machine))
             .collect();
-        Ok(collect(join_all(removals).await)?
+        Ok(collect(join_all(resets).await)?
             .into_iter()
             .flatten()
             .collect())
@@ -80,13 +83,16 @@ impl Resetter<'_> {
         }
     }
 
-    async fn remove_one(&self, machine: &Machine) -> Result<Option<Diagnostic>, Diagnostics> {
+    async fn reset_one(&self, machine: &Machine) -> Result<Option<Diagnostic>, Diagnostics> {
         let name = machine.name();
         let summary = format!("Cannot remove node `{name}`");
         let failed = |error| diagnostics::apply_error(&summary, &error);
-        let forget = || {
-            self.cloud
-                .terminate_machines(std::slice::from_ref(&machine.id))
+        let forget = || async {
+            if !self.deletes_records {
+                return Ok(());
+            }
+            let ids = std::slice::from_ref(&machine.id);
+            self.cloud.terminate_machines(ids).await
         };
         // Again, because the check of another machine can have taken minutes.
         let (reset, record, client) = self.check(machine).await?;
@@ -116,7 +122,6 @@ impl Resetter<'_> {
             Diagnostic::error(summary.clone())
                 .detail(format!("{error}.\n\nThe next apply tries it again."))
         })?;
-        // At once, because without its config the machine may come back at another address.
         forget().await.map_err(failed)?;
         // Until it has stopped, its kubelet could register the node again.
         let mut poll = Poll::frequent(RESET_TIMEOUT, Duration::from_secs(2));

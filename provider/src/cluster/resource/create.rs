@@ -50,7 +50,15 @@ pub(super) async fn create(
     let cloud = region_context.cloud.as_ref();
     check_kubernetes(cloud, planned.kubernetes_version()).await?;
     // Before anything is recorded.
-    let running = Box::pin(adoption::inspect(&plan, region_context.region.cidr)).await?;
+    let running = Box::pin(adoption::inspect(
+        Some(cloud),
+        &plan,
+        region_context.region.cidr,
+    ))
+    .await?;
+    if running.is_some() {
+        adoption::reopen(cloud, &plan).await?;
+    }
     let summary = format!("Cannot create cluster `{name}`");
     let failed =
         |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));

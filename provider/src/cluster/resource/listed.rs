@@ -89,20 +89,20 @@ pub(super) async fn move_machines(
     Ok(())
 }
 
-/// Returns whether a finished cluster has no record. Its machines still exist.
+/// Returns whether a finished cluster has no record, although no destroy has deleted it.
 pub(super) async fn has_lost_records(
     cloud: &dyn Cloud,
     state: &ClusterModel,
 ) -> clouds::Result<bool> {
-    let is_finished = state.status.as_str() == Some(ownership::READY);
-    match state
-        .anchor_id
-        .as_str()
-        .filter(|_| state.lists_machines() && is_finished)
-    {
-        Some(id) => Ok(cloud.read_cluster(id).await?.is_none()),
-        None => Ok(false),
-    }
+    let (Some(records), Some(ownership::READY), Some(id), Some(owner)) = (
+        cloud.records(),
+        state.status.as_str(),
+        state.anchor_id.as_str(),
+        state.ownership_id.known(),
+    ) else {
+        return Ok(false);
+    };
+    records.is_lost(id, &OwnershipId(owner.clone())).await
 }
 
 /// Returns the state after a refresh that has found no records.
@@ -200,8 +200,9 @@ pub(super) async fn wipe(
         talos: &talos,
         erasures,
         given_up_nodes: &state.given_up_nodes(),
+        deletes_records: true,
     };
-    for warning in Box::pin(resetter.remove(&Vec::from_iter(machines))).await? {
+    for warning in Box::pin(resetter.reset(&Vec::from_iter(machines))).await? {
         cx.warn(warning);
     }
     Ok(())

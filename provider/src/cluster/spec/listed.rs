@@ -78,12 +78,17 @@ impl ListedMachine {
     /// Returns the patch that selects its disk. It stays in the config, because upgrades need it.
     ///
     /// `machine.install` works with every contract, and makes Talos report the stage `installing`.
-    pub(super) fn install_patch(&self) -> Option<String> {
-        let install = match &self.request.disk.as_ref()?.selector {
+    pub(super) fn install_patch(&self, contract: &TalosVersion) -> Option<String> {
+        let mut install = match &self.request.disk.as_ref()?.selector {
             DiskSelector::Serial(serial) => json!({ "diskSelector": { "serial": serial } }),
             DiskSelector::Wwid(wwid) => json!({ "diskSelector": { "wwid": wwid } }),
             DiskSelector::Path(path, _) => json!({ "disk": path }),
         };
+        // Since v1.14, a generated config lacks it. Without it, a machine with a BIOS would boot
+        // without the kernel arguments of its schematic.
+        if contract.minor() >= 14 {
+            install["grubUseUKICmdline"] = true.into();
+        }
         Some(json!({ "machine": { "install": install } }).to_string())
     }
 }

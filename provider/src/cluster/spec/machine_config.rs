@@ -21,7 +21,7 @@ use super::admins;
 use super::cloud_controller::Controller;
 use super::endpoints::{endpoint, host};
 use super::join_token;
-use super::listed::{ListedInput, ListedMachine};
+use super::listed::ListedInput;
 use super::nodes::{DesiredNode, is_reserved};
 use super::patches::{NodePatch, with_source};
 use crate::cluster::model::ClusterModel;
@@ -305,7 +305,11 @@ impl<'a> ConfigGenerator<'a> {
             .chain(of_disks)
             .chain(of_access)
             .flatten()
-            .chain(node.listed.as_ref().and_then(ListedMachine::install_patch))
+            .chain(
+                node.listed
+                    .as_ref()
+                    .and_then(|it| it.install_patch(self.contract())),
+            )
             .map(Zeroizing::new)
             .collect()
     }

@@ -13,6 +13,17 @@ const PLACEHOLDER_UUIDS: [&str; 5] = [
     "ffffffff-ffff-ffff-ffff-ffffffffffff",
 ];
 
+/// The labels of the partitions that Talos uses on whichever disk it finds them.
+const SYSTEM_LABELS: [&str; 7] = [
+    "META",
+    "STATE",
+    "EPHEMERAL",
+    "ETCD",
+    "CRI",
+    "KUBELET",
+    "LOG",
+];
+
 /// A disk that can be written to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disk {
@@ -28,6 +39,8 @@ pub struct Disk {
     pub wwid: Option<String>,
     /// Whether it has partitions or a signature that Talos knows, or has not been probed yet.
     pub has_data: bool,
+    /// Whether it has a partition with the label of one of Talos' system volumes.
+    pub has_system_volumes: bool,
     /// Whether Talos is installed on it.
     pub is_system_disk: bool,
 }
@@ -84,6 +97,7 @@ struct DiscoveredVolume {
     parent: String,
     /// The signature, such as `gpt` or `ext4`.
     name: String,
+    partition_label: String,
 }
 
 #[derive(Deserialize)]
@@ -173,6 +187,9 @@ impl Client {
                 serial: text(disk.serial),
                 wwid: text(disk.wwid),
                 has_data: !is_empty(&id),
+                has_system_volumes: volumes.iter().any(|(_, volume)| {
+                    volume.parent == id && SYSTEM_LABELS.contains(&volume.partition_label.as_str())
+                }),
                 is_system_disk: system_disk.as_ref() == Some(&id),
             })
             .collect())

@@ -5,6 +5,17 @@ use crate::value::ConfigValue;
 
 const DOCUMENT: &str = "UnattendedInstallConfig";
 
+fn remove_fields(document: &mut ConfigValue, section: &[&str], fields: &[&str]) {
+    let section = section
+        .iter()
+        .try_fold(document, |value, key| value.as_map_mut()?.get_mut(key));
+    if let Some(section) = section.and_then(ConfigValue::as_map_mut) {
+        for field in fields {
+            section.remove(field);
+        }
+    }
+}
+
 impl MachineConfig {
     /// Returns whether both configs select the same disk to install to, in the same way.
     pub fn installs_like(&self, other: &Self) -> bool {
@@ -25,6 +36,18 @@ impl MachineConfig {
             })
     }
 
+    /// Returns the config without the settings that select a disk to install to.
+    #[must_use]
+    pub fn without_install_disk(&self) -> Self {
+        let mut documents = self.documents.clone();
+        let all = documents.all_mut();
+        all.retain(|document| document.text_at(&["kind"]) != Some(DOCUMENT));
+        for document in all {
+            remove_fields(document, &["machine", "install"], &["disk", "diskSelector"]);
+        }
+        Self::new(documents)
+    }
+
     /// Returns the config without the installer's image, extensions and kernel arguments. The
     /// provider chooses the installer of each upgrade, and its image has the other two.
     #[must_use]
@@ -37,14 +60,11 @@ impl MachineConfig {
             } else {
                 &["machine", "install"]
             };
-            let section = path
-                .iter()
-                .try_fold(&mut document, |value, key| value.as_map_mut()?.get_mut(key));
-            if let Some(section) = section.and_then(ConfigValue::as_map_mut) {
-                for field in ["image", "extensions", "extraKernelArgs"] {
-                    section.remove(field);
-                }
-            }
+            remove_fields(
+                &mut document,
+                path,
+                &["image", "extensions", "extraKernelArgs"],
+            );
             document
         };
         Self::new(super::Documents::new(

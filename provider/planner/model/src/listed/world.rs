@@ -161,6 +161,7 @@ impl World {
             serial: serial(host, disk),
             wwid: None,
             has_data: self.hosts[host].disks[disk] != Content::Empty,
+            has_system_volumes: self.hosts[host].disks[disk] == Content::Talos,
             is_system_disk: self.hosts[host].disks[disk] == Content::Talos,
         };
         WaitingMachine {

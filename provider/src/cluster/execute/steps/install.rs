@@ -54,12 +54,10 @@ pub(crate) fn check(
     let facts = machine.facts();
     let erased = check_install(&listed.request, &facts, records)
         .map_err(|refusal| cannot_install(listed, &machine::explain(&refusal, machine)))?;
-    if let (None, Some(installed), Some(version)) = (erased, &machine.version, version)
-        && installed.minor() != version.minor()
-    {
+    if let Some(version) = version.filter(|it| !machine.can_become(it, erased.is_some())) {
         let detail = format!(
-            "Talos {installed} is on its disk, but it should run {version}. Boot it from an image \
-             of that version, or wipe its disk."
+            "It runs another minor version of Talos than {version}. Boot it from an image of that \
+             version. If Talos is on its disk, wipe or overwrite that first."
         );
         return Err(cannot_install(listed, &detail));
     }

@@ -57,20 +57,25 @@ pub(crate) async fn remove_node(
         .await
         .map_err(|error| cx.wait_error(error))?;
     }
-    terminate(
-        cx,
-        &[node],
-        &format!("Cannot delete node `{}`", node.name()),
-    )
-    .await?;
-    // Only after the termination. Otherwise, the kubelet could register the node again.
-    match object {
-        Some(object) => cx
-            .operation
+    // Only after the machine has stopped. Otherwise, the kubelet could register the node again.
+    let delete_object = || async {
+        let Some(object) = object else {
+            return Ok(());
+        };
+        cx.operation
             .delete_kubernetes_node(&object.name, &object.uid)
             .await
-            .map_err(lifecycle_error),
-        None => Ok(()),
+            .map_err(lifecycle_error)
+    };
+    let summary = format!("Cannot delete node `{}`", node.name());
+    if cx.run.spec.lists_machines() {
+        // The record goes last, so that the next apply resumes an interrupted removal.
+        reset(cx, &[node]).await?;
+        delete_object().await?;
+        terminate(cx, &[node], &summary).await
+    } else {
+        terminate(cx, &[node], &summary).await?;
+        delete_object().await
     }
 }
 
@@ -131,9 +136,29 @@ pub(crate) async fn discard_machines(
     if nodes.iter().any(ObservedNode::is_control_plane) {
         cx.run.journal().completed.clear();
     }
+    if cx.run.spec.lists_machines() {
+        reset(cx, &nodes).await?;
+    }
     terminate(cx, &nodes, "Cannot delete nodes that do not match the plan").await
 }
 
+async fn reset(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Result<(), Diagnostics> {
+    cx.report("Resetting");
+    let resetter = Resetter {
+        cloud: cx.run.cloud(),
+        talos: &cx.operation.talos,
+        erasures: cx.run.erasures,
+        given_up_nodes: &cx.run.spec.given_up_nodes,
+        deletes_records: false,
+    };
+    let machines: Vec<_> = nodes.iter().map(|node| node.machine).collect();
+    for warning in Box::pin(resetter.reset(&machines)).await? {
+        cx.run.recorder.warn(warning);
+    }
+    Ok(())
+}
+
+/// For listed machines, it only deletes the records.
 async fn terminate(
     cx: &Context<'_>,
     nodes: &[ObservedNode<'_>],
@@ -141,24 +166,11 @@ async fn terminate(
 ) -> Result<(), Diagnostics> {
     cx.report("Terminating");
     let ids: Vec<String> = nodes.iter().map(|node| node.machine.id.clone()).collect();
-    if cx.run.spec.lists_machines() {
-        let resetter = Resetter {
-            cloud: cx.run.cloud(),
-            talos: &cx.operation.talos,
-            erasures: cx.run.erasures,
-            given_up_nodes: &cx.run.spec.given_up_nodes,
-        };
-        let machines: Vec<_> = nodes.iter().map(|node| node.machine).collect();
-        for warning in Box::pin(resetter.remove(&machines)).await? {
-            cx.run.recorder.warn(warning);
-        }
-    } else {
-        cx.run
-            .cloud()
-            .terminate_machines(&ids)
-            .await
-            .map_err(|error| diagnostics::apply_error(summary, &error))?;
-    }
+    cx.run
+        .cloud()
+        .terminate_machines(&ids)
+        .await
+        .map_err(|error| diagnostics::apply_error(summary, &error))?;
     cx.run.journal().deleted.extend(ids);
     for node in nodes {
         cx.run.recorder.remove_machine(node.machine);

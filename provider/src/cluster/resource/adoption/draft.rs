@@ -201,23 +201,28 @@ fn describe_machine(
         .node_config(node, PLACEHOLDER_ZONE, "")?;
     let existing = running.config.without_installer();
     let public = existing.without_secret_changes(&generated, version);
-    let patches = diff(&generated, &public, version).map_err(|_| {
-        cannot_describe(&format!(
-            "No patch can express the config of `{address}`. Check its role."
-        ))
-    })?;
-    if patches.iter().any(|text| bundle.appears_in(text)) {
-        return Err(cannot_describe(&format!(
-            "The config of `{address}` has a key or a token of the cluster in a field that is not \
-             meant for it. Check its role."
-        )));
-    }
+    let patches = |from, to| {
+        let patches = diff(from, to, version).map_err(|_| {
+            cannot_describe(&format!(
+                "No patch can express the config of `{address}`. Check its role."
+            ))
+        })?;
+        if patches.iter().any(|text| bundle.appears_in(text)) {
+            return Err(cannot_describe(&format!(
+                "The config of `{address}` has a key or a token of the cluster in a field that is \
+                 not meant for it. Check its role."
+            )));
+        }
+        Ok(patches.iter().map(|text| text.to_string()).collect())
+    };
+    let without_disk = public.without_install_disk();
     Ok(DraftMachine {
         pool: node.pool.clone(),
         index: node.index,
         address: *address,
         uuid: running.uuid.clone(),
-        patches: patches.iter().map(|text| text.to_string()).collect(),
+        patches: patches(&generated, &without_disk)?,
+        disk_patches: patches(&without_disk, &public)?,
         secret_paths: public
             .changes_to(&existing, version)
             .into_iter()

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use clouds::{Groups, Machine, MachineStatus};
+use clouds::{Cloud, Groups, Machine, MachineStatus};
 use futures_util::future::join_all;
 use ipnet::Ipv4Net;
 use planner::{Approval, Etcd};
@@ -13,10 +13,9 @@ use talos::kubernetes::KubernetesClient;
 use talos::reboot::requires_reboot;
 use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
-use tf_provider::{Diagnostic, Diagnostics, path};
+use tf_provider::{Diagnostic, Diagnostics};
 
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::secrets;
 use crate::cluster::execute::refusals::bullets;
 use crate::cluster::execute::reset::collect;
 use crate::cluster::model::ClusterModel;
@@ -59,6 +58,8 @@ pub(in crate::cluster::resource) struct RunningCluster {
     pub(super) nodes: Vec<(DesiredNode, RunningNode)>,
     /// What the adoption changes in the machine configs, and on which nodes.
     pub(in crate::cluster::resource) changes: BTreeMap<Change, BTreeSet<String>>,
+    /// The Kubernetes nodes that no `machine` block lists.
+    pub(in crate::cluster::resource) unlisted: Vec<String>,
     /// Allows these changes, and neither a drain nor a reboot.
     pub(in crate::cluster::resource) approval: Approval,
 }
@@ -109,25 +110,19 @@ impl RunningNode {
 
 /// Returns `None` if the plan adopts nothing, or while a value is unknown.
 pub(in crate::cluster::resource) async fn inspect(
+    cloud: Option<&dyn Cloud>,
     plan: &ClusterModel,
     network: Option<Ipv4Net>,
 ) -> Result<Option<RunningCluster>, Diagnostics> {
     if plan.adoption().is_none() {
         return Ok(None);
     }
-    if plan.secrets_wo.is_null() {
-        return Err(Diagnostic::error("An adoption needs the cluster's secrets")
-            .detail("Set `secrets_wo` to the content of its `secrets.yaml`.")
-            .at(path!("secrets_wo"))
-            .into());
-    }
+    let bundle = super::cluster_secrets(cloud, plan).await?;
     let plan = ClusterModel {
         node_cidr: network.map(|it| it.to_string()).into(),
         ..plan.clone()
     };
-    let (Some(spec), Some(bundle), Some(_)) =
-        (Spec::parse(&plan), secrets::of_user(&plan)?, network)
-    else {
+    let (Some(spec), Some(bundle), Some(_)) = (Spec::parse(&plan), bundle, network) else {
         return Ok(None);
     };
     let (talos, kubernetes) =
@@ -145,6 +140,7 @@ pub(in crate::cluster::resource) async fn inspect(
     let mut cluster = RunningCluster {
         nodes: Vec::new(),
         changes: BTreeMap::new(),
+        unlisted: Vec::new(),
         approval: Approval::default(),
     };
     let mut errors = Diagnostics::new();
@@ -165,6 +161,7 @@ pub(in crate::cluster::resource) async fn inspect(
     }
     errors.into_result()?;
     Box::pin(check_members(&cluster, &talos, &kubernetes)).await?;
+    cluster.unlisted = unlisted_nodes(&cluster, &kubernetes).await?;
     let removed = cluster
         .changes
         .keys()
@@ -172,6 +169,21 @@ pub(in crate::cluster::resource) async fn inspect(
     cluster.approval.removed_paths = removed.map(|change| change.path.clone()).collect();
     cluster.approval.allow_api_outage();
     Ok(Some(cluster))
+}
+
+async fn unlisted_nodes(
+    cluster: &RunningCluster,
+    kubernetes: &KubernetesClient,
+) -> Result<Vec<String>, Diagnostic> {
+    let mut nodes = kubernetes.nodes().await.map_err(|error| {
+        Diagnostic::error("Cannot list the Kubernetes nodes")
+            .detail(format!("{error}.\n\nNo machine was changed."))
+    })?;
+    for (_, running) in &cluster.nodes {
+        let address = running.address.to_string();
+        nodes.retain(|_, node| !node.internal_ips.contains(&address));
+    }
+    Ok(nodes.into_keys().collect())
 }
 
 fn check_machine(

@@ -25,6 +25,8 @@ pub(super) struct DraftMachine {
     pub(super) address: Ipv4Addr,
     pub(super) uuid: String,
     pub(super) patches: Vec<String>,
+    /// They select its disk. A new machine of its block must not get them.
+    pub(super) disk_patches: Vec<String>,
     /// The settings that the patches leave out, because they can be secret.
     pub(super) secret_paths: Vec<String>,
 }
@@ -94,9 +96,9 @@ fn write_machines(out: &mut Formatter<'_>, machines: &[&DraftMachine]) -> fmt::R
                 "      # Left out, because it can be secret. Add it to `config_patches_wo`: {path}"
             )?;
         }
-        if shared.is_none() {
-            write_patches(out, "      ", &machine.patches)?;
-        }
+        let own = machine.patches.iter().filter(|_| shared.is_none());
+        let own: Vec<String> = own.chain(&machine.disk_patches).cloned().collect();
+        write_patches(out, "      ", &own)?;
         writeln!(out, "    }}")?;
     }
     Ok(())

@@ -10,6 +10,7 @@ use super::config::check_overlap;
 use super::machine_types::check_machine_types;
 use crate::cluster::access::region_context::check_kubernetes;
 use crate::cluster::model::ClusterModel;
+use crate::cluster::resource::adoption;
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::diagnostics;
 use crate::ids::{MemberId, RegionId};
@@ -59,6 +60,7 @@ pub(super) async fn check_new_cluster(
     let anchors = ownership::clusters(cloud, &region).await.map_err(failed)?;
     let decision = ownership::decide(&anchors, &region_id.scope(), name);
     let outcome = match (&decision, planned) {
+        (Decision::Finished(anchor), _) if adoption::takes_over(anchor, plan) => return Ok(()),
         (Decision::Adopt { anchor, .. }, Some(planned)) => {
             adoption_outcome(connection, anchor, planned)
                 .await

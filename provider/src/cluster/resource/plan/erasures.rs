@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use clouds::tags::{ADDRESS, Tags};
 use futures_util::future::join_all;
 use planner::listed::{Erasures, Record};
-use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
+use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use crate::cluster::access::listed::SYSTEM_DISK_TAG;
 use crate::cluster::execute::steps::install::{cannot_install, check};
 use crate::cluster::model::{ClusterModel, ListedBlock};
 use crate::cluster::resource::listed::wipes_on_destroy;
 use crate::cluster::spec::listed::ListedMachine;
+use crate::cluster::spec::nodes::desired_nodes;
 use crate::cluster::state::known_machines::KnownMachines;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::machine::{NotWaiting, Waiting};
@@ -171,6 +172,9 @@ async fn check_machines(
                     .rsplit_once('-')
                     .and_then(|(pool, _)| plan.talos_version_of(pool));
                 errors.extend(check(listed, &machine, &mut records, version.as_ref()).err());
+                if let Some(warning) = check_vip_link(plan, node, &machine).await {
+                    cx.warn(warning);
+                }
             }
             Err(problem @ NotWaiting::NeedsFingerprint) => {
                 errors.push(cannot_install(listed, &format!("It {problem}")));
@@ -185,4 +189,25 @@ async fn check_machines(
         )));
     }
     errors.into_result()
+}
+
+/// Returns a warning if nothing would hold the virtual IP. Talos accepts any name of a link, so the
+/// apply would only time out. It is no error, because a link can have further names.
+async fn check_vip_link(plan: &ClusterModel, node: &str, machine: &Waiting) -> Option<Diagnostic> {
+    let wanted = plan.metal.known()?.vip_link.as_str()?;
+    let desired = desired_nodes(plan)?.remove(node)?;
+    let may_create_it = desired.patches.iter().any(|it| it.text.contains(wanted));
+    if !desired.is_control_plane() || may_create_it {
+        return None;
+    }
+    let links = machine.client.links().await.ok()?;
+    let names: Vec<&str> = links.iter().map(|link| link.name.as_str()).collect();
+    let warning = Diagnostic::warning(format!("Node `{node}` has no link `{wanted}`"))
+        .detail(format!(
+            "It has [{}]. Set `vip_link` to one of them. If the machines differ, give their links \
+             the same alias with a patch.",
+            names.join(", ")
+        ))
+        .at(path!("metal", "vip_link"));
+    (!names.contains(&wanted)).then_some(warning)
 }

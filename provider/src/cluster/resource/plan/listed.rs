@@ -3,22 +3,22 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use clouds::MachineRole;
 use clouds::tags::ADDRESS;
-use clouds::tags::{COMPLETION, UNFINISHED};
-use clouds::{MachineRole, ResourceKind};
 use ipnet::Ipv4Net;
-use talos::config::Edit;
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
+use super::adoption::check_existing;
 use super::steps::renew;
-use crate::cluster::model::{ClusterModel, InstallDisk, MetalCluster, parse_region_id};
-use crate::cluster::resource::adoption;
+use crate::cluster::model::{
+    ClusterModel, InstallDisk, ListedBlock, MetalCluster, parse_region_id,
+};
+use crate::cluster::spec::endpoints::host;
 use crate::cluster::state::known_machines::KnownMachines;
 use crate::provider_data::ProviderData;
-use crate::values::list_value;
 use crate::{diagnostics, ownership};
 
-const DESTROY_FIRST: &str = "Its machines cannot run two clusters, and the plan of a replacement \
+pub(super) const DESTROY_FIRST: &str = "Its machines cannot run two clusters, and the plan of a replacement \
     cannot name their disks. Restore the previous values. To start over, apply `wipe_on_destroy = \
     true`, destroy the cluster, and apply again.";
 
@@ -39,6 +39,7 @@ pub(in crate::cluster::resource) async fn prepare(
     let mut errors = Diagnostics::new();
     if let Some((prior, known)) = prior {
         check_update(prior, known, plan, &mut errors);
+        errors.extend(check_endpoint_stays(prior, plan, &metal).err());
         let addresses = |model: &ClusterModel| -> Vec<Value<String>> {
             let blocks = model
                 .machine_blocks()
@@ -80,62 +81,6 @@ fn check_not_replaced(prior: &ClusterModel, plan: &ClusterModel) -> Result<(), D
         .detail(DESTROY_FIRST)
         .at(Path::root().attribute(name))),
     }
-}
-
-/// Refuses `-replace`, and the creation of a cluster that exists or whose adoption is unfinished.
-async fn check_existing(
-    cx: &PlanContext<ProviderData>,
-    plan: &ClusterModel,
-) -> Result<(), Diagnostics> {
-    let (Ok(region), Some(name)) = (parse_region_id(&plan.region_id), plan.name.as_str()) else {
-        return Ok(());
-    };
-    let Some(connection) = cx
-        .provider_data
-        .connection_if_known(&region.cloud_region)
-        .await?
-    else {
-        return Ok(());
-    };
-    let anchor = ownership::find(
-        &*connection.cloud,
-        ResourceKind::Cluster,
-        &region.scope(),
-        name,
-    )
-    .await;
-    let Some(anchor) =
-        anchor.map_err(|error| diagnostics::read_error("Cannot read the records", &error))?
-    else {
-        return Ok(());
-    };
-    if !anchor.finished {
-        return Ok(adoption::check_resumption(&anchor, plan)?);
-    }
-    if anchor
-        .ownership_id
-        .is_some_and(|id| cx.provider_data.planned.is_in_state(&id.0))
-    {
-        return Err(
-            Diagnostic::error(format!("Cluster `{name}` cannot be replaced"))
-                .detail(DESTROY_FIRST)
-                .into(),
-        );
-    }
-    // On a cloud, the next step would be an import.
-    let detail = format!(
-        "An earlier apply created it, so a state may already manage it. Nothing was changed.\n\n\
-         If that apply was killed before Terraform saved the cluster, change `{COMPLETION}` to \
-         `{UNFINISHED}` in the record `clusters/{}.json`, and apply the same configuration.\n\n\
-         If its state is lost, adopt the cluster with an empty place for `records`.",
-        anchor.id
-    );
-    Err(
-        Diagnostic::error(format!("Cluster `{name}` already exists"))
-            .detail(detail)
-            .at(path!("name"))
-            .into(),
-    )
 }
 
 /// Refuses unknown values where they would decide what is erased. Terraform plans again during the
@@ -280,8 +225,43 @@ fn check_update(
     }
 }
 
+/// Refuses to remove or move the machine whose address is the endpoint, which cannot change.
+fn check_endpoint_stays(
+    prior: &ClusterModel,
+    plan: &ClusterModel,
+    metal: &MetalCluster,
+) -> Result<(), Diagnostic> {
+    let Some(address) = metal.endpoint.as_str().map(host) else {
+        return Ok(());
+    };
+    let may_have_it = |block: &ListedBlock<'_>| {
+        block.role == MachineRole::ControlPlane
+            && block
+                .machine
+                .address
+                .as_str()
+                .is_none_or(|it| it == address)
+    };
+    let owner = prior.machine_blocks().into_iter().find(may_have_it);
+    // The user may have given the address of a dead machine to a load balancer.
+    let owner = owner.and_then(|block| block.node);
+    let Some(node) = owner.filter(|node| !plan.given_up_nodes().contains(node)) else {
+        return Ok(());
+    };
+    if plan.machine_blocks().iter().any(may_have_it) {
+        return Ok(());
+    }
+    Err(Diagnostic::error("The cluster would lose its endpoint")
+        .detail(format!(
+            "`{address}` is the address of node `{node}`, and `endpoint` cannot change. Keep its \
+             block. To replace the machine, switch it off, and give its address to a load balancer \
+             for the other control-plane machines. Then list the node in `accept_unreachable`."
+        ))
+        .at(path!("control_plane")))
+}
+
 /// Returns the region's `cidr_block`, or `None` while that is unknown.
-async fn network(
+pub(super) async fn network(
     cx: &PlanContext<ProviderData>,
     plan: &ClusterModel,
 ) -> Result<Option<Ipv4Net>, Diagnostics> {
@@ -333,53 +313,4 @@ fn check_addresses(network: Option<Ipv4Net>, plan: &ClusterModel, errors: &mut D
             );
         }
     }
-}
-
-/// Reads the cluster to adopt, and lists what will change on its nodes.
-pub(super) async fn plan_adoption(
-    cx: &PlanContext<ProviderData>,
-    plan: &mut ClusterModel,
-) -> Result<(), Diagnostics> {
-    if plan.adoption().is_none() {
-        return Ok(());
-    }
-    let name = plan.name.display().to_string();
-    let Some(running) = Box::pin(adoption::inspect(plan, network(cx, plan).await?)).await? else {
-        cx.warn(
-            Diagnostic::warning(format!(
-                "Cannot show what the adoption of cluster `{name}` changes"
-            ))
-            .detail(
-                "It depends on values that are known only in the apply. The apply stops unless the \
-             configuration fits the nodes.",
-            ),
-        );
-        plan.rollout = Value::unknown();
-        return Ok(());
-    };
-    if let Some(rollout) = plan.rollout.known_mut() {
-        let paths = |edit| {
-            let changes = running.changes.keys().filter(|change| change.edit == edit);
-            list_value(&changes.map(|change| &change.path).collect::<Vec<_>>())
-        };
-        rollout.added_paths = paths(Edit::Add);
-        rollout.changed_paths = paths(Edit::Change);
-        rollout.removed_paths = paths(Edit::Remove);
-    }
-    let lines = running.changes.iter().map(|(change, nodes)| {
-        let nodes: Vec<&str> = nodes.iter().map(String::as_str).collect();
-        format!(
-            "\n- {:?} `{}` on {}",
-            change.edit,
-            change.path,
-            nodes.join(", ")
-        )
-    });
-    cx.warn(Diagnostic::warning(format!("This apply adopts the running cluster `{name}`")).detail(format!(
-        "No node is drained or rebooted, and no disk is erased. {} settings change, one node at a \
-         time.{}",
-        running.changes.len(),
-        lines.collect::<Vec<_>>().concat()
-    )));
-    Ok(())
 }

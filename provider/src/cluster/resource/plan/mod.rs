@@ -12,6 +12,7 @@
 //! unknown. Terraform repeats them when it is known.
 
 mod addresses;
+mod adoption;
 mod cloud;
 mod cloud_id;
 pub(super) mod config;
@@ -223,7 +224,7 @@ pub(super) async fn create(
         .await?;
     }
     errors.into_result()?;
-    Box::pin(listed::plan_adoption(cx, plan)).await?;
+    Box::pin(adoption::plan_adoption(cx, plan)).await?;
     Box::pin(check_new_steps(cx, plan)).await?;
     Ok(replacement_key(plan))
 }

@@ -31,6 +31,8 @@ pub enum Content {
     FileSystem,
     /// A partition in an MBR table. Talos finds no signature on such a disk, only the partition.
     Partition,
+    /// The partition `EPHEMERAL` of an earlier installation.
+    Ephemeral,
     /// An installation of Talos.
     Talos,
 }

@@ -62,16 +62,22 @@ impl Outputs {
             let signature = match disk.content {
                 Content::Empty | Content::Partition => "",
                 Content::FileSystem => "extfs",
-                Content::Talos => "gpt",
+                Content::Ephemeral | Content::Talos => "gpt",
             };
             add(
                 VOLUME,
                 name,
                 format!("dev_path: /dev/{name}\ntype: disk\nname: {signature:?}\n"),
             );
-            if matches!(disk.content, Content::Partition | Content::Talos) {
+            let label = match disk.content {
+                Content::Empty | Content::FileSystem => None,
+                Content::Partition => Some(""),
+                Content::Ephemeral => Some("partition_label: EPHEMERAL\n"),
+                Content::Talos => Some("partition_label: META\n"),
+            };
+            if let Some(label) = label {
                 let yaml = format!(
-                    "dev_path: /dev/{name}1\ntype: partition\nparent: {name}\nname: \"\"\n"
+                    "dev_path: /dev/{name}1\ntype: partition\nparent: {name}\nname: \"\"\n{label}"
                 );
                 add(VOLUME, &format!("{name}1"), yaml);
             }
