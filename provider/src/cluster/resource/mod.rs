@@ -78,6 +78,7 @@ impl Resource for ClusterResource {
         }
         semantic_equality::use_config(config, plan);
         plan::listed::prepare(cx, None, plan).await?;
+        plan::adoption::check_existing(cx, plan).await?;
         let replacement = Box::pin(plan::create(cx, config, plan)).await?;
         Ok(PlannedPrivate {
             replacement,

@@ -15,6 +15,7 @@ use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::records::cluster_secrets;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::execute::refusals::bullets;
 use crate::cluster::execute::reset::collect;
@@ -117,7 +118,7 @@ pub(in crate::cluster::resource) async fn inspect(
     if plan.adoption().is_none() {
         return Ok(None);
     }
-    let bundle = super::cluster_secrets(cloud, plan).await?;
+    let bundle = cluster_secrets(cloud, plan).await?;
     let plan = ClusterModel {
         node_cidr: network.map(|it| it.to_string()).into(),
         ..plan.clone()

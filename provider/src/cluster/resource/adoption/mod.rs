@@ -8,25 +8,24 @@
 
 pub(crate) mod draft;
 mod inspection;
+mod records;
 mod template;
 
 use clouds::tags::{COMPLETION, UNFINISHED};
-use clouds::{AnchorResource, AnchorTag, Cloud, Machine, MachineSpec, ResourceKind, RootDisk};
+use clouds::{AnchorResource, AnchorTag, Cloud, Machine, MachineSpec, RootDisk};
 use planner::listed::Stage;
-use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 use zeroize::Zeroizing;
 
 pub(super) use self::inspection::{RunningCluster, inspect};
+pub(super) use self::records::existing_anchor;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::listed::Hardware;
 use crate::cluster::access::machines::CONTRACT_TAG;
-use crate::cluster::access::secret_sources::{self, Record};
-use crate::cluster::access::secrets;
 use crate::cluster::execute::run::Run;
-use crate::cluster::model::{ClusterModel, parse_region_id};
-use crate::{diagnostics, ownership};
+use crate::cluster::model::ClusterModel;
+use crate::diagnostics;
 
 /// Tag of the anchor of a cluster that the provider has not installed.
 const TAG: &str = "inferadb.com/adopted";
@@ -43,40 +42,6 @@ pub(super) fn config_contract(plan: &ClusterModel) -> Option<Value<String>> {
             .and_then(Result::ok)
             .map_or_else(Value::unknown, |it| it.to_string().into()),
     )
-}
-
-/// Returns the anchor of the listed cluster that has the name of the planned one.
-pub(super) async fn existing_anchor(
-    cloud: &dyn Cloud,
-    plan: &ClusterModel,
-) -> Result<Option<AnchorResource>, Diagnostics> {
-    let (Ok(region), Some(name)) = (parse_region_id(&plan.region_id), plan.name.as_str()) else {
-        return Ok(None);
-    };
-    let anchor = ownership::find(cloud, ResourceKind::Cluster, &region.scope(), name).await;
-    Ok(anchor.map_err(|error| diagnostics::read_error("Cannot read the records", &error))?)
-}
-
-/// Returns the secrets of the user, or else those in the records. `None` while they are unknown.
-async fn cluster_secrets(
-    cloud: Option<&dyn Cloud>,
-    plan: &ClusterModel,
-) -> Result<Option<SecretsBundle>, Diagnostics> {
-    if !plan.secrets_wo.is_null() {
-        return Ok(secrets::of_user(plan)?);
-    }
-    if let Some(cloud) = cloud
-        && let Some(anchor) = &existing_anchor(cloud, plan).await?
-    {
-        let stored = secret_sources::read(cloud, anchor, &[], Record::SecretStore).await?;
-        if let Some(keyring) = stored.readable(anchor)? {
-            return Ok(Some(keyring.bundle));
-        }
-    }
-    Err(Diagnostic::error("An adoption needs the cluster's secrets")
-        .detail("Set `secrets_wo` to the content of its `secrets.yaml`.")
-        .at(path!("secrets_wo"))
-        .into())
 }
 
 /// Returns whether the user takes a finished cluster from its owner. That needs the owner's ID,

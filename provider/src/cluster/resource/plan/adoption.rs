@@ -28,10 +28,13 @@ async fn records(
 }
 
 /// Refuses `-replace`, and the creation of a cluster that exists or whose adoption is unfinished.
-pub(super) async fn check_existing(
+pub(in crate::cluster::resource) async fn check_existing(
     cx: &PlanContext<ProviderData>,
     plan: &ClusterModel,
 ) -> Result<(), Diagnostics> {
+    if !plan.lists_machines() {
+        return Ok(());
+    }
     let Some(cloud) = records(cx, plan).await? else {
         return Ok(());
     };

@@ -8,7 +8,6 @@ use clouds::tags::ADDRESS;
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
-use super::adoption::check_existing;
 use super::steps::renew;
 use crate::cluster::model::{
     ClusterModel, InstallDisk, ListedBlock, MetalCluster, parse_region_id,
@@ -51,7 +50,6 @@ pub(in crate::cluster::resource) async fn prepare(
             renew(&mut plan.talosconfig);
         }
     } else {
-        check_existing(cx, plan).await?;
         plan.load_balancer_endpoint = metal.endpoint.clone();
         plan.endpoint = metal.endpoint.clone();
     }

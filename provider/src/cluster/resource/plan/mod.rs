@@ -12,7 +12,7 @@
 //! unknown. Terraform repeats them when it is known.
 
 mod addresses;
-mod adoption;
+pub(super) mod adoption;
 mod cloud;
 mod cloud_id;
 pub(super) mod config;
