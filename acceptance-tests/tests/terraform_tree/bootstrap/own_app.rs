@@ -133,17 +133,17 @@ impl Trial {
             let spec = json!({ "ports": [{ "port": 443 }], "externalIPs": addresses });
             object("v1", "Service", namespace, spec)
         };
-        let policy = |merge_type| {
-            let route = json!({ "group": "gateway.networking.k8s.io", "kind": "HTTPRoute", "name": "hello" });
-            let spec = json!({ "targetRefs": [route], "cors": {}, "mergeType": merge_type });
-            object(
-                "gateway.envoyproxy.io/v1alpha1",
-                "SecurityPolicy",
-                "hello",
-                spec,
-            )
-        };
-        let mut with_own_rules = policy(Some("StrategicMerge"));
+        let route =
+            json!({ "group": "gateway.networking.k8s.io", "kind": "HTTPRoute", "name": "hello" });
+        let replacing = object(
+            "gateway.envoyproxy.io/v1alpha1",
+            "SecurityPolicy",
+            "hello",
+            json!({ "targetRefs": [route], "cors": {} }),
+        );
+        let mut merging = replacing.clone();
+        merging["spec"]["mergeType"] = json!("StrategicMerge");
+        let mut with_own_rules = merging.clone();
         with_own_rules["spec"]["authorization"] = json!({ "defaultAction": "Allow" });
         let mut on_purpose = with_own_rules.clone();
         on_purpose["metadata"]["annotations"] = json!({ "inferadb.com/bypass-allow-list": "true" });
@@ -159,8 +159,8 @@ impl Trial {
                 service("envoy-gateway-system", json!([])),
                 Some("forbidden"),
             ),
-            (policy(Some("StrategicMerge")), None),
-            (policy(None), Some("would replace allowed_client_cidrs")),
+            (merging, None),
+            (replacing, Some("would replace allowed_client_cidrs")),
             (with_own_rules, Some("would replace allowed_client_cidrs")),
             (on_purpose, None),
             (balancer, Some("without allowed_client_cidrs")),
