@@ -51,9 +51,15 @@ async fn files_and_tools() {
     laptop.install("helm", "echo v3.19.0+g3d8990f");
     assert_snapshot!(refusal(&laptop, TRIAL).await, @"Helm 3.19.0 is too old. Install Helm 4: https://helm.sh/docs/intro/install/ [2]");
     laptop.install_provider("echo terraform-provider-inferadb 0.0.1; exit");
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`~/.local/share/inferadb/releases/VERSION/terraform-provider-inferadb` has another version than this plugin. Install both as docs/deploy/install.md describes. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @r"
+    2 prerequisites are missing:
+    - `~/.local/share/inferadb/releases/VERSION/terraform-provider-inferadb` has another version than this plugin. Install both as docs/deploy/install.md describes.
+    - Helm 3.19.0 is too old. Install Helm 4: https://helm.sh/docs/intro/install/
+
+    Nothing was changed. [2]
+    ");
     laptop.replace("environments/trial.yaml", "127.0.0.0/8", "203.0.113.0/24");
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`flux/clusters/trial-nyc1/cluster-settings.yaml` does not match `environments/trial.yaml`. Run `flux inferadb init trial`, and commit the result. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`terraform/environments/trial/nyc1/main.tf` does not match `environments/trial.yaml`. Run `flux inferadb init trial`, and commit the result. [2]");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -104,13 +110,13 @@ async fn git_and_images() {
         .run("flux inferadb init trial --image-tag control=v2")
         .await
         .succeeds();
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`environments/trial.yaml` and 1 other file differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
-    assert_snapshot!(refusal(&laptop, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`environments/trial.yaml` and 2 other files differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`environments/trial.applied/nyc1.yaml` and 2 other files differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`environments/trial.applied/nyc1.yaml` and 3 other files differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
     laptop.push().await;
     assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push it as docs/deploy/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
     laptop
         .run(&format!(
-            "flux inferadb init trial --image-repository {}/private",
+            "flux inferadb init trial --force --image-repository {}/private",
             laptop.host
         ))
         .await
@@ -140,10 +146,10 @@ async fn delegation_and_secrets() {
         .await;
     laptop.init("staging", "--region us-west-2 --drill").await;
     let staging = format!(
-        "flux inferadb bootstrap staging --yes --resolver {}",
+        "flux inferadb bootstrap staging --yes --push --resolver {}",
         resolver.address
     );
-    assert_snapshot!(refusal(&laptop, &staging).await, @"the new secret `inferadb/staging/control` needs `smtp_host`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`. [2]");
+    assert_snapshot!(refusal(&laptop, &staging).await, @"the new secrets need values: `inferadb/staging/control`, `inferadb/staging/tailscale-router`, `inferadb/staging/tailscale`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`, `INFERADB_SECRET_CONTROL_SMTP_USERNAME`, `INFERADB_SECRET_CONTROL_SMTP_PASSWORD`, `INFERADB_SECRET_TAILSCALE_ROUTER_AUTH_KEY`, `INFERADB_SECRET_TAILSCALE_CLIENT_ID`, `INFERADB_SECRET_TAILSCALE_CLIENT_SECRET`, or run the command in a terminal. [2]");
     assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap staging sfo1").await, @"sfo1 only exists during a drill. Run `flux inferadb drill staging`. [2]");
     let location = CloudRegion::named(ProviderType::Aws, "us-east-1").unwrap();
     let request = CreateSecret {

@@ -39,7 +39,9 @@ async fn generates_everything_from_one_file() {
       wrote environments/production.roles.yaml
       wrote environments/production.schema.json
       wrote environments/production.applied/nyc1.yaml
+      wrote flux/clusters/prod-nyc1/apps.yaml
       wrote flux/clusters/prod-nyc1/cluster-settings.yaml
+      wrote flux/clusters/prod-nyc1/database.yaml
       wrote flux/clusters/prod-nyc1/flux-system/flux-instance.yaml
       wrote flux/clusters/prod-nyc1/kustomization.yaml
       wrote flux/clusters/prod-nyc1/layers/kustomization.yaml
@@ -57,7 +59,7 @@ async fn generates_everything_from_one_file() {
 
     Review environments/production.yaml. Then run `flux inferadb bootstrap production --push`.
     ");
-    laptop.init("production", "--region us-west-2").await;
+    laptop.init("production", "--force --with tailscale --region us-west-2").await;
     assert_eq!(laptop.sandbox.inventory().await.unwrap().len(), 0);
     laptop
         .run("terraform fmt -check -recursive terraform")
@@ -98,12 +100,12 @@ async fn validate_finds_each_stale_file() {
         Vec::<String>::new()
     );
     let file = "environments/trial.yaml";
-    let settings = "flux/clusters/trial-nyc1/cluster-settings.yaml";
     let variables = "terraform/environments/trial/nyc1/main.tf";
     laptop.replace(file, "127.0.0.0/8", "203.0.113.0/24");
     assert_eq!(
         stale_files(&laptop, "trial-nyc1").await,
-        [settings, variables]
+        [variables],
+        "the cluster's folder waits for `apply`"
     );
     laptop.run("flux inferadb init trial").await.succeeds();
 
@@ -145,11 +147,11 @@ async fn writes_nothing_unless_all_values_are_valid() {
         errors += &ended.output;
     }
     assert_snapshot!(errors, @r"
-    error: `image_repository` is not set. Registry and path of your images. Pass `--image-repository`.
-    error: `domain` only has an effect in the profiles staging and production. Remove it.
+    error: `image_repository` is not set. Registry and path of your images. Only InferaDB, signatures and a private registry need it. Pass `--image-repository`.
+    error: the component `costs` is not supported in the profile `trial`. Remove it, or use `staging` or `production`.
     error: `git_url` is invalid. URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443. Use a value such as `https://github.com/example/deploy.git`.
     error: unknown key `image_tags.ledger`. Use one of: engine, control, dashboard.
-    error: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
+    error: without Tailscale's subnet routers, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
     ");
     assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
     let linked = laptop
@@ -195,11 +197,11 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     laptop
         .init(
             "production",
-            "--cloud digitalocean --region sfo3 --admin-cidrs 127.0.0.0/8 \
+            "--force --cloud digitalocean --region sfo3 --admin-cidrs 127.0.0.0/8 \
              --digitalocean-team 00000000-0000-4000-8000-000000000000",
         )
         .await;
-    refuses(bootstrap, "Set `TF_VAR_digitalocean_controller_token`").await;
+    refuses(bootstrap, "`TF_VAR_digitalocean_controller_token`: another").await;
     refuses(
         &format!("TF_VAR_digitalocean_controller_token=a INFERADB_ENCRYPTION_KEY= {bootstrap}"),
         "openssl rand",
@@ -220,7 +222,7 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     };
     assert!(is_public());
     laptop
-        .run("flux inferadb init production --no-public-endpoint")
+        .run("flux inferadb init production --force --no-public-endpoint")
         .await
         .succeeds();
     assert!(!is_public());
