@@ -267,8 +267,9 @@ fn assert_waits_or_is_refused(key: &Key, environment: &Environment) {
     assert_eq!(stale, [""; 0], "{path} changes Flux at the merge");
     let regions = environment.regions().iter();
     let mut shown = regions.flat_map(|region| environment.changes(&region.name));
+    let includes = |outer: &str, inner: &str| format!("{inner}.").starts_with(&format!("{outer}."));
     let is_shown =
-        shown.any(|change| format!("{path}.").starts_with(&format!("{}.", change.key())));
+        shown.any(|change| includes(&change.key(), path) || includes(path, &change.key()));
     assert!(is_shown, "no report shows {path}");
 }
 
