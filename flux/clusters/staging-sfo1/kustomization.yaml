@@ -217,6 +217,9 @@ patches:
     name: operations
 - patch: |
     - op: add
+      path: /spec/components/0
+      value: ../../optional/tailscale/with-inferadb/database
+    - op: add
       path: /spec/components/-
       value: ../../homes/aws/with-full/database
   target:

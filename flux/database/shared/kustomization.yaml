@@ -1,4 +1,4 @@
-# What staging and production add: dedicated nodes, backups, and the route that standby regions use.
+# What staging and production add: dedicated nodes, backups, and the fencing.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -15,7 +15,6 @@ resources:
   - epoch-exchange.yaml
   - region-gate-access.yaml
   - region-gate-alerts.yaml
-  - replication-source.yaml
   - restore-test.yaml
   - status-access.yaml
 components:

@@ -59,7 +59,9 @@ async fn generates_everything_from_one_file() {
 
     Review environments/production.yaml. Then run `flux inferadb bootstrap production --push`.
     ");
-    laptop.init("production", "--force --with tailscale --region us-west-2").await;
+    laptop
+        .init("production", "--force --with tailscale --region us-west-2")
+        .await;
     assert_eq!(laptop.sandbox.inventory().await.unwrap().len(), 0);
     laptop
         .run("terraform fmt -check -recursive terraform")

@@ -88,19 +88,21 @@ fn layers_of(settings: &Settings) -> Vec<&'static str> {
 }
 
 /// Returns the operations that add folders of `flux` to the components of a layer. In the platform's
-/// layers they come before the cloud's component, which patches their workloads. InferaDB's layers
-/// start with the role, because `failover` changes it at that position.
+/// layers they come before the cloud's component, which patches their workloads. The database's
+/// optional parts come before the role, which removes some of their objects. All others come last,
+/// because they patch what the role adds.
 fn add_components(layer: &str, folders: &[String]) -> Json {
-    let operation = |(index, folder): (usize, &String)| {
-        let (position, root) = if PLATFORM.contains(&layer) {
-            (index.to_string(), "../../..")
-        } else {
-            ("-".to_owned(), "../..")
-        };
+    let is_platform = PLATFORM.contains(&layer);
+    let root = if is_platform { "../../.." } else { "../.." };
+    let mut first_positions = 0..;
+    let operation = |folder: &String| {
+        let is_early = is_platform || layer == "database" && folder.starts_with("optional/");
+        let position = is_early.then(|| first_positions.next()).flatten();
+        let position = position.map_or("-".to_owned(), |index| index.to_string());
         let path = json!(format!("{root}/{folder}"));
         add(&format!("/spec/components/{position}"), &path)
     };
-    folders.iter().enumerate().map(operation).collect()
+    folders.iter().map(operation).collect()
 }
 
 /// Copies the release's component, because a cluster's root Kustomization can only include files of

@@ -15,7 +15,7 @@ use super::user::{Objects, User};
 const APP: &str = "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com";
 const EMAIL: &str = r#"--set alerts.email={"to":"a@example.com","from":"b@example.com","smtp_host":"smtp.example.com","smtp_port":2587,"smtp_username":"b"}"#;
 
-/// Returns parts of the names of a component's objects, secrets and buckets.
+/// Returns parts of the API groups and names of a component's objects, secrets and buckets.
 const fn marks(component: Component) -> &'static [&'static str] {
     match component {
         Component::Monitoring => &[
@@ -48,8 +48,8 @@ fn assert_has_only(objects: &Objects, listed: &BTreeSet<Component>) {
     let name = |object: &Value| {
         let metadata = &object["metadata"];
         let name = format!(
-            " {} {}/{}",
-            object["kind"], metadata["namespace"], metadata["name"]
+            "{} {} {}/{}",
+            object["apiVersion"], object["kind"], metadata["namespace"], metadata["name"]
         );
         name.replace('"', "")
     };
@@ -176,6 +176,17 @@ fn production_needs_no_account_beyond_its_cloud() {
     assert!(plan().contains("would page nobody"), "{}", plan());
     user.init("qa --set alerts.webhook=true");
     assert!(!plan().contains("would page nobody"), "{}", plan());
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_database_in_one_region_needs_no_tailnet() {
+    let user = User::new();
+    let options = "--image-repository ghcr.io/acme --require-signatures=false";
+    user.init_for_apps("production", "digitalocean", options);
+    let components = user.environment().settings().components.clone();
+    assert!(!components.contains(&Component::Tailscale));
+    assert_has_only(&user.objects("qa-fra1"), &components);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-# Lets the DR agents of a standby reach this region. ../roles/standby removes everything with the label.
+# Lets the DR agents of a standby reach this region. The role `standby` removes everything with the label.
 #
 # FoundationDB's clients connect to each process at its own address, so the agents need a route to the pods, not a proxy.
 apiVersion: tailscale.com/v1alpha1
@@ -88,4 +88,31 @@ spec:
               app.kubernetes.io/name: fdb-status
       ports:
         - port: 8080
+          protocol: TCP
+---
+# A Connector forwards the other region's connections to FoundationDB, from its own address.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: allow-foundationdb
+  namespace: tailscale
+  labels:
+    inferadb.com/database-role: active
+spec:
+  podSelector:
+    matchLabels:
+      tailscale.com/parent-resource-type: connector
+  policyTypes:
+    - Egress
+  egress:
+    - to:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: inferadb
+          podSelector:
+            matchExpressions:
+              - key: foundationdb.org/fdb-cluster-name
+                operator: Exists
+      ports:
+        - port: 4500
           protocol: TCP
