@@ -549,6 +549,19 @@ alertmanager:
   version: 0.31.1
   go: { module: tools/go-modules/alertmanager, package: github.com/prometheus/alertmanager/cmd/alertmanager }
 
+cert-manager:
+  go: { module: tools/go-modules/acme, package: . }
+
+pebble:
+  version: 2.10.3
+  go: { module: tools/go-modules/acme, package: github.com/letsencrypt/pebble/v2/cmd/pebble }
+
+caddy:
+  conda:
+    package: caddy==2.11.2
+    pins:
+      linux_amd64: { build: hfc2019e_0, sha256: b8bdc235d38389f7cce76b8f75ce36d47e3f5bb7af631883328d9793be350622 }
+
 # ── What benchmarks compare with
 
 flate:

@@ -59,7 +59,8 @@ pub(super) fn flux_live(sh: &Shell) -> Result<()> {
     Ok(run(copy.path(), "prod-sfo1 staging-nyc1")?)
 }
 
-/// The scenarios mostly wait, so each of their two groups gets its own cluster.
+/// The scenarios mostly wait, so InferaDB's two groups run at once, each on its own cluster. A third
+/// cluster would slow their responses, so that of a user's apps follows them.
 pub(super) fn traffic(sh: &Shell) -> Result<()> {
     if let Ok(scenarios) = sh.var("SCENARIOS") {
         return traffic_cluster(sh, &scenarios, "traffic");
@@ -67,10 +68,11 @@ pub(super) fn traffic(sh: &Shell) -> Result<()> {
     let own_shell = sh.clone();
     let releases = thread::spawn(move || traffic_cluster(&own_shell, "releases", "releases"));
     let outages = traffic_cluster(sh, "outages", "outages");
-    releases
+    let releases = releases
         .join()
-        .map_err(|_| anyhow!("the scenarios of releases panicked"))?
-        .and(outages)
+        .map_err(|_| anyhow!("the scenarios of releases panicked"))?;
+    let apps = traffic_cluster(sh, "apps", "apps");
+    releases.and(outages).and(apps)
 }
 
 fn traffic_cluster(sh: &Shell, scenarios: &str, logs: &str) -> Result<()> {
@@ -81,6 +83,7 @@ fn traffic_cluster(sh: &Shell, scenarios: &str, logs: &str) -> Result<()> {
     )
     .args(["-test.v", "-test.timeout=100m", "-patience=5m"])
     .args(["-logs", logs])
+    .args(scenarios.starts_with("apps").then_some("-apps"))
     .env(
         "INFERADB_PROVIDER",
         built(sh, "terraform-provider-inferadb"),

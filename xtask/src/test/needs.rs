@@ -45,6 +45,9 @@ const OTHER_NEEDS: [(&str, &[&str]); 8] = [
         "pods",
         &[
             "alertmanager",
+            "blackbox_exporter",
+            "caddy",
+            "cert-manager",
             "cni-plugins",
             "containerd",
             "coredns",
@@ -57,6 +60,7 @@ const OTHER_NEEDS: [(&str, &[&str]); 8] = [
             "kyverno-admission",
             "kyverno-init",
             "kyverno-reports",
+            "pebble",
             "prometheus",
             "prometheus-config-reloader",
             "prometheus-operator",

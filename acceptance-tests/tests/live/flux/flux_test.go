@@ -18,10 +18,10 @@ const (
 )
 
 // bootstrap does what `flux inferadb bootstrap` and flux-operator do, and returns the source that Flux syncs.
-func (c *cluster) bootstrap(edits ...func(*source)) *source {
-	directory := filepath.Join(*repository, "flux/clusters", c.name)
+func (c *cluster) bootstrap(root string, edits ...func(*source)) *source {
+	directory := filepath.Join(root, "flux/clusters", c.name)
 	instance := parse(read(directory, "flux-system/flux-instance.yaml"))[0]
-	s := c.newSource(instance.at("spec", "sync"))
+	s := c.newSource(root, instance.at("spec", "sync"))
 	for _, edit := range edits {
 		edit(s)
 	}

@@ -39,7 +39,7 @@ func TestClusters(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, name)
-			s := c.bootstrap()
+			s := c.bootstrap(*repository)
 
 			step := func(name string, test func(*source)) {
 				start := time.Now()

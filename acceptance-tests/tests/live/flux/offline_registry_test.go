@@ -37,6 +37,7 @@ func images() map[string]image {
 		"control":                    standIn,
 		"dashboard":                  standIn,
 		"alertmanager":               only("/bin/alertmanager", "alertmanager"),
+		"blackbox-exporter":          only("/bin/blackbox_exporter", "blackbox_exporter"),
 		"envoy":                      only("/bin/envoy", "envoy"),
 		"flagger":                    only("/flagger", "flagger"),
 		"gateway":                    only("/bin/envoy-gateway", "envoy-gateway"),
@@ -50,6 +51,10 @@ func images() map[string]image {
 		"ratelimit":                  only("/bin/ratelimit", "ratelimit"),
 		"pause":                      {entrypoint: []string{"sleep", "infinity"}},
 		"valkey":                     {programs: map[string]string{"/bin/valkey-server": tool("valkey-server"), "/bin/valkey-cli": tool("valkey-cli")}},
+		"caddy": {
+			entrypoint: []string{"sh", "-c", "echo $BEHAVIOR >/tmp/behavior && HOME=/tmp exec caddy run --config /Caddyfile"},
+			programs:   map[string]string{"/bin/caddy": tool("caddy"), "/Caddyfile": testdata("Caddyfile")},
+		},
 		"fdb-kubernetes-monitor": {programs: map[string]string{
 			"/bin/fdbcli":  testdata("fdbcli"),
 			"/status.json": filepath.Join(*repository, "flux/plugins/inferadb/tests/operations/database/recordings/status-active.json"),
@@ -78,10 +83,11 @@ func (c *cluster) startRegistry() {
 		})), base, layer)
 	}
 	for name, pattern := range map[string]string{
-		"envoy-gateway": *build + "/charts/gateway-helm-*",
-		"flagger":       *build + "/charts/flagger-*",
-		"kyverno":       *build + "/charts/kyverno-*",
-		"monitoring":    testdata("monitoring-chart"),
+		"blackbox-exporter": testdata("blackbox-chart"),
+		"envoy-gateway":     *build + "/charts/gateway-helm-*",
+		"flagger":           *build + "/charts/flagger-*",
+		"kyverno":           *build + "/charts/kyverno-*",
+		"monitoring":        testdata("monitoring-chart"),
 	} {
 		chart := copyChart(must(filepath.Glob(pattern))[0], c.path("charts", name))
 		must(c.run("helm", "package", chart, "--destination=charts/"+name, "--version=1.0.0"))

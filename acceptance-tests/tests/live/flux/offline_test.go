@@ -19,6 +19,7 @@ const nodeAddress = "10.5.0.2"
 
 var (
 	standInProgram = flag.String("stand-in", "", "absolute path of the program stand-in, for TestOffline")
+	ownApps        = flag.Bool("apps", false, "let TestOffline and TestTraffic use a cluster with a user's apps, instead of InferaDB")
 	keep           = flag.Bool("keep", false, "let TestOffline keep its cluster for TestTraffic, instead of running the scenarios")
 )
 
@@ -33,23 +34,33 @@ func TestOffline(t *testing.T) {
 	klog.SetLogger(klog.Logger{})
 	c := newCluster(t, "dev-local")
 	c.hasPods = true
+	root := *repository
+	if *ownApps {
+		root = c.generateRepository()
+		fmt.Println("deployment:", root)
+	}
 	c.startControlPlane(nil, "--bind-address=0.0.0.0", "--advertise-address="+nodeAddress, "--endpoint-reconciler-type=lease",
 		"--egress-selector-config-file=", "--kubelet-preferred-address-types=InternalIP")
 	fmt.Println("kubeconfig:", c.path("kubeconfig"))
 	c.startRegistry()
 	c.startRealNode()
-	check(c.define("cilium.io", "cert-manager.io", "*external-secrets.io", "apps.foundationdb.org", "monitoring.coreos.com"))
-	c.startCertManager()
+	check(c.define("cilium.io", "cert-manager.io", "acme.cert-manager.io", "*external-secrets.io", "apps.foundationdb.org", "monitoring.coreos.com"))
 	c.startExternalSecrets()
-	c.standIn(databaseKind, c.reportDatabase)
-	c.bootstrap(func(s *source) { prepareTree(s.dir, "production", "offline") })
+	if *ownApps {
+		c.bootstrap(root)
+		c.startACME()
+	} else {
+		c.startCertManager()
+		c.standIn(databaseKind, c.reportDatabase)
+		c.bootstrap(root, func(s *source) { prepareTree(s.dir, "production", "paging", "offline") })
+	}
 	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=1s")
 	if *keep {
 		<-c.ctx.Done()
 		t.Fatal(context.Cause(c.ctx))
 	}
 	c.awaitReady("")
-	runScenarios(t, c.path("kubeconfig"), nodeAddress+":30443", "")
+	runScenarios(t, root, c.path("kubeconfig"), nodeAddress+":30443", "")
 }
 
 // reportDatabase plays FoundationDB's operator without pods. The stand-in for the services has its own store.
@@ -66,6 +77,7 @@ func (c *cluster) startRealNode() {
 	for _, file := range must(filepath.Glob(testdata("node/*"))) {
 		write(c.path("node", filepath.Base(file)), []byte(variables.Replace(read(file))))
 	}
+	c.writeChallenges(nil)
 	c.serve("containerd", "--config=node/containerd.toml")
 	c.serve("coredns", "-conf=node/Corefile")
 	c.serve("kube-proxy", "--kubeconfig=kubeconfig", "--hostname-override=node", "--cluster-cidr="+c.settings.text("POD_CIDR"),

@@ -22,7 +22,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// source is a Git repository with a copy of the working tree, served on loopback as the cluster's FluxInstance expects it.
+// source is a Git repository with a copy of a working tree, served on loopback as the cluster's FluxInstance expects it.
 type source struct {
 	c        *cluster
 	dir      string
@@ -31,11 +31,11 @@ type source struct {
 	password string
 }
 
-func (c *cluster) newSource(sync object) *source {
-	s := &source{c: c, dir: c.path("git", "deploy"), sync: sync, password: rand.Text()}
-	files := s.git(*repository, "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", ".sourceignore", "flux", ":!flux/plugins")
+func (c *cluster) newSource(root string, sync object) *source {
+	s := &source{c: c, dir: filepath.Join(must(os.MkdirTemp(c.dir, "git")), "deploy"), sync: sync, password: rand.Text()}
+	files := s.git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", ".sourceignore", "apps", "flux", ":!flux/plugins")
 	for file := range strings.SplitSeq(strings.TrimSuffix(files, "\x00"), "\x00") {
-		if content, err := os.ReadFile(filepath.Join(*repository, file)); !os.IsNotExist(err) {
+		if content, err := os.ReadFile(filepath.Join(root, file)); !os.IsNotExist(err) {
 			write(filepath.Join(s.dir, file), must(content, err))
 		}
 	}
@@ -75,7 +75,7 @@ func (s *source) publish() string {
 		s.git(s.dir, "update-ref", s.sync.text("ref"), "HEAD")
 		return strings.TrimSpace(s.git(s.dir, "rev-parse", "HEAD"))
 	}
-	artifact := fluxArtifact([]byte(s.git(s.dir, "archive", "--format=tar.gz", "HEAD", "flux")))
+	artifact := fluxArtifact([]byte(s.git(s.dir, "archive", "--format=tar.gz", "HEAD", ":!.sourceignore")))
 	check(remote.Write(must(name.ParseReference(strings.TrimPrefix(s.url, "oci://")+":"+s.sync.text("ref"))), artifact))
 	return must(artifact.Digest()).Hex
 }

@@ -66,20 +66,21 @@ func (s scenario) change(layer string, patch object) {
 	s.set(kustomization, object{"spec": object{"patches": append(slices.Clone(before), patch)}}, object{"spec": object{"patches": before}})
 }
 
-func (s scenario) source() object {
-	return s.cluster.get("OCIRepository."+sourceGroup, fluxNamespace, fluxNamespace)
+func (s scenario) source(name string) object {
+	return s.cluster.get("OCIRepository."+sourceGroup, fluxNamespace, name)
 }
 
-// commit publishes a new revision of the tree, which adds components and patches to flux/apps/dev.
+// commit publishes a new revision of the tree, which adds components and patches to the manifests of InferaDB or of the shop.
 func (s scenario) commit(components []string, patches ...object) (revert func()) {
-	address := must(url.Parse(s.source().text("spec", "url")))
-	tag := must(name.ParseReference(cmp.Or(s.registry, address.Host) + address.Path + ":" + s.source().text("spec", "ref", "tag")))
+	source := s.source(fluxNamespace)
+	address := must(url.Parse(source.text("spec", "url")))
+	tag := must(name.ParseReference(cmp.Or(s.registry, address.Host) + address.Path + ":" + source.text("spec", "ref", "tag")))
 	publish := func(artifact v1.Image) {
 		check(remote.Write(tag, artifact))
-		s.reconcile(s.source())
+		s.reconcile(source)
 	}
 	before := must(remote.Image(tag))
-	publish(fluxArtifact(edited(before, "flux/apps/dev/kustomization.yaml", func(kustomization object) {
+	publish(fluxArtifact(edited(before, s.manifests+"/kustomization.yaml", func(kustomization object) {
 		kustomization["components"] = append(kustomization.texts("components"), components...)
 		kustomization["patches"] = append(kustomization.list("patches"), patches...)
 	})))
@@ -122,7 +123,7 @@ func (s scenario) reconcile(o object) {
 func (s scenario) isApplied() (err error) {
 	for _, k := range s.cluster.list(kustomizationKind) {
 		isCurrent := k.number("status", "observedGeneration") == k.generation() &&
-			k.text("status", "lastAppliedRevision") == s.source().text("status", "artifact", "revision")
+			k.text("status", "lastAppliedRevision") == s.source(k.text("spec", "sourceRef", "name")).text("status", "artifact", "revision")
 		err = cmp.Or(err, expect(isCurrent && k.is("Ready"), "%s: %s", k.id(), k.condition("Ready").text("message")))
 	}
 	return err

@@ -28,7 +28,7 @@ const (
 
 var errMisrouted = errors.New("the dashboard has answered")
 
-// client uses InferaDB through the gateway, and records every request.
+// client sends requests through the gateway, and records them.
 type client struct {
 	gateway      string
 	roots        *x509.CertPool
@@ -47,19 +47,26 @@ type record struct {
 
 // from returns a client that has an address, in the header that a load balancer sends.
 func (c *client) from(address string) *http.Client {
-	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
-		connection, err := (&net.Dialer{Timeout: 3 * time.Second}).DialContext(ctx, network, c.gateway)
-		if err == nil {
-			_, err = fmt.Fprintf(connection, "PROXY TCP4 %s %s 50000 443\r\n", address, nodeAddress)
-		}
-		return connection, err
-	}
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dial(ctx, address) }
 	transport := &http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{RootCAs: c.roots}, ForceAttemptHTTP2: true}
 	return &http.Client{Transport: transport, Jar: must(cookiejar.New(nil))}
 }
 
+func (c *client) dial(ctx context.Context, address string) (net.Conn, error) {
+	connection, err := (&net.Dialer{Timeout: 3 * time.Second}).DialContext(ctx, "tcp", c.gateway)
+	if err == nil {
+		_, err = fmt.Fprintf(connection, "PROXY TCP4 %s %s 50000 443\r\n", address, nodeAddress)
+	}
+	return connection, err
+}
+
+// request is for InferaDB, unless the path starts with a host.
 func (c *client) request(ctx context.Context, method, path, body string) *http.Request {
-	request := must(http.NewRequestWithContext(ctx, method, "https://"+publicName+path, strings.NewReader(body)))
+	target := path
+	if strings.HasPrefix(path, "/") {
+		target = publicName + path
+	}
+	request := must(http.NewRequestWithContext(ctx, method, "https://"+target, strings.NewReader(body)))
 	request.Header.Set("Content-Type", "application/json")
 	if strings.HasPrefix(path, grpcService) {
 		request.Header.Set("Content-Type", "application/grpc")
@@ -112,28 +119,34 @@ func (c *client) register() (err error) {
 	return err
 }
 
-// run sends five checks a second, and one request to each other service, whether or not earlier ones were answered.
-func (c *client) run(ctx context.Context) {
-	send := func(service, method, path, body string) {
-		start := time.Now()
-		_, err := c.call(method, path, body)
-		c.mutex.Lock()
-		defer c.mutex.Unlock()
-		c.records = append(c.records, record{service, start, err})
-	}
+// run starts five rounds of requests a second, whether or not earlier ones were answered.
+func (c *client) run(ctx context.Context, round func(c *client, count int)) {
 	ticks := time.Tick(200 * time.Millisecond)
 	for count := 0; ctx.Err() == nil; count++ {
 		<-ticks
 		if count%15 == 0 {
 			c.http.CloseIdleConnections() // only a new connection sees a new certificate
 		}
-		if count%5 == 0 {
-			go send("control", "GET", c.vault, "")
-			go send("dashboard", "GET", "/login", "")
-			go send("grpc", "POST", grpcService+"Evaluate", emptyMessage)
-		}
-		go send("engine", "POST", "/access/v1/evaluation", evaluation)
+		round(c, count)
 	}
+}
+
+// useInferaDB sends five checks a second, and one request to each other service.
+func (c *client) useInferaDB(count int) {
+	if count%5 == 0 {
+		go c.send("control", "GET", c.vault, "")
+		go c.send("dashboard", "GET", "/login", "")
+		go c.send("grpc", "POST", grpcService+"Evaluate", emptyMessage)
+	}
+	go c.send("engine", "POST", "/access/v1/evaluation", evaluation)
+}
+
+func (c *client) send(service, method, path, body string) {
+	start := time.Now()
+	_, err := c.call(method, path, body)
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.records = append(c.records, record{service, start, err})
 }
 
 type tally struct {

@@ -121,26 +121,31 @@ func (f fault) test(s scenario) {
 		s.expectNoHarm()
 		return
 	}
-	s.eventually("requests fail", func() error { return expect(s.client.since(s.start, f.service).failed > 0, "none does") })
-	onset := s.client.since(s.start, f.service).first.start
-	s.awaitRequests(time.Until(onset.Add(timeToPage)))
+	s.expectOnePage(f.service, timeToPage)
 	s.record(f.name)
+	if problems := s.problems(); !regexp.MustCompile("(?m)^Hop `[^`]*" + f.hop + "[^`]*`").MatchString(problems) {
+		s.Errorf("`status` does not name the hop %s:\n%s", f.hop, problems)
+	}
+	if f.then != nil {
+		f.then(s)
+	}
+}
 
-	requests, pages := s.client.since(onset, f.service), s.pager.since(s.start)
+// expectOnePage waits until the requests to a service have failed for as long as a page may take.
+func (s scenario) expectOnePage(service string, limit time.Duration) {
+	s.eventually("requests fail", func() error { return expect(s.client.since(s.start, service).failed > 0, "none does") })
+	onset := s.client.since(s.start, service).first.start
+	s.awaitRequests(time.Until(onset.Add(limit)))
+
+	requests, pages := s.client.since(onset, service), s.pager.since(s.start)
 	s.report("%v", requests)
 	if requests.failed <= requests.sent/2 {
 		s.Error("expected that most requests fail")
 	}
-	if problems := s.problems(); !regexp.MustCompile("(?m)^Hop `[^`]*" + f.hop + "[^`]*`").MatchString(problems) {
-		s.Errorf("`status` does not name the hop %s:\n%s", f.hop, problems)
-	}
-	if len(pages) != 1 || pages[0].time.Sub(onset) > timeToPage {
-		s.Errorf("expected one page within %s of %s, but got %d", timeToPage, onset.Format(time.TimeOnly), len(pages))
+	if len(pages) != 1 || pages[0].time.Sub(onset) > limit {
+		s.Errorf("expected one page within %s of %s, but got %d", limit, onset.Format(time.TimeOnly), len(pages))
 	}
 	for _, page := range pages {
 		s.report("paged after %s at the normal speed: %s", (page.time.Sub(onset) * speed).Round(time.Second), page.summary)
-	}
-	if f.then != nil {
-		f.then(s)
 	}
 }

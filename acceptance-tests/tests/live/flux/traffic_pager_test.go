@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"encoding/json"
 	"net"
 	"net/http"
@@ -10,10 +11,10 @@ import (
 	"time"
 )
 
-// The host, as the pods of dev see it. testdata/production/controllers.yaml sends pages here.
+// The host, as the pods of dev see it. testdata/paging and testdata/apps send pages here.
 const pagerAddress = "10.5.0.1:9099"
 
-// pager plays PagerDuty, which opens one incident for each key.
+// pager plays PagerDuty, which opens one incident for each key, and a webhook, for which each notification is a page.
 type pager struct {
 	mutex sync.Mutex
 	open  map[string]string
@@ -37,11 +38,11 @@ func startPager(t *testing.T) *pager {
 		}
 		p.mutex.Lock()
 		defer p.mutex.Unlock()
-		key := event.text("dedup_key")
-		if event.text("event_action") == "resolve" {
+		key := cmp.Or(event.text("dedup_key"), event.text("groupKey"))
+		if event.text("event_action") == "resolve" || event.text("status") == "resolved" {
 			delete(p.open, key)
-		} else if _, isOpen := p.open[key]; !isOpen {
-			p.open[key] = event.text("payload", "summary")
+		} else if _, isOpen := p.open[key]; !isOpen || event.text("status") == "firing" {
+			p.open[key] = cmp.Or(event.text("payload", "summary"), event.text("commonAnnotations", "summary"))
 			p.pages = append(p.pages, page{time.Now(), p.open[key]})
 		}
 	})

@@ -15,8 +15,17 @@ egressDeny: [{toEntities: [world], toPorts: [{ports: [{port: "443", protocol: TC
 
 var services = []string{"engine", "control", "dashboard"}
 
+// canaryOf returns the Canary of one of InferaDB's services, or of an app.
+func canaryOf(service string) (namespace, name string) {
+	if slices.Contains(services, service) {
+		return "inferadb", "inferadb-" + service
+	}
+	return service, service
+}
+
 func (s scenario) canary(service string) object {
-	return s.cluster.get("Canary.flagger.app", "inferadb", "inferadb-"+service).at("status")
+	namespace, name := canaryOf(service)
+	return s.cluster.get("Canary.flagger.app", namespace, name).at("status")
 }
 
 func (s scenario) awaitPhase(service string, phases ...string) {
@@ -36,8 +45,9 @@ func (s scenario) expectCanaries(result string, services ...string) {
 	for _, service := range services {
 		s.awaitPhase(service, "Succeeded", "Failed")
 		if s.canary(service).text("phase") != result {
+			namespace, name := canaryOf(service)
 			s.Errorf("the canary of %s is not %s:\n%s", service, result,
-				tail(s.kubectl(nil, "--namespace=inferadb", "events", "--for=canary/inferadb-"+service), 10))
+				tail(s.kubectl(nil, "--namespace", namespace, "events", "--for=canary/"+name), 10))
 		}
 	}
 }
@@ -83,11 +93,12 @@ func (b behaviors) release(s scenario) (revert func()) {
 func (s scenario) expectRollback(services ...string) {
 	s.expectCanaries("Failed", services...)
 	for _, service := range services {
-		s.awaitAlert(`alertname="CanaryFailed", name="inferadb-` + service + `"`)
+		_, name := canaryOf(service)
+		s.awaitAlert(`alertname="CanaryFailed", name="` + name + `"`)
 	}
 	problems := s.problems()
 	for _, service := range services {
-		if !strings.Contains(problems, "rolled back inferadb-"+service) {
+		if _, name := canaryOf(service); !strings.Contains(problems, "rolled back "+name) {
 			s.Errorf("`status` does not name the canary of %s:\n%s", service, problems)
 		}
 	}

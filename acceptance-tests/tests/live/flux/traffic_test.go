@@ -32,13 +32,15 @@ func TestTraffic(t *testing.T) {
 	if *kubeconfigFile == "" {
 		t.Skip("it needs a cluster")
 	}
-	runScenarios(t, *kubeconfigFile, *gatewayAddress, *treeRegistry)
+	runScenarios(t, cmp.Or(*deployment, *repository), *kubeconfigFile, *gatewayAddress, *treeRegistry)
 }
 
 // scenario is one test, with the client and the pager that all share.
 type scenario struct {
 	*testing.T
 	cluster    *cluster
+	root       string // of the repository with the environment
+	manifests  string // the folder that commits change
 	kubeconfig string
 	registry   string
 	client     *client
@@ -46,22 +48,31 @@ type scenario struct {
 	start      time.Time
 }
 
-func runScenarios(t *testing.T, kubeconfig, gateway, registry string) {
+func runScenarios(t *testing.T, root, kubeconfig, gateway, registry string) {
 	c := &cluster{t: t, config: must(clientcmd.BuildConfigFromFlags("", kubeconfig))}
 	c.ctx, c.stop = context.WithCancelCause(t.Context())
 	c.config.QPS, c.config.WarningHandler = -1, rest.NoWarnings{}
 	c.client = must(dynamic.NewForConfig(c.config))
 	c.builtIn = restmapper.NewDiscoveryRESTMapper(must(restmapper.GetAPIGroupResources(must(discovery.NewDiscoveryClientForConfig(c.config)))))
-	if err := c.need("Service", "inferadb", "stand-in-store"); err != nil {
+
+	s := scenario{T: t, cluster: c, root: root, kubeconfig: kubeconfig, registry: registry, pager: startPager(t), start: time.Now()}
+	s.client = &client{gateway: gateway, roots: x509.NewCertPool()}
+	s.client.http = s.client.from("10.5.1.1")
+	if *ownApps {
+		s.testApps(t)
+	} else {
+		s.testInferaDB(t)
+	}
+}
+
+func (s scenario) testInferaDB(t *testing.T) {
+	if err := s.cluster.need("Service", "inferadb", "stand-in-store"); err != nil {
 		t.Fatalf("the scenarios only break a cluster that runs the stand-in: %v", err)
 	}
-
-	s := scenario{T: t, cluster: c, kubeconfig: kubeconfig, registry: registry, pager: startPager(t), start: time.Now()}
-	s.client = &client{gateway: gateway, roots: x509.NewCertPool()}
-	s.client.roots.AppendCertsFromPEM(as[[]byte](c.fetch(publicCertificate).get("data", "ca.crt")))
-	s.client.http = s.client.from("10.5.1.1")
+	s.manifests = "flux/apps/dev"
+	s.client.roots.AppendCertsFromPEM(as[[]byte](s.cluster.fetch(publicCertificate).get("data", "ca.crt")))
 	s.eventually("the client has registered", s.client.register)
-	go s.client.run(t.Context())
+	go s.client.run(t.Context(), (*client).useInferaDB)
 	s.awaitRequests(settlingTime) // alerts compare with the usual traffic
 	s.awaitHealth()
 
@@ -168,7 +179,7 @@ func (s scenario) awaitAlert(labels string) {
 func (s scenario) problems() (lines string) {
 	cmd := exec.Command(*plugin, "status", "dev", "--output=json", "--kubeconfig=dev-local="+s.kubeconfig)
 	var stderr strings.Builder
-	cmd.Dir, cmd.Stderr = *repository, &stderr
+	cmd.Dir, cmd.Stderr = s.root, &stderr
 	output, err := cmd.Output()
 	if !json.Valid(output) {
 		s.Fatalf("status: %v: %s", err, &stderr)

@@ -24,7 +24,7 @@ func testdata(name string) string {
 
 var (
 	prepared = flag.String("prepare", "", "absolute path of a copy of the repository that TestPrepare changes")
-	overlays = flag.String("overlays", "production", "its overlays, separated by spaces")
+	overlays = flag.String("overlays", "production paging", "its overlays, separated by spaces")
 )
 
 // TestPrepare writes the tree for a cluster that TestTraffic can use.
@@ -44,6 +44,7 @@ func prepareTree(root string, overlays ...string) {
 		"operations":  "infrastructure/dev/operations",
 		"database":    "database/dev",
 		"apps":        "apps/dev",
+		"host":        "infrastructure/host",
 	}
 	tree := filepath.Join(root, "flux")
 	for _, overlay := range overlays {
@@ -72,7 +73,8 @@ func prepareTree(root string, overlays ...string) {
 			})
 		}
 	}
-	for _, path := range yamlFiles(tree) {
+	templates := must(filepath.Glob(filepath.Join(tree, "components/cluster/*.tmpl")))
+	for _, path := range append(yamlFiles(tree), templates...) {
 		write(path, []byte(shortened(read(path))))
 	}
 }

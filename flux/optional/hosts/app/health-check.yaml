@@ -20,6 +20,11 @@ spec:
             path:
               type: ReplaceFullPath
               replaceFullPath: ${APP_HEALTH}
+        - type: ResponseHeaderModifier # tells the gates of a database who serves the name: docs/operate/fencing.md
+          responseHeaderModifier:
+            set:
+              - name: inferadb-region
+                value: ${REGION}
       backendRefs:
         - name: ${APP_SERVICE}
           namespace: ${APP}

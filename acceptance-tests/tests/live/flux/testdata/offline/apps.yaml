@@ -7,3 +7,7 @@ patches:
   - target: { kind: Deployment, name: inferadb-(engine|control) }
     patch: |
       - { op: remove, path: /spec/template/spec/initContainers }
+  # The stand-in has a thread for each watch, and 4,096 of them need about as much as the engine's limit.
+  - target: { kind: Deployment, name: inferadb-engine }
+    patch: |
+      - { op: replace, path: /spec/template/spec/containers/0/resources/limits/memory, value: 2Gi }

@@ -7,6 +7,7 @@ spec:
   securityContext: {{ include "podSecurity" . }}
   podMonitorSelector: {}
   podMonitorNamespaceSelector: {}
+  probeSelector: {}
   ruleSelector: {}
   ruleNamespaceSelector: {}
   alerting:

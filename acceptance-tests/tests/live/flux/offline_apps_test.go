@@ -1,0 +1,103 @@
+package live
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// The addresses of Pebble and of the API for DNS challenges, as in testdata/apps/configs.yaml.
+const (
+	acmeAddress       = "127.0.0.1:14000"
+	challengesAddress = "127.0.0.1:14001"
+	acmeRootAddress   = "127.0.0.1:14002"
+)
+
+// With testdata/apps/host.yaml, cert-manager renews each certificate after two minutes, and so throughout all scenarios.
+const certificateLifetime = time.Hour
+
+var hostsOfApps = map[string][]string{
+	"shop": {"shop.localhost", "www.shop.localhost"},
+	"blog": {"*.blog.localhost"},
+}
+
+// generateRepository publishes the working tree as a release, and runs a new user's commands. It returns their repository.
+func (c *cluster) generateRepository() string {
+	tree := c.newSource(*repository, object{"kind": "OCIRepository", "ref": "release"})
+	prepareTree(tree.dir, "paging", "offline", "apps")
+	digest := tree.publish()
+	release := object{
+		"version": "1.0.0", "oci": tree.url, "digest": "sha256:" + digest,
+		"git": "https://git.example.com/deploy.git", "commit": strings.TrimSpace(tree.git(tree.dir, "rev-parse", "HEAD")),
+	}
+	// The installer leaves these two files.
+	write(c.path("installed", "release.json"), encode(release))
+	*plugin = write(c.path("installed", "flux-inferadb"), must(os.ReadFile(*plugin)))
+	check(os.Chmod(*plugin, 0o700))
+
+	root := c.path("deployment")
+	tree.git(c.dir, "init", root)
+	c.t.Setenv("FLUX_INFERADB_CACHE", c.path("cache"))
+	run := func(args ...string) {
+		if output, err := exec.Command(*plugin, append(args, "--repo", root)...).CombinedOutput(); err != nil {
+			c.t.Fatalf("flux inferadb %v: %v: %s", args, err, output)
+		}
+	}
+	run("init", "dev", "--components=monitoring,canaries", "--no-lock") // it proposes the CIDR blocks of our dev
+	for app, hosts := range hostsOfApps {
+		args := []string{"create", "app", app, "--image=example.com/caddy:1", "--port=8080", "--health=/ready"}
+		for _, host := range hosts {
+			args = append(args, "--host", host)
+		}
+		run(args...)
+	}
+	for _, path := range yamlFiles(filepath.Join(root, "apps")) {
+		write(path, []byte(shortened(read(path))))
+	}
+	return root
+}
+
+// startACME starts Pebble and cert-manager. It plays the DNS provider acme-dns, and Pebble verifies each challenge at CoreDNS.
+func (c *cluster) startACME() {
+	accounts := object{}
+	for _, host := range slices.Concat(slices.Collect(maps.Values(hostsOfApps))...) {
+		name := strings.TrimPrefix(host, "*.")
+		accounts[name] = object{"subdomain": name}
+	}
+	var mutex sync.Mutex
+	var records []string
+	serveHTTP(c.t, challengesAddress, func(w http.ResponseWriter, r *http.Request) {
+		var challenge struct{ Subdomain, Txt string }
+		check(json.NewDecoder(r.Body).Decode(&challenge))
+		mutex.Lock()
+		defer mutex.Unlock()
+		records = append(records, fmt.Sprintf("_acme-challenge.%s. 1 TXT %q\n", challenge.Subdomain, challenge.Txt))
+		c.writeChallenges(records)
+	})
+
+	certificate, key := authority.files("127.0.0.1")
+	config := object{
+		"listenAddress": acmeAddress, "managementListenAddress": acmeRootAddress,
+		"certificate": write(c.path("pebble.crt"), certificate), "privateKey": write(c.path("pebble.key"), key),
+		"profiles": object{"default": object{"validityPeriod": certificateLifetime.Seconds()}},
+	}
+	c.serve("pebble", "-config", write(c.path("pebble.json"), encode(object{"pebble": config})), "-dnsserver", nodeAddress+":53")
+
+	c.install("kubectl", newObject("v1", "Namespace", "", "cert-manager", nil),
+		newObject("v1", "Secret", "cert-manager", "acme-dns", object{"data": object{"accounts": encode(accounts)}}))
+	c.serve("cert-manager", "-kubeconfig=kubeconfig", "-nameserver", nodeAddress+":53")
+}
+
+// writeChallenges replaces the zone of testdata/node/Corefile. CoreDNS loads it when its serial number changes.
+func (c *cluster) writeChallenges(records []string) {
+	zone := fmt.Sprintf("localhost. 1 SOA localhost. localhost. %d 1 1 1 1\n%s", 1+len(records), strings.Join(records, ""))
+	check(os.Rename(write(c.path("challenges.zone"), []byte(zone)), c.path("node", "challenges.zone")))
+}

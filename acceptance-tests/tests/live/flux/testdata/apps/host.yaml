@@ -1,0 +1,7 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - target: { kind: Certificate }
+    patch: |
+      - { op: replace, path: /spec/issuerRef/name, value: letsencrypt-production }
+      - { op: add, path: /spec/renewBefore, value: 58m }
