@@ -8,7 +8,7 @@ profile: dev
 release: local
 
 # Optional parts of the clusters. One that is not listed is absent.
-components: [monitoring, policies, rate-limits, inferadb]
+components: [monitoring, policies, rate-limits, foundationdb, inferadb]
 
 # Registry and path of your images.
 image_repository: ghcr.io/inferadb

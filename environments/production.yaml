@@ -8,7 +8,7 @@ profile: production
 release: local
 
 # Optional parts of the clusters. One that is not listed is absent.
-components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, inferadb]
+components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, foundationdb, inferadb]
 
 # Start of the clusters' names. Defaults to the environment's name.
 cluster_prefix: prod

@@ -8,7 +8,7 @@ profile: staging
 release: local
 
 # Optional parts of the clusters. One that is not listed is absent.
-components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, inferadb]
+components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, foundationdb, inferadb]
 
 # Cloud that has the states, secrets, DNS zone and buckets. Choose it before `bootstrap`. Defaults to the cloud that all regions share, or else `aws`.
 home: aws

@@ -8,7 +8,7 @@ profile: trial
 release: local
 
 # Optional parts of the clusters. One that is not listed is absent.
-components: [monitoring, policies, rate-limits, inferadb]
+components: [monitoring, policies, rate-limits, foundationdb, inferadb]
 
 # Cloud that has the states, secrets, DNS zone and buckets. Choose it before `bootstrap`. Defaults to the cloud that all regions share, or else `aws`.
 home: aws

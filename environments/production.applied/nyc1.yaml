@@ -2,7 +2,7 @@
 # Only `flux inferadb apply` changes them, except for the image tags.
 profile: production
 release: local
-components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, inferadb]
+components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, foundationdb, inferadb]
 cluster_prefix: prod
 home: aws
 account: "210987654321"

@@ -2,7 +2,7 @@
 # Only `flux inferadb apply` changes them, except for the image tags.
 profile: staging
 release: local
-components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, inferadb]
+components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, foundationdb, inferadb]
 home: aws
 account: "123456789012"
 git_url: https://github.com/inferadb/deploy.git

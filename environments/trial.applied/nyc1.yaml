@@ -2,7 +2,7 @@
 # Only `flux inferadb apply` changes them, except for the image tags.
 profile: trial
 release: local
-components: [monitoring, policies, rate-limits, inferadb]
+components: [monitoring, policies, rate-limits, foundationdb, inferadb]
 home: aws
 account: "123456789012"
 git_url: https://github.com/inferadb/deploy.git

@@ -156,6 +156,7 @@ elsewhere:
     - backup.snapshot_seconds
     - database
     - etcd_snapshots.region
+    - accepted_bugs
     - image_repository
     - image_signer
     - image_signer_issuer

@@ -19,7 +19,7 @@ patches:
       value: ../../../optional/policies/sources
     - op: add
       path: /spec/components/2
-      value: ../../../optional/inferadb/sources
+      value: ../../../optional/foundationdb/sources
   target:
     kind: Kustomization
     name: sources
@@ -35,7 +35,7 @@ patches:
       value: ../../../optional/rate-limits/controllers
     - op: add
       path: /spec/components/3
-      value: ../../../optional/inferadb/controllers
+      value: ../../../optional/foundationdb/controllers
     - op: add
       path: /spec/components/4
       value: ../../../optional/monitoring/with-dev/controllers
@@ -44,7 +44,7 @@ patches:
       value: ../../../optional/rate-limits/with-dev/controllers
     - op: add
       path: /spec/components/6
-      value: ../../../optional/inferadb/with-dev/controllers
+      value: ../../../optional/foundationdb/with-dev/controllers
   target:
     kind: Kustomization
     name: controllers
@@ -60,18 +60,21 @@ patches:
       value: ../../../optional/rate-limits/configs
     - op: add
       path: /spec/components/3
-      value: ../../../optional/inferadb/configs
+      value: ../../../optional/foundationdb/configs
     - op: add
       path: /spec/components/4
-      value: ../../../optional/signatures/configs
+      value: ../../../optional/inferadb/configs
     - op: add
       path: /spec/components/5
-      value: ../../../optional/policies/with-monitoring/configs
+      value: ../../../optional/signatures/configs
     - op: add
       path: /spec/components/6
-      value: ../../../optional/inferadb/with-dev/configs
+      value: ../../../optional/policies/with-monitoring/configs
     - op: add
       path: /spec/components/7
+      value: ../../../optional/foundationdb/with-dev/configs
+    - op: add
+      path: /spec/components/8
       value: ../../../optional/signatures/with-inferadb/configs
   target:
     kind: Kustomization
@@ -82,6 +85,9 @@ patches:
       value: ../../../optional/monitoring/operations
     - op: add
       path: /spec/components/1
+      value: ../../../optional/foundationdb/operations
+    - op: add
+      path: /spec/components/2
       value: ../../../optional/inferadb/operations
   target:
     kind: Kustomization

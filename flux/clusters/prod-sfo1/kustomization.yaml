@@ -19,7 +19,7 @@ patches:
       value: ../../../optional/policies/sources
     - op: add
       path: /spec/components/2
-      value: ../../../optional/inferadb/sources
+      value: ../../../optional/foundationdb/sources
   target:
     kind: Kustomization
     name: sources
@@ -56,7 +56,7 @@ patches:
       value: ../../../optional/tailscale/controllers
     - op: add
       path: /spec/components/10
-      value: ../../../optional/inferadb/controllers
+      value: ../../../optional/foundationdb/controllers
     - op: add
       path: /spec/components/11
       value: ../../../optional/alerts/controllers
@@ -74,10 +74,10 @@ patches:
       value: ../../../optional/policies/with-full/controllers
     - op: add
       path: /spec/components/16
-      value: ../../../optional/inferadb/with-production/controllers
+      value: ../../../optional/foundationdb/with-production/controllers
     - op: add
       path: /spec/components/17
-      value: ../../../optional/inferadb/with-cloud/controllers
+      value: ../../../optional/foundationdb/with-cloud/controllers
     - op: add
       path: /spec/components/18
       value: ../../../optional/alerts/with-production/controllers
@@ -129,36 +129,39 @@ patches:
       value: ../../../optional/tailscale/configs
     - op: add
       path: /spec/components/8
-      value: ../../../optional/inferadb/configs
+      value: ../../../optional/foundationdb/configs
     - op: add
       path: /spec/components/9
-      value: ../../../optional/letsencrypt-production/configs
+      value: ../../../optional/inferadb/configs
     - op: add
       path: /spec/components/10
-      value: ../../../optional/signatures/configs
+      value: ../../../optional/letsencrypt-production/configs
     - op: add
       path: /spec/components/11
-      value: ../../../optional/policies/with-monitoring/configs
+      value: ../../../optional/signatures/configs
     - op: add
       path: /spec/components/12
-      value: ../../../optional/policies/with-full/configs
+      value: ../../../optional/policies/with-monitoring/configs
     - op: add
       path: /spec/components/13
-      value: ../../../optional/inferadb/with-cloud/configs
+      value: ../../../optional/policies/with-full/configs
     - op: add
       path: /spec/components/14
-      value: ../../../optional/alerts/with-slack/configs
+      value: ../../../optional/foundationdb/with-cloud/configs
     - op: add
       path: /spec/components/15
-      value: ../../../optional/signatures/with-inferadb/configs
+      value: ../../../optional/alerts/with-slack/configs
     - op: add
       path: /spec/components/16
-      value: ../../../optional/dashboards/with-production/with-tailscale/configs
+      value: ../../../optional/signatures/with-inferadb/configs
     - op: add
       path: /spec/components/17
-      value: ../../../homes/aws/with-full/configs
+      value: ../../../optional/dashboards/with-production/with-tailscale/configs
     - op: add
       path: /spec/components/18
+      value: ../../../homes/aws/with-full/configs
+    - op: add
+      path: /spec/components/19
       value: ../../../homes/aws/with-domain/configs
   target:
     kind: Kustomization
@@ -193,57 +196,63 @@ patches:
       value: ../../../optional/tailscale/operations
     - op: add
       path: /spec/components/9
-      value: ../../../optional/inferadb/operations
+      value: ../../../optional/foundationdb/operations
     - op: add
       path: /spec/components/10
-      value: ../../../optional/alerts/operations
+      value: ../../../optional/inferadb/operations
     - op: add
       path: /spec/components/11
-      value: ../../../optional/probes/operations
+      value: ../../../optional/alerts/operations
     - op: add
       path: /spec/components/12
-      value: ../../../optional/monitoring/with-cloud/operations
+      value: ../../../optional/probes/operations
     - op: add
       path: /spec/components/13
-      value: ../../../optional/monitoring/with-full/operations
+      value: ../../../optional/monitoring/with-cloud/operations
     - op: add
       path: /spec/components/14
-      value: ../../../optional/costs/with-dashboards/operations
+      value: ../../../optional/monitoring/with-full/operations
     - op: add
       path: /spec/components/15
-      value: ../../../optional/inferadb/with-dashboards/operations
+      value: ../../../optional/costs/with-dashboards/operations
     - op: add
       path: /spec/components/16
-      value: ../../../optional/inferadb/with-full/operations
+      value: ../../../optional/foundationdb/with-dashboards/operations
     - op: add
       path: /spec/components/17
-      value: ../../../optional/alerts/with-slack/operations
+      value: ../../../optional/inferadb/with-dashboards/operations
     - op: add
       path: /spec/components/18
-      value: ../../../optional/alerts/with-pagerduty/operations
+      value: ../../../optional/inferadb/with-full/operations
     - op: add
       path: /spec/components/19
-      value: ../../../optional/alerts/with-heartbeat/operations
+      value: ../../../optional/alerts/with-slack/operations
     - op: add
       path: /spec/components/20
-      value: ../../../optional/subnet-routers/with-monitoring/operations
+      value: ../../../optional/alerts/with-pagerduty/operations
     - op: add
       path: /spec/components/21
-      value: ../../../optional/dashboards/with-production/with-tailscale/operations
+      value: ../../../optional/alerts/with-heartbeat/operations
     - op: add
       path: /spec/components/22
-      value: ../../../homes/aws/with-logs/operations
+      value: ../../../optional/subnet-routers/with-monitoring/operations
     - op: add
       path: /spec/components/23
-      value: ../../../homes/aws/with-traces/operations
+      value: ../../../optional/dashboards/with-production/with-tailscale/operations
     - op: add
       path: /spec/components/24
-      value: ../../../homes/aws/with-long-term-metrics/operations
+      value: ../../../homes/aws/with-logs/operations
     - op: add
       path: /spec/components/25
-      value: ../../../clouds/aws/with-monitoring/operations
+      value: ../../../homes/aws/with-traces/operations
     - op: add
       path: /spec/components/26
+      value: ../../../homes/aws/with-long-term-metrics/operations
+    - op: add
+      path: /spec/components/27
+      value: ../../../clouds/aws/with-monitoring/operations
+    - op: add
+      path: /spec/components/28
       value: ../../../homes/aws/with-full/with-monitoring/operations
   target:
     kind: Kustomization
@@ -251,7 +260,10 @@ patches:
 - patch: |
     - op: add
       path: /spec/components/0
-      value: ../../optional/tailscale/with-inferadb/database
+      value: ../../optional/tailscale/with-foundationdb/database
+    - op: add
+      path: /spec/components/1
+      value: ../../optional/inferadb/with-full/database
     - op: add
       path: /spec/components/-
       value: ../../homes/aws/with-full/database

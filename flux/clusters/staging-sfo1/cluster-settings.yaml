@@ -69,4 +69,5 @@ data:
   FDB_BACKUP_REPLICA: "inferadb-staging-sfo1-fdb-backup-replica-use1"
   FDB_BACKUP_SNAPSHOT_SECONDS: "86400"
   FDB_BACKUP_RETENTION_DAYS: "30"
+  GATE_URL: "https://api.staging.inferadb.com/healthz"
   APP_REGISTRIES: "[]"

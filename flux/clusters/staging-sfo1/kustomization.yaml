@@ -19,7 +19,7 @@ patches:
       value: ../../../optional/policies/sources
     - op: add
       path: /spec/components/2
-      value: ../../../optional/inferadb/sources
+      value: ../../../optional/foundationdb/sources
   target:
     kind: Kustomization
     name: sources
@@ -56,7 +56,7 @@ patches:
       value: ../../../optional/tailscale/controllers
     - op: add
       path: /spec/components/10
-      value: ../../../optional/inferadb/controllers
+      value: ../../../optional/foundationdb/controllers
     - op: add
       path: /spec/components/11
       value: ../../../optional/telemetry-buckets/controllers
@@ -71,18 +71,21 @@ patches:
       value: ../../../optional/policies/with-full/controllers
     - op: add
       path: /spec/components/15
-      value: ../../../optional/inferadb/with-staging/controllers
+      value: ../../../optional/foundationdb/with-staging/controllers
     - op: add
       path: /spec/components/16
-      value: ../../../optional/inferadb/with-cloud/controllers
+      value: ../../../optional/foundationdb/with-cloud/controllers
     - op: add
       path: /spec/components/17
-      value: ../../../homes/aws/with-long-term-metrics/controllers
+      value: ../../../optional/inferadb/with-staging/controllers
     - op: add
       path: /spec/components/18
-      value: ../../../homes/aws/with-full/controllers
+      value: ../../../homes/aws/with-long-term-metrics/controllers
     - op: add
       path: /spec/components/19
+      value: ../../../homes/aws/with-full/controllers
+    - op: add
+      path: /spec/components/20
       value: ../../../homes/aws/with-domain/controllers
   target:
     kind: Kustomization
@@ -114,30 +117,33 @@ patches:
       value: ../../../optional/tailscale/configs
     - op: add
       path: /spec/components/8
-      value: ../../../optional/inferadb/configs
+      value: ../../../optional/foundationdb/configs
     - op: add
       path: /spec/components/9
-      value: ../../../optional/letsencrypt-staging/configs
+      value: ../../../optional/inferadb/configs
     - op: add
       path: /spec/components/10
-      value: ../../../optional/signatures/configs
+      value: ../../../optional/letsencrypt-staging/configs
     - op: add
       path: /spec/components/11
-      value: ../../../optional/policies/with-monitoring/configs
+      value: ../../../optional/signatures/configs
     - op: add
       path: /spec/components/12
-      value: ../../../optional/policies/with-full/configs
+      value: ../../../optional/policies/with-monitoring/configs
     - op: add
       path: /spec/components/13
-      value: ../../../optional/inferadb/with-cloud/configs
+      value: ../../../optional/policies/with-full/configs
     - op: add
       path: /spec/components/14
-      value: ../../../optional/signatures/with-inferadb/configs
+      value: ../../../optional/foundationdb/with-cloud/configs
     - op: add
       path: /spec/components/15
-      value: ../../../homes/aws/with-full/configs
+      value: ../../../optional/signatures/with-inferadb/configs
     - op: add
       path: /spec/components/16
+      value: ../../../homes/aws/with-full/configs
+    - op: add
+      path: /spec/components/17
       value: ../../../homes/aws/with-domain/configs
   target:
     kind: Kustomization
@@ -172,45 +178,51 @@ patches:
       value: ../../../optional/tailscale/operations
     - op: add
       path: /spec/components/9
-      value: ../../../optional/inferadb/operations
+      value: ../../../optional/foundationdb/operations
     - op: add
       path: /spec/components/10
-      value: ../../../optional/probes/operations
+      value: ../../../optional/inferadb/operations
     - op: add
       path: /spec/components/11
-      value: ../../../optional/monitoring/with-cloud/operations
+      value: ../../../optional/probes/operations
     - op: add
       path: /spec/components/12
-      value: ../../../optional/monitoring/with-full/operations
+      value: ../../../optional/monitoring/with-cloud/operations
     - op: add
       path: /spec/components/13
-      value: ../../../optional/costs/with-dashboards/operations
+      value: ../../../optional/monitoring/with-full/operations
     - op: add
       path: /spec/components/14
-      value: ../../../optional/inferadb/with-dashboards/operations
+      value: ../../../optional/costs/with-dashboards/operations
     - op: add
       path: /spec/components/15
-      value: ../../../optional/inferadb/with-staging/operations
+      value: ../../../optional/foundationdb/with-dashboards/operations
     - op: add
       path: /spec/components/16
-      value: ../../../optional/inferadb/with-full/operations
+      value: ../../../optional/inferadb/with-dashboards/operations
     - op: add
       path: /spec/components/17
-      value: ../../../optional/subnet-routers/with-monitoring/operations
+      value: ../../../optional/inferadb/with-staging/operations
     - op: add
       path: /spec/components/18
-      value: ../../../homes/aws/with-logs/operations
+      value: ../../../optional/inferadb/with-full/operations
     - op: add
       path: /spec/components/19
-      value: ../../../homes/aws/with-traces/operations
+      value: ../../../optional/subnet-routers/with-monitoring/operations
     - op: add
       path: /spec/components/20
-      value: ../../../homes/aws/with-long-term-metrics/operations
+      value: ../../../homes/aws/with-logs/operations
     - op: add
       path: /spec/components/21
-      value: ../../../clouds/aws/with-monitoring/operations
+      value: ../../../homes/aws/with-traces/operations
     - op: add
       path: /spec/components/22
+      value: ../../../homes/aws/with-long-term-metrics/operations
+    - op: add
+      path: /spec/components/23
+      value: ../../../clouds/aws/with-monitoring/operations
+    - op: add
+      path: /spec/components/24
       value: ../../../homes/aws/with-full/with-monitoring/operations
   target:
     kind: Kustomization
@@ -218,7 +230,10 @@ patches:
 - patch: |
     - op: add
       path: /spec/components/0
-      value: ../../optional/tailscale/with-inferadb/database
+      value: ../../optional/tailscale/with-foundationdb/database
+    - op: add
+      path: /spec/components/1
+      value: ../../optional/inferadb/with-full/database
     - op: add
       path: /spec/components/-
       value: ../../homes/aws/with-full/database

@@ -19,7 +19,7 @@ patches:
       value: ../../../optional/policies/sources
     - op: add
       path: /spec/components/2
-      value: ../../../optional/inferadb/sources
+      value: ../../../optional/foundationdb/sources
   target:
     kind: Kustomization
     name: sources
@@ -38,13 +38,13 @@ patches:
       value: ../../../optional/rate-limits/controllers
     - op: add
       path: /spec/components/4
-      value: ../../../optional/inferadb/controllers
+      value: ../../../optional/foundationdb/controllers
     - op: add
       path: /spec/components/5
-      value: ../../../optional/inferadb/with-trial/controllers
+      value: ../../../optional/foundationdb/with-trial/controllers
     - op: add
       path: /spec/components/6
-      value: ../../../optional/inferadb/with-cloud/controllers
+      value: ../../../optional/foundationdb/with-cloud/controllers
   target:
     kind: Kustomization
     name: controllers
@@ -63,24 +63,27 @@ patches:
       value: ../../../optional/rate-limits/configs
     - op: add
       path: /spec/components/4
-      value: ../../../optional/inferadb/configs
+      value: ../../../optional/foundationdb/configs
     - op: add
       path: /spec/components/5
-      value: ../../../optional/cluster-ca/configs
+      value: ../../../optional/inferadb/configs
     - op: add
       path: /spec/components/6
-      value: ../../../optional/signatures/configs
+      value: ../../../optional/cluster-ca/configs
     - op: add
       path: /spec/components/7
-      value: ../../../optional/policies/with-monitoring/configs
+      value: ../../../optional/signatures/configs
     - op: add
       path: /spec/components/8
-      value: ../../../optional/inferadb/with-trial/configs
+      value: ../../../optional/policies/with-monitoring/configs
     - op: add
       path: /spec/components/9
-      value: ../../../optional/inferadb/with-cloud/configs
+      value: ../../../optional/foundationdb/with-cloud/configs
     - op: add
       path: /spec/components/10
+      value: ../../../optional/inferadb/with-trial/configs
+    - op: add
+      path: /spec/components/11
       value: ../../../optional/signatures/with-inferadb/configs
   target:
     kind: Kustomization
@@ -91,12 +94,15 @@ patches:
       value: ../../../optional/monitoring/operations
     - op: add
       path: /spec/components/1
-      value: ../../../optional/inferadb/operations
+      value: ../../../optional/foundationdb/operations
     - op: add
       path: /spec/components/2
-      value: ../../../optional/monitoring/with-cloud/operations
+      value: ../../../optional/inferadb/operations
     - op: add
       path: /spec/components/3
+      value: ../../../optional/monitoring/with-cloud/operations
+    - op: add
+      path: /spec/components/4
       value: ../../../clouds/aws/with-monitoring/operations
   target:
     kind: Kustomization

@@ -92,3 +92,17 @@ replacements:
           kind: Kustomization
         fieldPaths:
           - spec.sourceRef.kind
+  - source:
+      kind: ConfigMap
+      name: cluster-settings
+      fieldPath: data.DATABASE_ROLE
+    targets: # inferadb.com/absent-in=DATABASE_ROLE, in the apps with `database: true`
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          labelSelector: inferadb.com/database-client=true
+        fieldPaths:
+          - spec.patches.1.target.annotationSelector
+        options:
+          delimiter: "="
+          index: 1

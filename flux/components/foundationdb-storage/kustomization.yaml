@@ -2,16 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - certificate.yaml
-  - network-policies.yaml
-configMapGenerator:
-  - name: follow-region-gate
-    namespace: inferadb
-    files:
-      - follow-gate.sh
-    options:
-      annotations:
-        kustomize.toolkit.fluxcd.io/substitute: disabled
+  - client
 patches:
   - path: pod.yaml
     target:

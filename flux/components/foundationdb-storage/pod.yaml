@@ -20,7 +20,10 @@ spec:
             limits:
               memory: 256Mi
           securityContext:
+            runAsNonRoot: true
             runAsUser: 4059
+            seccompProfile:
+              type: RuntimeDefault
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
@@ -31,7 +34,7 @@ spec:
         - name: region-gate
           restartPolicy: Always
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/follow-gate.sh, "http://region-gate:8080/state", /var/run/region-gate/open]
+          command: [tini, -g, --, bash, /scripts/follow-gate.sh, "http://region-gate.inferadb:8080/state", /var/run/region-gate/open]
           readinessProbe:
             exec:
               command: [test, -e, /var/run/region-gate/open]
@@ -45,7 +48,10 @@ spec:
             limits:
               memory: 64Mi
           securityContext:
+            runAsNonRoot: true
             runAsUser: 4059
+            seccompProfile:
+              type: RuntimeDefault
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:

@@ -7,6 +7,7 @@ resources:
   - admins.yaml
   - alerts.yaml
   - certificates.yaml
+  - client-access.yaml
   - cluster.yaml
   - network-policies.yaml
   - pod-monitors.yaml

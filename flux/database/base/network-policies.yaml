@@ -1,4 +1,4 @@
-# The storage component and ../shared allow further clients.
+# client-access.yaml and ../shared allow further clients.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -56,8 +56,10 @@ sub check_newest_backup ($bucket, $prefix) {
     my $result = $backup->verify($range->{last}, SAMPLE_BYTES);
     # `restore` always copies from another region.
     die "$name cannot be restored in place: $result->{obstacle}.\n" if $result->{obstacle} && !$bucket->is_remote;
-    my $key = $result->{clusterKey} // die "The Secret master-key-fingerprint does not exist.\n";
-    die "$name records another master key than this cluster's, or none.\n" if "$result->{masterKeys}->@*" ne $key;
+    if ($ENV{NEEDS_MASTER_KEY}) {
+        my $key = $result->{clusterKey} // die "The Secret master-key-fingerprint does not exist.\n";
+        die "$name records another master key than this cluster's, or none.\n" if "$result->{masterKeys}->@*" ne $key;
+    }
     return "$name is complete until ${\ format_time($log->{written})}. Decoded $result->{readFiles} of $result->{files} files.\n";
 }
 

@@ -45,7 +45,7 @@ if [ "$verdict" = newer ]; then
 elif [[ $other == *."$server".* ]] && { [ "$verdict" = older ] || { is_new "$other" && is_established "$own"; }; }; then
   # That region locks itself now, or closes its gate once it sees this one. Yielding would leave its old or empty data in service.
   rm -f .other-region
-elif [[ $code == 200 && -n $server && $server != "$REGION" ]]; then
+elif [[ $code == 2?? && -n $server && $server != "$REGION" ]]; then
   record other-region
   is_new "$other" || touch .other-data
   decide closed "$server serves $PUBLIC_URL"

@@ -11,7 +11,6 @@ resources:
   - backup-network-policies.yaml
   - disruption-budgets.yaml
   - drain-guard.yaml
-  - master-key-fingerprint.yaml
   - epoch-exchange.yaml
   - region-gate-access.yaml
   - region-gate-alerts.yaml

@@ -17,7 +17,7 @@ spec:
             severity: critical
             incident: serving
           annotations:
-            summary: ${CLUSTER_NAME} is active, but its gate keeps engine and control from becoming ready.
+            summary: ${CLUSTER_NAME} is active, but its gate keeps the clients of the database from becoming ready.
             description: Another region serves the public name, the database cannot, or no gate answers. Read the log of the Deployment region-gate.
             dashboard_url: http://localhost:3000/d/fleet?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/region-failover.md

@@ -11,7 +11,7 @@ spec:
         - name: gate
           env:
             - name: PUBLIC_URL
-              value: https://${DNS_RECORD}.${DNS_ZONE}/healthz
+              value: ${GATE_URL:=""}
             # If none of them answers either, this region is cut off. Not a bucket: the cloud serves those without the NAT gateway.
             - name: INTERNET_URLS
               value: https://github.com https://www.cloudflare.com

@@ -1,6 +1,6 @@
 title: FoundationDB
 question: Is the data available, backed up and replicated?
-folder: inferadb/with-dashboards/operations
+folder: foundationdb/with-dashboards/operations
 panels:
   - title: Available
     unit: bool

@@ -466,7 +466,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "fdb_operator",
         &[
             Key(
-                "flux/optional/inferadb/sources/fdb-operator.yaml",
+                "flux/optional/foundationdb/sources/fdb-operator.yaml",
                 SOURCE_TAG,
             ),
             Key(FDB_OPERATOR_RELEASE, IMAGE_TAG),

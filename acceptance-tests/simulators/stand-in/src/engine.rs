@@ -1,7 +1,7 @@
 //! The engine. It has no schema, so it only allows relationships that were written, and calls every
 //! other check an error.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use test_server::{Request, Response};
@@ -10,10 +10,21 @@ use crate::control::Control;
 use crate::error;
 use crate::fault::Fault;
 
+/// How many entries the real engine gets in the first batch of a range.
+const FIRST_BATCH: usize = 59;
+const MAX_EVALUATIONS: usize = 100;
+
+/// The real engine stores an entry for each write and each delete.
+#[derive(Default)]
+struct History {
+    entries: usize,
+    exists: bool,
+}
+
 #[derive(Default)]
 pub(crate) struct Engine {
-    /// The vault, with the resource, relation and subject.
-    relationships: BTreeSet<(u64, [String; 3])>,
+    /// By the vault, with the resource, relation and subject.
+    relationships: BTreeMap<(u64, [String; 3]), History>,
     pub(crate) allowed: usize,
 }
 
@@ -42,24 +53,32 @@ impl Engine {
             (Some(Fault::EchoesCredentials), ..) => {
                 error(500, &format!("cannot handle `{header}`"))
             }
-            (_, "POST", "relationships/write") if !grant.can_write => error(403, "Missing scope"),
-            (_, "POST", "relationships/write") => {
-                let written = items(&body["relationships"]);
-                for item in written.iter().filter(|_| fault != Some(Fault::LostWrites)) {
-                    self.relationships.insert((
-                        grant.vault,
-                        ["resource", "relation", "subject"].map(|key| text(&item[key])),
-                    ));
+            (_, "POST", "relationships/write" | "relationships/delete") if !grant.can_write => {
+                error(403, "Missing scope")
+            }
+            (_, "POST", "relationships/write" | "relationships/delete") => {
+                let is_write = path == "relationships/write";
+                let changed = items(&body["relationships"]);
+                for item in changed.iter().filter(|_| fault != Some(Fault::LostWrites)) {
+                    let key = ["resource", "relation", "subject"].map(|key| text(&item[key]));
+                    let history = self.relationships.entry((grant.vault, key)).or_default();
+                    history.entries += 1;
+                    history.exists = is_write;
                 }
-                Response::json(
-                    200,
-                    &json!({ "revision": "1", "relationships_written": written.len() }),
-                )
+                let count = if is_write {
+                    "relationships_written"
+                } else {
+                    "relationships_deleted"
+                };
+                Response::json(200, &json!({ "revision": "1", count: changed.len() }))
             }
             (_, "POST", "evaluation") if self.allows(grant.vault, &body, fault) => {
                 Response::json(200, &json!({ "decision": true, "context": {} }))
             }
             (_, "POST", "evaluation") => error(500, "Type not found"),
+            (_, "POST", "evaluations") if items(&body["evaluations"]).len() > MAX_EVALUATIONS => {
+                error(400, "Batch size exceeds the maximum")
+            }
             (_, "POST", "evaluations") => {
                 let decide = |check| {
                     let is_allowed = self.allows(grant.vault, check, fault);
@@ -90,8 +109,19 @@ impl Engine {
                 entity("subject"),
             ],
         );
-        let is_allowed =
-            fault == Some(Fault::AllowsEverything) || self.relationships.contains(&relationship);
+        let is_allowed = match (fault, self.relationships.get(&relationship)) {
+            (Some(Fault::AllowsEverything), _) => true,
+            (_, None) => false,
+            (Some(Fault::ReadsFirstBatch), Some(history)) => {
+                let mut start = relationship.clone();
+                start.1[2].clear();
+                let earlier = self.relationships.range(start..relationship);
+                let position: usize = earlier.map(|(_, it)| it.entries).sum();
+                let misses_the_end = position + history.entries > FIRST_BATCH;
+                position < FIRST_BATCH && (history.exists || misses_the_end)
+            }
+            (_, Some(history)) => history.exists,
+        };
         self.allowed += usize::from(is_allowed);
         is_allowed
     }

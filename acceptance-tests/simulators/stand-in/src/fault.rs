@@ -15,6 +15,8 @@ pub enum Fault {
     LostWrites,
     /// The engine takes a quarter of a second for each request.
     SlowEngine,
+    /// The engine reads only the first batch of a range, as the real one does from FoundationDB.
+    ReadsFirstBatch,
     /// The engine allows every check.
     AllowsEverything,
     /// The engine's errors quote the credentials of the request.

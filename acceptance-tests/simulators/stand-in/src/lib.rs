@@ -130,7 +130,7 @@ impl State {
                 .and_then(|pod| forward_epoch(pod, request))
                 .unwrap_or_else(no_pod);
         }
-        if request.path == "/healthz" {
+        if request.path == "/healthz" || request.path.starts_with("/healthz/") {
             let response = if self.fault == Some(Fault::EngineDown) {
                 no_pod()
             } else {

@@ -245,7 +245,7 @@ fn manifests_use_the_listed_versions() {
     }
     assert!(count > 0);
     assert!(allowed.contains(&yaml("flux/database/base/cluster.yaml")["spec"]["version"].as_str()));
-    let release = yaml("flux/optional/inferadb/configs/foundationdb-operator/helmrelease.yaml");
+    let release = yaml("flux/optional/foundationdb/configs/foundationdb-operator/helmrelease.yaml");
     let values = &release["spec"]["values"];
     let operator = versions["fdb_operator"]["preferred"].as_str().unwrap();
     assert_eq!(values["image"]["tag"], operator);
@@ -263,7 +263,7 @@ fn manifests_use_the_listed_versions() {
         "{binaries:?}"
     );
     assert_eq!(
-        files("flux/optional/inferadb/sources")["fdb-operator.yaml"]
+        files("flux/optional/foundationdb/sources")["fdb-operator.yaml"]
             .matches(&format!("tag: {operator}\n"))
             .count(),
         2

@@ -378,7 +378,7 @@ fn the_gate_is_closed_while_another_region_serves() {
         "a failed NAT gateway must not stop the region"
     );
 
-    folder.answer_publicly(200, "sfo1");
+    folder.answer_publicly(204, "sfo1"); // as an app may
     assert_eq!(
         folder.gate_after(0),
         "closed",
@@ -444,7 +444,7 @@ fn a_client_keeps_the_last_answer_of_the_gate() {
     // One round: `sleep` ends the loop.
     let is_ready = || {
         let output =
-            folder.bash(r#"sleep() { exit; }; source "$flux/components/foundationdb-storage/follow-gate.sh" $url/gate ready"#);
+            folder.bash(r#"sleep() { exit; }; source "$flux/components/foundationdb-storage/client/follow-gate.sh" $url/gate ready"#);
         assert!(output.status.success());
         folder.path("ready").exists()
     };

@@ -45,11 +45,9 @@ fn build_database(cluster: &str, settings: &Json) -> Vec<Json> {
         .as_object_mut()
         .unwrap()
         .remove("decryption");
-    let mode = &mut kustomization["spec"]["components"][1];
-    assert_eq!(
-        *mode,
-        format!("../modes/{}", setting(cluster, "FDB_REDUNDANCY_MODE"))
-    );
+    let committed = format!("../modes/{}", setting(cluster, "FDB_REDUNDANCY_MODE"));
+    let components = kustomization["spec"]["components"].as_array_mut().unwrap();
+    let mode = components.iter_mut().find(|it| **it == committed).unwrap();
     *mode = format!(
         "../modes/{}",
         settings["data"]["FDB_REDUNDANCY_MODE"].as_str().unwrap()

@@ -350,7 +350,7 @@ fn the_operator_is_woken(cluster: &Cluster) {
         admin.send("create --validate=false", database).map(drop)
     });
 
-    let release = yaml("flux/optional/inferadb/configs/foundationdb-operator/helmrelease.yaml");
+    let release = yaml("flux/optional/foundationdb/configs/foundationdb-operator/helmrelease.yaml");
     let patch = release["spec"]["postRenderers"][0]["kustomize"]["patches"][0]["patch"].as_str();
     let patch: Json = serde_saphyr::from_str(patch.unwrap()).unwrap();
     let mut containers = list(&patch["spec"]["template"]["spec"]["containers"]);

@@ -137,17 +137,20 @@ var longWindow = regexp.MustCompile(`( +)max\(slo:sli_error:ratio_rate(?:30m|2h|
 const stillBurning = "${0}${1}max(slo:sli_error:ratio_rate5m${2} > ${3}) without (sloth_window)\n${1}and\n"
 
 func TestRulesOfSLOsAreUpToDate(t *testing.T) {
-	const generated = "flux/optional/inferadb/operations/slos"
 	files := must(filepath.Glob(filepath.Join(repository, "flux/observability/slos/*.yaml")))
 	for _, file := range files {
 		output := must(run(program("sloth"), "generate", "--no-log", "--input", file))
 		output = "# Sloth generates this from flux/observability/slos/. Do not edit: run `UPDATE_DOCS=1 make flux-observability`.\n" + output[strings.Index(output, "apiVersion:"):]
 		output = longWindow.ReplaceAllString(output, stillBurning)
-		path := filepath.Join(generated, filepath.Base(file))
+		component := "inferadb"
+		if filepath.Base(file) == "foundationdb.yaml" {
+			component = "foundationdb"
+		}
+		path := filepath.Join("flux/optional", component, "operations/slos", filepath.Base(file))
 		if os.Getenv("UPDATE_DOCS") == "1" {
 			save(repository, path, output)
 		}
 		assert.Equal(t, output, read(repository, path))
 	}
-	assert.Len(t, must(os.ReadDir(filepath.Join(repository, generated))), len(files))
+	assert.Len(t, must(filepath.Glob(filepath.Join(repository, "flux/optional/*/operations/slos/*"))), len(files))
 }

@@ -78,7 +78,10 @@ impl Cluster {
             ("-f", definitions.join("cilium.io/ciliumnodes.yaml")),
             ("-f", flux.join("database/base/admins.yaml")),
             ("-k", flux.join("infrastructure/base/controllers/access")),
-            ("-f", optional("inferadb/controllers/database-admins.yaml")),
+            (
+                "-f",
+                optional("foundationdb/controllers/database-admins.yaml"),
+            ),
             ("-f", optional("logs/controllers/operators.yaml")),
             ("-f", optional("monitoring/controllers/operators.yaml")),
             ("-f", policies.join("cilium-nodes.yaml")),

@@ -32,7 +32,7 @@ async fn generates_everything_from_one_file() {
     let options = "--require-signatures=false \
                    --domain example.org --size small --no-tailscale --admin-cidrs \
                    198.51.100.0/24,203.0.113.7/32";
-    assert_snapshot!(laptop.init("production", options).await, @r"
+    assert_snapshot!(laptop.init_locally("production", options).await, @r"
     ► Locking the providers of terraform/accounts/production
     ► Locking the providers of terraform/environments/production/nyc1
       wrote environments/production.yaml
@@ -59,8 +59,9 @@ async fn generates_everything_from_one_file() {
 
     Review environments/production.yaml. Then run `flux inferadb bootstrap production --push`.
     ");
+    // Before the first commit, nothing is deployed, so nothing waits for `apply`.
     laptop
-        .init("production", "--force --with tailscale --region us-west-2")
+        .init("production", "--with tailscale --region us-west-2")
         .await;
     assert_eq!(laptop.sandbox.inventory().await.unwrap().len(), 0);
     laptop

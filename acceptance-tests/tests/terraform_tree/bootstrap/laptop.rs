@@ -235,8 +235,15 @@ impl Laptop {
             .succeeds();
     }
 
-    /// Runs `init` with all values that every environment on AWS needs, and pushes the result.
+    /// Like [`Self::init_locally`], and pushes the result.
     pub(super) async fn init(&self, environment: &str, options: &str) -> String {
+        let output = self.init_locally(environment, options).await;
+        self.push().await;
+        output
+    }
+
+    /// Runs `init` with all values that every environment on AWS needs.
+    pub(super) async fn init_locally(&self, environment: &str, options: &str) -> String {
         let values = format!(
             "--image-repository {}/example --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8 \
              --email ops@example.com",
@@ -248,14 +255,11 @@ impl Laptop {
         } else {
             ""
         };
-        let output = self
-            .run(&format!(
-                "flux inferadb init {environment} {values} {admins} {options}"
-            ))
-            .await
-            .succeeds();
-        self.push().await;
-        output
+        self.run(&format!(
+            "flux inferadb init {environment} {values} {admins} {options}"
+        ))
+        .await
+        .succeeds()
     }
 
     /// Returns the calls since a sequence number that could have changed something in AWS.

@@ -4,7 +4,6 @@ resources:
   - alerts.yaml
   - certificate.yaml
   - client-traffic.yaml
-  - foundationdb-operator
   - network-policies.yaml
 patches:
   - target: { kind: Gateway, name: public }

@@ -4,4 +4,3 @@ resources:
   - services.yaml
   - slos/control.yaml
   - slos/engine.yaml
-  - slos/foundationdb.yaml

@@ -30,7 +30,7 @@ const FUNCTIONS: &str = r#"
 set -euo pipefail
 url() { echo "blobstore://@$host/$1?bucket=$bucket&region=us-east-1&secure_connection=0"; }
 export FDB_BACKUP_URL=$(url nyc1) PATH=$PWD:$PATH PERL5LIB=$scripts:. no_proxy='*'
-export FDB_BLOB_CREDENTIALS=credentials MASTER_KEY_FINGERPRINT_FILE=fingerprint
+export FDB_BLOB_CREDENTIALS=credentials MASTER_KEY_FINGERPRINT_FILE=fingerprint NEEDS_MASTER_KEY=true
 s3() {
   curl --silent --show-error --fail --aws-sigv4 aws:amz:us-east-1:s3 --user key:secret \
     --header x-amz-content-sha256:UNSIGNED-PAYLOAD --request "$1" "http://$host/${2//,/%2C}" "${@:3}"

@@ -5,7 +5,6 @@ configMapGenerator:
     namespace: monitoring
     behavior: merge
     files:
-      - foundationdb.json
       - services.json
     options:
       disableNameSuffixHash: true

@@ -1,7 +1,5 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-resources:
-  - quota.yaml
 patches:
   - path: registry-access.yaml
     target:

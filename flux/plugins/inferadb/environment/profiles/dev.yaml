@@ -1,5 +1,5 @@
 settings:
-  components: [monitoring, policies, rate-limits, inferadb]
+  components: [monitoring, policies, rate-limits, foundationdb, inferadb]
   image_tags: { engine: v1.2.3, control: v1.2.3, dashboard: v1.2.3 }
   replicas:
     engine: { min: 1, max: 1 }

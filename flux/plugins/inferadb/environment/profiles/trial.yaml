@@ -1,5 +1,5 @@
 settings:
-  components: [monitoring, policies, rate-limits, inferadb]
+  components: [monitoring, policies, rate-limits, foundationdb, inferadb]
   costs: { monthly_limit: 300 }
   image_tags: { engine: a31e3c3, control: 1f3c7a2, dashboard: 42ef251 }
   replicas:

@@ -38,7 +38,9 @@ pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewApp, NewRegion, Size};
 pub use environment::Environment;
 pub use error::EnvironmentError;
-pub use flux::{APP_HOSTS, DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, PAGES_NOBODY, SECRETS_REGION};
+pub use flux::{
+    APP_HOSTS, DATABASE_APPS, DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, PAGES_NOBODY, SECRETS_REGION,
+};
 pub use generated_file::GeneratedFile;
 pub use homes::{Backend, Dns, HomeFacts, SecretCopies};
 pub use images::{Image, SERVICES};

@@ -7,6 +7,7 @@ use inferadb_terminal::error::{Error, Result};
 use k8s_openapi::api::apps::v1::DaemonSetStatus;
 use serde::{Deserialize as _, Serialize};
 
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 
 const SERVICES: Option<&str> = Some("inferadb");
@@ -33,16 +34,18 @@ pub struct Gap {
     pub cause: String,
 }
 
-/// What engine and control need to start.
+/// What the clients of the database need to start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Need {
     /// The Secrets from the store.
     Secrets,
-    /// Their images, on the nodes.
+    /// InferaDB's images, on the nodes.
     Images,
     /// Flux' copies of the repository and the release, and the controllers that apply them.
     Artifact,
+    /// The Secrets and the manifests of the user's apps with the database.
+    Apps,
 }
 
 /// What is known about a gap.
@@ -61,13 +64,16 @@ impl Readiness {
         self.gaps.is_empty()
     }
 
-    /// Fails with all gaps.
-    pub fn check(&self, cluster: &str) -> Result<()> {
-        if self.is_ready() {
-            return Ok(());
-        }
+    /// Fails with all gaps, unless only apps have some. It then returns them as a warning, because
+    /// a typo in one app must not stop the recovery of the database and its other clients.
+    pub fn check(&self, cluster: &str) -> Result<Option<String>> {
         let gaps: String = self.gaps.iter().map(|gap| format!("\n  - {gap}")).collect();
-        Err(Error::new(format!("{cluster} is not ready to take over:{gaps}")).next(ADVICE))
+        if self.gaps.iter().any(|gap| gap.need != Need::Apps) {
+            return Err(
+                Error::new(format!("{cluster} is not ready to take over:{gaps}")).next(ADVICE),
+            );
+        }
+        Ok((!self.is_ready()).then(|| format!("Apps may not start in {cluster}:{gaps}")))
     }
 }
 
@@ -77,6 +83,7 @@ impl fmt::Display for Gap {
             Need::Secrets => "its secrets",
             Need::Images => "its images",
             Need::Artifact => "Flux' artifact",
+            Need::Apps => "its apps",
         };
         match self.state {
             GapState::Missing => f.write_str(&self.cause),
@@ -86,17 +93,19 @@ impl fmt::Display for Gap {
 }
 
 /// Checks a cluster that has the role `standby`. It changes nothing.
-pub async fn readiness(api: &Kubernetes) -> Readiness {
-    let (secrets, images, artifact) = tokio::join!(
-        Box::pin(missing_secrets(api)),
-        Box::pin(missing_images(api)),
-        Box::pin(missing_artifact(api))
+pub async fn readiness(api: &Kubernetes, cluster: &Cluster) -> Readiness {
+    let (secrets, images, artifact, apps) = tokio::join!(
+        Box::pin(missing_secrets(api, cluster)),
+        Box::pin(missing_images(api, cluster)),
+        Box::pin(missing_artifact(api, cluster)),
+        Box::pin(missing_for_apps(api, cluster))
     );
     let mut gaps = Vec::new();
     for (need, missing) in [
         (Need::Secrets, secrets),
         (Need::Images, images),
         (Need::Artifact, artifact),
+        (Need::Apps, apps),
     ] {
         let (state, causes) = match missing {
             Ok(causes) => (GapState::Missing, causes),
@@ -118,9 +127,10 @@ pub(crate) async fn images(api: &Kubernetes) -> Option<String> {
 
 /// Returns the services of the active region whose release in Git has not passed its canary. A
 /// standby would start that release.
-pub(crate) fn untested_releases(canaries: &[Object]) -> Vec<String> {
+pub(crate) fn untested_releases(canaries: &[Object], cluster: &Cluster) -> Vec<String> {
     let is_untested = |canary: &&Object| {
-        canary.namespace() == SERVICES
+        let mut clients = cluster.database_apps().map(Some).chain([SERVICES]);
+        clients.any(|namespace| canary.namespace() == namespace)
             && canary.text("/status/lastAppliedSpec") != canary.text("/status/lastPromotedSpec")
     };
     let untested = canaries.iter().filter(is_untested);
@@ -129,9 +139,12 @@ pub(crate) fn untested_releases(canaries: &[Object]) -> Vec<String> {
 
 /// Looks at the Secrets themselves. Their ExternalSecrets are not ready while the store is down,
 /// which must not stop a failover.
-async fn missing_secrets(api: &Kubernetes) -> Result<Vec<String>> {
-    let sources = api.list(kinds::EXTERNAL_SECRET, SERVICES).await?;
+async fn missing_secrets(api: &Kubernetes, cluster: &Cluster) -> Result<Vec<String>> {
     let mut causes = Vec::new();
+    if !cluster.has_inferadb() {
+        return Ok(causes);
+    }
+    let sources = api.list(kinds::EXTERNAL_SECRET, SERVICES).await?;
     for service in ["engine", "control"] {
         let of_service = sources
             .iter()
@@ -147,7 +160,7 @@ async fn missing_secrets(api: &Kubernetes) -> Result<Vec<String>> {
 
 async fn missing_secret(api: &Kubernetes, source: &Object) -> Result<Option<String>> {
     let name = source.text("/spec/target/name").unwrap_or(source.name());
-    let Some(secret) = api.get(kinds::SECRET, SERVICES, name).await? else {
+    let Some(secret) = api.get(kinds::SECRET, source.namespace(), name).await? else {
         return Ok(Some(format!("the Secret `{name}` does not exist")));
     };
     let keys: Vec<&str> = match source.0["spec"]["target"]["template"]["data"].as_object() {
@@ -162,7 +175,10 @@ async fn missing_secret(api: &Kubernetes, source: &Object) -> Result<Option<Stri
     Ok(missing.map(|key| format!("the Secret `{name}` has no key `{key}`")))
 }
 
-async fn missing_images(api: &Kubernetes) -> Result<Vec<String>> {
+async fn missing_images(api: &Kubernetes, cluster: &Cluster) -> Result<Vec<String>> {
+    if !cluster.has_inferadb() {
+        return Ok(Vec::new());
+    }
     let Some(holder) = api.get(kinds::DAEMON_SET, SERVICES, IMAGES).await? else {
         return Ok(vec![format!("the DaemonSet `{IMAGES}` does not exist")]);
     };
@@ -186,7 +202,7 @@ async fn missing_images(api: &Kubernetes) -> Result<Vec<String>> {
 
 /// Ignores the condition `Ready` of the source: Flux applies its artifact while the Git host is
 /// down.
-async fn missing_artifact(api: &Kubernetes) -> Result<Vec<String>> {
+async fn missing_artifact(api: &Kubernetes, cluster: &Cluster) -> Result<Vec<String>> {
     let mut causes = Vec::new();
     let source = api.get(kinds::GIT_REPOSITORY, FLUX, "flux-system").await?;
     if source.is_none_or(|source| source.text("/status/artifact/digest").is_none()) {
@@ -204,17 +220,35 @@ async fn missing_artifact(api: &Kubernetes) -> Result<Vec<String>> {
             causes.push(format!("no pod of {name} is ready"));
         }
     }
-    for name in ["database", "apps"] {
-        let problem = match api.get(kinds::KUSTOMIZATION, FLUX, name).await? {
-            None => "does not exist",
-            Some(it) if it.is("/spec/suspend") => "is suspended",
-            Some(it) => match it.condition("Ready").map(|ready| ready.reason) {
-                Some("ArtifactFailed") => "cannot download the artifact",
-                Some("BuildFailed") => "cannot build the artifact",
-                _ => continue,
-            },
-        };
-        causes.push(format!("the Kustomization `{name}` {problem}"));
+    for name in cluster.layers_with_role() {
+        causes.extend(obstacle_of_layer(api, name).await?);
     }
     Ok(causes)
+}
+
+async fn missing_for_apps(api: &Kubernetes, cluster: &Cluster) -> Result<Vec<String>> {
+    let mut causes = Vec::new();
+    for app in cluster.database_apps() {
+        let sources = api.list(kinds::EXTERNAL_SECRET, Some(app)).await?;
+        let results =
+            try_join_all(sources.iter().map(|source| missing_secret(api, source))).await?;
+        let of_app = results.into_iter().flatten();
+        causes.extend(of_app.map(|cause| format!("in the app {app}, {cause}")));
+        causes.extend(obstacle_of_layer(api, &format!("app-{app}")).await?);
+    }
+    Ok(causes)
+}
+
+/// Returns why a Kustomization could not apply another role.
+async fn obstacle_of_layer(api: &Kubernetes, name: &str) -> Result<Option<String>> {
+    let problem = match api.get(kinds::KUSTOMIZATION, FLUX, name).await? {
+        None => "does not exist",
+        Some(it) if it.is("/spec/suspend") => "is suspended",
+        Some(it) => match it.condition("Ready").map(|ready| ready.reason) {
+            Some("ArtifactFailed") => "cannot download the artifact",
+            Some("BuildFailed") => "cannot build the artifact",
+            _ => return Ok(None),
+        },
+    };
+    Ok(Some(format!("the Kustomization `{name}` {problem}")))
 }

@@ -121,6 +121,42 @@ fn names_the_check_and_the_next_step_of_each_fault() {
 }
 
 #[test]
+fn known_bugs_fail_unless_the_file_accepts_each() {
+    let workspace = Workspace::new();
+    workspace.add_local_release();
+    let init = "init dev --no-lock --image-repository ghcr.io/example";
+    workspace.run(init).exits(0);
+    let services = Services::start("api.localhost", "local");
+    workspace.write("ca.crt", services.ca_certificate());
+    let smoke = |options: &str| {
+        let url = format!("https://api.localhost:{}", services.port());
+        workspace.run(&format!(
+            "smoke dev-local --ca-file ca.crt --url {url} {options}"
+        ))
+    };
+    smoke("--known-bugs")
+        .exits(0)
+        .says("allows 200 of the 200 viewers");
+
+    services.inject(Fault::ReadsFirstBatch);
+    smoke("").exits(0);
+    let run = smoke("--known-bugs").exits(1);
+    insta::assert_snapshot!(run.stdout.replace(&services.port().to_string(), "PORT"));
+    for (accepted, code) in [
+        ("denies-granted-access", 1),
+        ("denies-granted-access,allows-revoked-access", 0),
+    ] {
+        workspace
+            .run(&format!("{init} --set accepted_bugs=[{accepted}]"))
+            .exits(0);
+        smoke("--known-bugs")
+            .exits(code)
+            .says("accepted, although the engine allows 59 of");
+    }
+    assert_eq!(services.records(), 0);
+}
+
+#[test]
 fn fails_if_another_region_answers() {
     let (workspace, services) = start(PUBLIC_NAME, "sfo1");
     smoke(&workspace, &services, "prod-nyc1")

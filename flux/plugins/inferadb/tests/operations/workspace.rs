@@ -86,7 +86,7 @@ impl Workspace {
     pub(crate) fn add_local_release(&self) {
         let source = test_support::repository().display();
         self.shell(&format!(
-            "tar -C '{source}' -c flux/components/cluster flux/optional flux/homes \
+            "tar -C '{source}' -c flux/components flux/optional flux/homes \
              flux/clouds terraform/prices.yaml | tar -x"
         ));
     }

@@ -22,12 +22,14 @@ pub(crate) fn refusal(
 ) -> Option<String> {
     let [before, after] = [&record.values, desired].map(|it| effective(it, region, name, settings));
     let entry = &before["regions"][region];
-    if Component::InferaDb.is_in(&before) != Component::InferaDb.is_in(&after) {
-        return Some(format!(
-            "`inferadb` cannot join or leave `components` once {region} is deployed. Undo the \
-             change. {}.",
-            Way::NewEnvironment.sentence()
-        ));
+    for component in [Component::InferaDb, Component::FoundationDb] {
+        if component.is_in(&before) != component.is_in(&after) {
+            return Some(format!(
+                "`{component}` cannot join or leave `components` once {region} is deployed. Undo \
+                 the change. {}.",
+                Way::NewEnvironment.sentence()
+            ));
+        }
     }
     for change in differences(&[], &before, &after) {
         let (problem, way) = match change.declaration() {

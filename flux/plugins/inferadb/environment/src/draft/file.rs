@@ -149,7 +149,8 @@ impl Draft {
                 }
             }
         }
-        if Component::InferaDb.is_in(&before) && !components.contains(&Component::InferaDb) {
+        if Component::FoundationDb.is_in(&before) && !components.contains(&Component::FoundationDb)
+        {
             for region in &regions {
                 let pool = format!("regions.{region}.worker_pools.database");
                 self.set(&pool, Json::Null)?;
@@ -161,9 +162,9 @@ impl Draft {
     /// Gives the database of each region a size of the profile, and adapts the budget.
     pub fn set_size(&mut self, size: Size) -> Result<()> {
         let profile = self.profile()?;
-        if !Component::InferaDb.is_in(&self.values) {
+        if !Component::FoundationDb.is_in(&self.values) {
             return Err(EnvironmentError::Usage(
-                "`--size` is that of InferaDB's database. Remove it.".to_owned(),
+                "`--size` is that of the component `foundationdb`. Remove it.".to_owned(),
             ));
         }
         let size = &profiles::read(profile)?["sizes"][size.as_str()];

@@ -16,6 +16,9 @@ const IMAGE: &str = r"(?x)
     (:[a-zA-Z0-9_][a-zA-Z0-9_.-]{0,127})?
     (@sha256:[a-f0-9]{64}|@sha512:[a-f0-9]{128})?$";
 
+const DATABASE_LABEL: &str = include_str!("app/database-label.yaml.tmpl");
+const DATABASE_MOUNTS: &str = include_str!("app/database-mounts.yaml.tmpl");
+
 /// What the user chooses about a new app.
 #[derive(Args, Clone, Debug)]
 pub struct NewApp {
@@ -39,6 +42,9 @@ pub struct NewApp {
     /// Path that answers with 2xx while the app works
     #[arg(long, value_name = "PATH", default_value = "/")]
     pub health: String,
+    /// Connect it to the environment's FoundationDB
+    #[arg(long)]
+    pub database: bool,
     /// ID of the user that runs the image. No app may run as root
     #[arg(long, value_name = "ID", default_value_t = 65532, value_parser = clap::value_parser!(u32).range(1..=0x7fff_ffff))]
     pub user: u32,
@@ -59,6 +65,9 @@ impl Draft {
         let mut entry = json!({ "hosts": new.hosts, "health": new.health });
         if has_policies && !is_own {
             entry["registries"] = json!([publisher]);
+        }
+        if new.database {
+            entry["database"] = json!(true);
         }
         check_value(&["apps"], &json!({ name: entry })).map_err(usage)?;
         if !self.values["apps"][name].is_null() || self.tree.has_folder(&folder) {
@@ -91,7 +100,10 @@ impl Draft {
         } else {
             "[]"
         };
+        let for_database = |lines: &str| if new.database { lines } else { "" }.to_owned();
         let values = [
+            ("@DATABASE_LABEL@\n", for_database(DATABASE_LABEL)),
+            ("@DATABASE_MOUNTS@\n", for_database(DATABASE_MOUNTS)),
             ("@NAME@", name.clone()),
             ("@IMAGE@", image),
             ("@PORT@", new.port.to_string()),

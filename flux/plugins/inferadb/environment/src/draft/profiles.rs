@@ -1,5 +1,6 @@
 //! The files in `profiles`. `init` copies their values once, so no release resizes nodes.
 
+use clap::ValueEnum as _;
 use serde_json::Value as Json;
 
 use crate::error::Result;
@@ -38,9 +39,11 @@ pub(super) fn read(profile: Profile) -> Result<Json> {
 /// Returns the same, with the nodes that the components in a file need.
 pub(super) fn for_file(profile: Profile, file: &Json) -> Result<Json> {
     let mut values = read(profile)?;
-    if Component::InferaDb.is_in(file) {
-        let additions = values["with_inferadb"].take();
-        merge(&mut values, &additions);
+    for component in Component::value_variants() {
+        if component.is_in(file) {
+            let additions = values[format!("with_{component}")].take();
+            merge(&mut values, &additions);
+        }
     }
     Ok(values)
 }

@@ -31,19 +31,24 @@ pub(super) fn layers(
     };
     let folders = parts.of_app(app).folders(release, "app");
     let components = folders.iter().map(|folder| format!("../../{folder}"));
-    let variables = variables(name, app);
-    let platform = edited(
-        "platform",
-        &[
-            (&["spec", "components"], components.collect()),
-            (&["spec", "postBuild", "substitute"], variables),
-        ],
-    )?;
-    let limits: &[(&[&str], Json)] = &[
-        (&["spec", "serviceAccountName"], Json::Null),
-        (&["spec", "targetNamespace"], Json::Null),
+    let mut platform: Vec<(&[&str], Json)> = vec![
+        (&["spec", "components"], components.collect()),
+        (&["spec", "postBuild", "substitute"], variables(name, app)),
     ];
-    let own = edited("app", if app.cluster_admin { limits } else { &[] })?;
+    let mut own: Vec<(&[&str], Json)> = Vec::new();
+    if app.cluster_admin {
+        own.push((&["spec", "serviceAccountName"], Json::Null));
+        own.push((&["spec", "targetNamespace"], Json::Null));
+    }
+    if app.database {
+        platform.push((&["spec", "dependsOn"], json!([{ "name": "database" }])));
+        let label = json!({ "inferadb.com/database-client": "true" });
+        own.push((&["metadata", "labels"], label));
+        let waiver = json!({ "waive.inferadb.com/patch": "They are for every role and kind" });
+        own.push((&["metadata", "annotations"], waiver));
+        own.push((&["spec", "patches"], database_patches(release, folder)?));
+    }
+    let (platform, own) = (edited("platform", &platform)?, edited("app", &own)?);
     let mut documents = vec![platform, own];
     for host in &app.hosts {
         let variables = json!({
@@ -62,6 +67,33 @@ pub(super) fn layers(
     Ok(documents.join("---\n"))
 }
 
+/// Returns the patches that remove an app from a standby, and that give its pods what InferaDB's
+/// get. They are inline, because the app's manifests and the release have different sources.
+fn database_patches(release: &Tree, folder: &str) -> Result<Json> {
+    let read = |file: &str| -> Result<Json> {
+        Ok(yaml_edit::parse(file, &release.text(file)?)?.to_json())
+    };
+    let of_role = read(&format!("{folder}/absent-in-standby.yaml.tmpl"))?;
+    let mut patches = of_role.as_array().cloned().unwrap_or_default();
+    for file in ["pod.yaml", "app-pod.yaml"] {
+        let workload = read(&format!("flux/components/foundationdb-storage/{file}"))?;
+        let cron_job = json!({
+            "apiVersion": "batch/v1",
+            "kind": "CronJob",
+            "metadata": workload["metadata"],
+            "spec": { "jobTemplate": { "spec": workload["spec"] } },
+        });
+        for (kinds, patch) in [
+            ("DaemonSet|Deployment|Job|StatefulSet", workload),
+            ("CronJob", cron_job),
+        ] {
+            let target = json!({ "kind": kinds, "labelSelector": "inferadb.com/storage=required" });
+            patches.push(json!({ "target": target, "patch": yaml::emit(&patch) }));
+        }
+    }
+    Ok(patches.into())
+}
+
 /// Flux puts the name into a label, which has at most 63 characters. No app's name has a dot.
 fn layer_of_host(app: &str, host: &str) -> String {
     let hash = Sha256::digest(host);
@@ -73,12 +105,13 @@ fn variables(name: &str, app: &App) -> Json {
     let Some(first) = app.hosts.first() else {
         return json!({ "APP": name });
     };
-    let listeners = app.hosts.iter().map(|host| listener_of(host));
-    let listeners = listeners.chain(["health-check".to_owned()]);
-    let parents = listeners.map(|listener| json!({ "name": "public", "sectionName": listener }));
+    let parent = |listener: &str| json!({ "name": "public", "sectionName": listener });
+    let own = app.hosts.iter().map(|host| parent(&listener_of(host)));
+    let all = own.clone().chain([parent("health-check")]);
     json!({
         "APP": name,
-        "APP_LISTENERS": parents.collect::<Json>().to_string(),
+        "APP_LISTENERS": all.collect::<Json>().to_string(),
+        "APP_HOST_LISTENERS": own.collect::<Json>().to_string(),
         "APP_HOST": name_for(first),
         "APP_HEALTH": app.health,
         "APP_SERVICE": app.service.as_deref().unwrap_or(name),

@@ -30,6 +30,8 @@ pub const HAS_ROUTERS: &str = "inferadb.com/subnet-routers";
 pub const SECRETS_REGION: &str = "inferadb.com/secrets-region";
 /// The annotation with the `hosts` of each app that has some, as a mapping in JSON.
 pub const APP_HOSTS: &str = "inferadb.com/app-hosts";
+/// The annotation with the names of the apps that use the database, separated by commas.
+pub const DATABASE_APPS: &str = "inferadb.com/database-apps";
 /// The annotation of a cluster in production that tells no person about an outage.
 pub const PAGES_NOBODY: &str = "inferadb.com/pages-nobody";
 
@@ -66,13 +68,20 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
         images(settings),
         services(settings),
         database(environment, region),
+        Vec::from_iter((!settings.has_database()).then(|| ("FOUNDATIONDB", json!(false)))),
         registries(settings, &environment.overlap(&region.name)),
         email(settings),
     ];
     let lines = values.iter().flatten().map(|(key, value)| line(key, value));
     let hosts = settings.apps_with_hosts();
     let hosts: BTreeMap<_, _> = hosts.map(|(name, app)| (name, &app.hosts)).collect();
+    let clients = settings.database_apps().map(|(name, _)| name.as_str());
+    let clients = clients.collect::<Vec<_>>().join(",");
     let annotations = [
+        (
+            DATABASE_APPS,
+            json!((!clients.is_empty()).then_some(clients)),
+        ),
         (APP_HOSTS, json!((!hosts.is_empty()).then_some(hosts))),
         (
             PAGES_NOBODY,
@@ -374,6 +383,10 @@ fn database(environment: &Environment, region: &Region) -> Values {
         (
             "FDB_BACKUP_RETENTION_DAYS",
             json!(backup.map_or(0, |backup| backup.restorable_days)),
+        ),
+        (
+            "GATE_URL",
+            json!(settings.gate_url().filter(|_| settings.profile.is_full())),
         ),
     ]
 }

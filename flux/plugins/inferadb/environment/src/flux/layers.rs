@@ -17,7 +17,10 @@ use crate::yaml_edit;
 
 const COMPONENT: &str = "flux/components/cluster";
 const PLATFORM: [&str; 4] = ["sources", "controllers", "configs", "operations"];
-const INFERADB: [&str; 2] = ["database", "apps"];
+const OF_COMPONENTS: [(&str, Component); 2] = [
+    ("database", Component::FoundationDb),
+    ("apps", Component::InferaDb),
+];
 
 /// Returns `kustomization.yaml`, and the files that it needs besides `resources`.
 pub(super) fn files(
@@ -83,8 +86,10 @@ pub(super) fn files(
 
 /// Returns the layers that the release defines. Those of the platform come first.
 fn layers_of(settings: &Settings) -> Vec<&'static str> {
-    let inferadb = INFERADB.into_iter().filter(|_| settings.has_inferadb());
-    PLATFORM.into_iter().chain(inferadb).collect()
+    let optional = OF_COMPONENTS.into_iter();
+    let optional =
+        optional.filter_map(|(layer, component)| settings.has(component).then_some(layer));
+    PLATFORM.into_iter().chain(optional).collect()
 }
 
 /// Returns the operations that add folders of `flux` to the components of a layer. In the platform's

@@ -20,7 +20,7 @@ use crate::settings::Region;
 
 use cluster_settings::settings_text;
 pub use cluster_settings::{
-    APP_HOSTS, DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, PAGES_NOBODY, SECRETS_REGION,
+    APP_HOSTS, DATABASE_APPS, DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, PAGES_NOBODY, SECRETS_REGION,
 };
 pub(crate) use cluster_settings::{existing_settings, replace_settings};
 pub(crate) use secrets::secrets_placeholder;

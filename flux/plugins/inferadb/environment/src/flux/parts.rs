@@ -74,9 +74,12 @@ impl Parts {
     /// Returns the conditions for the layer `app` of one app.
     pub(super) fn of_app(&self, app: &App) -> Self {
         let mut parts = self.clone();
-        parts
-            .conditions
-            .extend((!app.hosts.is_empty()).then(|| "hosts".to_owned()));
+        for (name, holds) in [
+            ("hosts", !app.hosts.is_empty()),
+            ("database-client", app.database),
+        ] {
+            parts.conditions.extend(holds.then(|| name.to_owned()));
+        }
         parts
     }
 

@@ -80,6 +80,11 @@ pub struct App {
     #[schemars(example = ["ghcr.io/stefanprodan"])]
     #[change(Free)]
     pub registries: Vec<String>,
+    /// Whether it uses the component `foundationdb`. It then runs only in the active region, and can
+    /// read and change the keys of all other apps. Defaults to `false`.
+    #[serde(default)]
+    #[change(Free)]
+    pub database: bool,
     /// Whether Flux applies its manifests as a cluster administrator, as operators and Helm
     /// releases need. The app can then change all others. Defaults to `false`.
     #[serde(default)]

@@ -49,7 +49,11 @@ pub enum Component {
     RateLimits,
     /// Tailscale, which connects the regions, and people to private APIs
     Tailscale,
-    /// InferaDB and its database
+    /// FoundationDB, with its nodes, backups and standbys
+    #[serde(rename = "foundationdb")]
+    #[value(name = "foundationdb")]
+    FoundationDb,
+    /// InferaDB's services
     #[serde(rename = "inferadb")]
     #[value(name = "inferadb")]
     InferaDb,
@@ -71,16 +75,21 @@ impl Component {
             Self::Logs | Self::Traces | Self::LongTermMetrics => {
                 &[Self::Monitoring, Self::Dashboards]
             }
+            Self::FoundationDb if profile.is_full() => &[Self::Monitoring, Self::RateLimits],
             Self::Dashboards
             | Self::NetworkFlows
             | Self::Costs
             | Self::Canaries
             | Self::Scans
-            | Self::RateLimits => &[Self::Monitoring],
-            Self::InferaDb if profile.is_full() => {
-                &[Self::Monitoring, Self::Canaries, Self::RateLimits]
-            }
-            Self::InferaDb => &[Self::Monitoring, Self::RateLimits],
+            | Self::RateLimits
+            | Self::FoundationDb => &[Self::Monitoring],
+            Self::InferaDb if profile.is_full() => &[
+                Self::Monitoring,
+                Self::Canaries,
+                Self::RateLimits,
+                Self::FoundationDb,
+            ],
+            Self::InferaDb => &[Self::Monitoring, Self::RateLimits, Self::FoundationDb],
         }
     }
 
@@ -100,6 +109,7 @@ impl Component {
             | Self::Policies
             | Self::Scans
             | Self::RateLimits
+            | Self::FoundationDb
             | Self::InferaDb => false,
         }
     }

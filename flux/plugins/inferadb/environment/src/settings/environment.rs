@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::alerts::Alerts;
-use super::app::{App, health_path, record_name};
+use super::app::{App, health_path, name_for, record_name};
 use super::change::{Change, Order, Way};
 use super::cloud::{Backup, Ci, Costs, EtcdSnapshots, RetentionDays, enabled};
 use super::component::Component;
@@ -22,7 +22,7 @@ use super::profile::Profile;
 use super::region::{self, Region};
 use super::release::Release;
 use super::scope::Scope;
-use super::workload::{Database, ImageTags, Redundancy, Replicas};
+use super::workload::{Database, ImageTags, KnownBug, Redundancy, Replicas};
 
 /// An environment.
 #[keys]
@@ -231,12 +231,18 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::InferaDb]))]
     #[change(Free)]
     pub replicas: Option<Replicas>,
+    /// Known bugs of InferaDB's images with which production may start. Defaults to none.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::InferaDb], "uniqueItems" = true))]
+    #[schemars(example = ["denies-granted-access"])]
+    #[change(Free)]
+    pub accepted_bugs: Vec<KnownBug>,
     /// FoundationDB.
-    #[schemars(extend("x-scope" = [Scope::InferaDb]))]
+    #[schemars(extend("x-scope" = [Scope::FoundationDb]))]
     #[change(Free)]
     pub database: Option<Database>,
     /// Backups of the database.
-    #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb]))]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::FoundationDb]))]
     #[change(Free)]
     pub backup: Option<Backup>,
     /// Your own apps by name. `flux inferadb create app` adds one.
@@ -305,9 +311,35 @@ impl Settings {
         self.components.contains(&component)
     }
 
-    /// Returns whether the clusters run InferaDB and its database.
+    /// Returns whether the clusters run InferaDB's services.
     pub fn has_inferadb(&self) -> bool {
         self.has(Component::InferaDb)
+    }
+
+    /// Returns whether the clusters run FoundationDB.
+    pub fn has_database(&self) -> bool {
+        self.has(Component::FoundationDb)
+    }
+
+    /// Returns the user's apps that use the database.
+    pub fn database_apps(&self) -> impl Iterator<Item = (&String, &App)> {
+        self.apps.iter().filter(|(_, app)| app.database)
+    }
+
+    /// Returns the health check that tells the gates of the database which region serves: that of
+    /// InferaDB, or else of the first app with the database and a host.
+    pub(crate) fn gate_url(&self) -> Option<String> {
+        if self.has_inferadb() {
+            return Some(format!(
+                "https://{}.{}/healthz",
+                self.dns_record,
+                self.zone()?
+            ));
+        }
+        self.database_apps().find_map(|(name, app)| {
+            let host = name_for(app.hosts.first()?);
+            Some(format!("https://{host}{}", health_path(name)))
+        })
     }
 
     /// Returns the domain in which all hosts are. A trial may have none.

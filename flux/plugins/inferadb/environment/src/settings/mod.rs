@@ -41,7 +41,7 @@ pub use region::{Failover, Region};
 pub use release::{PinnedRelease, Release};
 pub use schema::schema;
 pub use scope::Scope;
-pub use workload::{Database, ImageTags, Redundancy, ReplicaRange, Replicas};
+pub use workload::{Database, ImageTags, KnownBug, Redundancy, ReplicaRange, Replicas};
 
 pub(crate) use app::{PLATFORM_NAMESPACES, hosts_overlap};
 pub(crate) use problem::{Checked, Problem, require};

@@ -48,12 +48,12 @@ pub struct Region {
     pub aws_region: Option<String>,
     /// Another region of the home's cloud, for the copy of the backups.
     #[schemars(pattern(formats::NAME), example = &"eu-north-1")]
-    #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb, Scope::HomeAwsOrGcp]))]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::FoundationDb, Scope::HomeAwsOrGcp]))]
     #[change(NeverIn(Scope::HomeGcp, Way::NewRegion))]
     pub backup_replica_region: Option<String>,
     /// Another region with Spaces, for the backups.
     #[schemars(pattern(formats::NAME), example = &"ams3")]
-    #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb, Scope::HomeDigitalOcean]))]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::FoundationDb, Scope::HomeDigitalOcean]))]
     #[change(Never(Way::NewRegion))]
     pub backup_region: Option<String>,
     /// CIDR block of the network. No two blocks of an environment may overlap.
@@ -76,7 +76,7 @@ pub struct Region {
     /// Whether the region exists only during `flux inferadb drill`, which deletes it with its data.
     /// Defaults to `false`.
     #[serde(default)]
-    #[schemars(extend("x-scope" = [Scope::Full, Scope::InferaDb, Scope::HomeAws]))]
+    #[schemars(extend("x-scope" = [Scope::Full, Scope::FoundationDb, Scope::HomeAws]))]
     #[change(Never(Way::NewRegion))]
     pub drill: bool,
     /// Whether a destroy also deletes volumes, backups, logs, traces and metrics. Defaults to

@@ -26,6 +26,8 @@ pub enum Scope {
     HomeAwsOrGcp,
     #[serde(rename = "with InferaDB")]
     InferaDb,
+    #[serde(rename = "with the component `foundationdb`")]
+    FoundationDb,
     #[serde(rename = "with the component `monitoring`")]
     Monitoring,
     #[serde(rename = "with the component `logs`")]
@@ -71,6 +73,7 @@ impl Scope {
                 Self::of_home(Home::of_file(file)).contains(&self)
             }
             Self::InferaDb => Component::InferaDb.is_in(file),
+            Self::FoundationDb => Component::FoundationDb.is_in(file),
             Self::Monitoring => Component::Monitoring.is_in(file),
             Self::Logs => Component::Logs.is_in(file),
             Self::Traces => Component::Traces.is_in(file),

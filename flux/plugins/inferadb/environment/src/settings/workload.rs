@@ -1,11 +1,29 @@
 //! What runs in the clusters: InferaDB and its database.
 
+use std::fmt;
+
 use inferadb_environment_macros::keys;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::change::{Change, Way};
 use super::formats;
+
+/// A bug of InferaDB's images that `smoke --known-bugs` can show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum KnownBug {
+    /// The engine denies some of the viewers of a document that has many
+    DeniesGrantedAccess,
+    /// The engine still allows a deleted relationship that was written often
+    AllowsRevokedAccess,
+}
+
+impl fmt::Display for KnownBug {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
 
 /// The tag of each service.
 #[keys]

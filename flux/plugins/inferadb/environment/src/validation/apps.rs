@@ -29,6 +29,17 @@ pub(super) fn check(settings: &Settings) -> Checked {
                 format!("YAML does not read `{word}` as a name. Choose another one."),
             )?;
         }
+        require(
+            !app.database || settings.has_database(),
+            &["apps", name, "database"],
+            "the environment has no database. Before `bootstrap`, add `foundationdb` to \
+             `components`, or pass `--with foundationdb` to `init`.",
+        )?;
+        require(
+            !app.database || name != "epoch",
+            &["apps", name],
+            "the database needs the path `/healthz/epoch` on this app's hosts. Choose another name.",
+        )?;
         let path = ["apps", name, "hosts"];
         require(
             app.hosts.len() <= MAX_HOSTS_OF_APP,
@@ -53,6 +64,14 @@ pub(super) fn check(settings: &Settings) -> Checked {
             }
             taken.push((name, host));
         }
+    }
+    if let Some((name, _)) = settings.database_apps().next() {
+        require(
+            settings.regions.len() == 1 || settings.gate_url().is_some(),
+            &["apps", name],
+            "after a failover, the old region learns of it through a public name, and no app with \
+             `database` has one. Give one of them `hosts`.",
+        )?;
     }
     require(
         taken.len() <= MAX_HOSTS,

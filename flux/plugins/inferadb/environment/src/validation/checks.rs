@@ -343,9 +343,9 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
     let path = ["regions", &region.name, "worker_pools", "database"];
     if let Some(pool) = region.worker_pools.get("database") {
         require(
-            settings.has_inferadb(),
+            settings.has_database(),
             &path,
-            "without InferaDB, nothing runs in the pool `database`. Remove it.",
+            "without the component `foundationdb`, nothing runs in the pool `database`. Remove it.",
         )?;
         require(
             pool.spot.is_none() && pool.autoscaling.is_none(),
@@ -367,7 +367,7 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
         }
     } else {
         require(
-            !settings.has_inferadb() || !settings.profile.is_full(),
+            !settings.has_database() || !settings.profile.is_full(),
             &path,
             "FoundationDB has no nodes. Add the pool `database`.",
         )?;

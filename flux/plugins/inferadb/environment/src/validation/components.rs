@@ -51,7 +51,7 @@ pub(super) fn check(settings: &Settings) -> Checked {
 
 pub(super) fn check_standbys(settings: &Settings) -> Checked {
     require(
-        !settings.has_inferadb()
+        !settings.has_database()
             || settings.regions.len() == 1
             || settings.has(Component::Tailscale),
         &["components"],

@@ -12,7 +12,6 @@ use serde::Serialize;
 
 use super::abort;
 use crate::database;
-use crate::database::containers::NAMESPACE;
 use crate::dns_record::{DnsRecord, Rewrite};
 use crate::duration::{self, before, short};
 use crate::git::Branch;
@@ -211,8 +210,11 @@ async fn check_readiness(
     if is_decided || !promotes || target.assignment().await?.role == Role::Active {
         return Ok(None);
     }
-    match standby::readiness(&target.api).await.check(target.name()) {
-        Ok(()) => Ok(None),
+    match standby::readiness(&target.api, &target.cluster)
+        .await
+        .check(target.name())
+    {
+        Ok(warning) => Ok(warning),
         Err(error) if args.allow_unready => Ok(Some(error.problem().to_owned())),
         Err(error) => {
             let repair = error.next_step().unwrap_or_default().to_owned();
@@ -237,12 +239,15 @@ async fn release_warning(
     let old = data.epoch.region.to_string();
     let canaries = async {
         let region = regions.answering().find(|it| it.cluster.region == old)?;
-        let list = region.api.list(kinds::CANARY, Some(NAMESPACE));
+        let list = region.api.list(kinds::CANARY, None);
         before(tokio::time::Instant::now() + CANARY_TIMEOUT, list)
             .await
             .ok()
     };
-    let doubt = match canaries.await.map(|it| standby::untested_releases(&it)) {
+    let doubt = match canaries
+        .await
+        .map(|it| standby::untested_releases(&it, &target.cluster))
+    {
         Some(names) if names.is_empty() => return None,
         Some(names) => format!(
             "The release of {} has not passed its canary",

@@ -1,11 +1,13 @@
 //! `flux inferadb smoke`.
 
 use clap::Args;
+use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 
 use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::OutputArgs;
+use crate::process::blocking;
 use crate::progress::Step;
 use crate::smoke::{self, Target, TargetArgs};
 
@@ -31,6 +33,10 @@ pub struct SmokeArgs {
     /// Cluster to test, such as `prod-nyc1`
     #[arg(value_name = "CLUSTER")]
     cluster: String,
+    /// Also try the inputs to which InferaDB's images are known to give wrong answers. It fails for
+    /// each that is not among the environment's `accepted_bugs`
+    #[arg(long)]
+    known_bugs: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -46,7 +52,14 @@ pub(crate) async fn run(args: &SmokeArgs) -> Result<Status> {
     let cluster = fleet.cluster(&args.cluster)?;
     let step = Step::start(format!("Testing {}", cluster.name));
     let target = Target::with_apps(cluster, &args.target).await?;
-    let outcome = smoke::run(&target, &step).await?;
+    let outcome = if args.known_bugs {
+        let (root, name) = (fleet.root.clone(), cluster.environment.clone());
+        let environment = blocking(move || Ok(Environment::open(&root, &name)?)).await?;
+        let accepted = &environment.settings().accepted_bugs;
+        smoke::run_with_known_bugs(&target, &step, accepted).await?
+    } else {
+        smoke::run(&target, &step).await?
+    };
     drop(step);
     args.output.print(&outcome)?;
     Ok(outcome.status())

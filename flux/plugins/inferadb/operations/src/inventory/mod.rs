@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum as _};
 use clouds::{CloudRegion, ProviderType};
-use inferadb_environment::{APP_HOSTS, GCP_PROJECT, Home, Profile};
+use inferadb_environment::{APP_HOSTS, DATABASE_APPS, GCP_PROJECT, Home, Profile};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
@@ -350,9 +350,26 @@ impl Cluster {
         matches!(self.profile(), None | Some(Profile::Production))
     }
 
-    /// Whether it runs InferaDB and its database, and not only the user's own apps.
+    /// Whether it runs InferaDB's services.
     pub fn has_inferadb(&self) -> bool {
         self.setting("INFERADB") != Some("false")
+    }
+
+    /// Whether it runs FoundationDB.
+    pub fn has_database(&self) -> bool {
+        self.setting("FOUNDATIONDB") != Some("false")
+    }
+
+    /// Returns the user's apps that use the database.
+    pub(crate) fn database_apps(&self) -> impl Iterator<Item = &str> {
+        let list = self.annotation(DATABASE_APPS);
+        list.into_iter().flat_map(|list| list.split(','))
+    }
+
+    /// Returns the Kustomizations of the release that depend on the role.
+    pub(crate) fn layers_with_role(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let inferadb = self.has_inferadb().then_some("apps");
+        std::iter::once("database").chain(inferadb)
     }
 
     /// Returns the hosts of each of the user's apps that has some.

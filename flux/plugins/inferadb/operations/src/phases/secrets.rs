@@ -167,9 +167,8 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let has_routers = |region| settings.routed_network(region).is_some();
     let has_tailscale = settings.has(Component::Tailscale);
     let (need, is_used) = match key {
-        "foundationdb-ca" | "engine" | "control" | "fdb-dr" if !settings.has_inferadb() => {
-            return Ok(Need::Unused);
-        }
+        "engine" | "control" if !settings.has_inferadb() => return Ok(Need::Unused),
+        "foundationdb-ca" | "fdb-dr" if !settings.has_database() => return Ok(Need::Unused),
         "dns" => (
             Need::Required,
             settings.domain.is_some()

@@ -1,5 +1,5 @@
-//! Keeps engine and control away from the database. A lock cannot do that, because `fdbrestore`
-//! needs the database unlocked and empty.
+//! Keeps the clients away from the database. A lock cannot do that, because `fdbrestore` needs
+//! the database unlocked and empty.
 
 use inferadb_terminal::error::Result;
 use serde_json::json;
@@ -14,9 +14,13 @@ const CLIENT_LABEL: &str = "inferadb.com/fdb-client";
 /// Adds a policy that denies the traffic. It overrides the policies from Git that allow it, so Flux
 /// need not be suspended.
 pub(super) async fn disconnect(region: &Region) -> Result<()> {
+    // Without this expression, Cilium only selects the pods of the policy's namespace.
+    let any_namespace = json!({ "key": "k8s:io.kubernetes.pod.namespace", "operator": "Exists" });
+    let clients =
+        json!({ "matchLabels": { CLIENT_LABEL: "true" }, "matchExpressions": [any_namespace] });
     let spec = json!({
-        "endpointSelector": { "matchLabels": { CLIENT_LABEL: "true" } },
-        "egressDeny": [{ "toEndpoints": [{ "matchLabels": { SERVER_LABEL.0: SERVER_LABEL.1 } }] }],
+        "endpointSelector": { "matchLabels": { SERVER_LABEL.0: SERVER_LABEL.1 } },
+        "ingressDeny": [{ "fromEndpoints": [clients] }],
     });
     region
         .api
@@ -43,17 +47,13 @@ pub(super) async fn reconnect(region: &Region) -> Result<()> {
         .await
 }
 
-/// Restarts engine and control, which would otherwise answer from caches of the replaced data.
+/// Restarts the clients, which would otherwise answer from caches of the replaced data.
 async fn restart(region: &Region) -> Result<()> {
-    for pod in region
-        .api
-        .pods_with(Some(NAMESPACE), (CLIENT_LABEL, "true"))
-        .await?
-    {
-        region
-            .api
-            .delete(kinds::POD, Some(NAMESPACE), pod.name())
-            .await?;
+    let api = &region.api;
+    for namespace in region.cluster.database_apps().chain([NAMESPACE]).map(Some) {
+        for pod in api.pods_with(namespace, (CLIENT_LABEL, "true")).await? {
+            api.delete(kinds::POD, namespace, pod.name()).await?;
+        }
     }
     Ok(())
 }

@@ -19,7 +19,7 @@ const PATIENCE: Duration = Duration::from_mins(45);
 
 /// Fails if the new database of a cluster could replace the data of another region.
 pub(crate) async fn check_creation(deployment: &Deployment, cluster: &Cluster) -> Result<()> {
-    if !cluster.has_inferadb() || deployment.fleet.environment(deployment.name())?.len() == 1 {
+    if !cluster.has_database() || deployment.fleet.environment(deployment.name())?.len() == 1 {
         return Ok(());
     }
     let _step = Step::start(format!("Reading the databases of {}", deployment.name()));

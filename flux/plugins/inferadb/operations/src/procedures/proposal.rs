@@ -224,8 +224,10 @@ pub(super) fn describe(regions: &Regions, step: Step) -> String {
         Action::Park(_) => format!("Lock {own} until `flux inferadb failover` promotes it"),
         Action::Finish => format!("Leave {own} locked"),
         Action::RemoveStandbys => format!("End the replication from {own}"),
-        Action::Disconnect => format!("Disconnect engine and control in {own}"),
-        Action::Reconnect => format!("Restart engine and control in {own}, and connect them"),
+        Action::Disconnect => format!("Disconnect the clients of the database in {own}"),
+        Action::Reconnect => {
+            format!("Restart the clients of the database in {own}, and connect them")
+        }
         Action::Pin(active) if active == step.region => format!("Start the services in {own}"),
         Action::Pin(_) => format!("Give {own} the role of a standby"),
     }

@@ -1,12 +1,11 @@
 //! The role of a running cluster.
 //!
 //! Git decides it. But a failover must not wait for a review or for the Git server, and a drill
-//! must not push. So they *pin* the role: they change the three objects that depend on it, and tell
+//! must not push. So they *pin* the role: they change the objects that depend on it, and tell
 //! Flux to leave those alone until Git agrees.
 
 use inferadb_terminal::error::{Error, Result};
-use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use super::region::Region;
 use crate::inventory::{Cluster, Role};
@@ -14,7 +13,6 @@ use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 
 const FLUX: &str = "flux-system";
 const SETTINGS: &str = "cluster-settings";
-const KUSTOMIZATIONS: [&str; 2] = ["database", "apps"];
 const RECONCILE: &str = "kustomize.toolkit.fluxcd.io/reconcile";
 
 /// The settings in the cluster.
@@ -25,10 +23,35 @@ pub(crate) struct Assignment {
     pub(crate) is_pinned: bool,
 }
 
-/// The field of a Kustomization's `spec` that has the role.
-#[derive(Deserialize)]
-struct Spec {
-    components: Vec<String>,
+/// What precedes the role in the `components` of the release's Kustomizations, and in the `patches`
+/// of an app's.
+const ROLE_PREFIXES: [&str; 2] = ["../roles/", "inferadb.com/absent-in="];
+
+/// Returns the fields of a Kustomization's `spec` that have the role, as they are with `role`.
+fn fields_with(kustomization: &Object, role: Role) -> Result<serde_json::Map<String, Json>> {
+    let mut fields = serde_json::Map::new();
+    for (field, pointer) in [
+        ("components", ""),
+        ("patches", "/target/annotationSelector"),
+    ] {
+        let mut items = kustomization.items(&format!("/spec/{field}")).to_vec();
+        let mut has_role = false;
+        for value in items.iter_mut().filter_map(|it| it.pointer_mut(pointer)) {
+            let text = value.as_str().unwrap_or_default();
+            if let Some(prefix) = ROLE_PREFIXES.iter().find(|it| text.starts_with(*it)) {
+                *value = json!(format!("{prefix}{role}"));
+                has_role = true;
+            }
+        }
+        fields.extend(has_role.then(|| (field.to_owned(), items.into())));
+    }
+    if fields.is_empty() {
+        let name = kustomization.name();
+        return Err(Error::new(format!(
+            "the Kustomization `{name}` has no role"
+        )));
+    }
+    Ok(fields)
 }
 
 pub(crate) fn is_pinned(settings: &Object) -> bool {
@@ -67,14 +90,14 @@ impl Region {
         })
     }
 
-    /// Whether both Kustomizations have this role. A killed command can have changed only the
+    /// Whether all Kustomizations have this role. A killed command can have changed only the
     /// settings.
     pub(super) async fn is_applied(&self, role: Role) -> Result<bool> {
-        for name in KUSTOMIZATIONS {
-            if !self
-                .components(name)
-                .await?
-                .contains(&format!("../roles/{role}"))
+        for layer in self.layers().await? {
+            let fields = fields_with(&layer, role).map_err(|error| error.context(self.name()))?;
+            if fields
+                .iter()
+                .any(|(key, value)| layer.0["spec"][key] != *value)
             {
                 return Ok(false);
             }
@@ -82,15 +105,22 @@ impl Region {
         Ok(true)
     }
 
-    async fn components(&self, name: &str) -> Result<Vec<String>> {
-        let kustomization = self.flux_object(kinds::KUSTOMIZATION, name).await?;
-        let spec = Spec::deserialize(&kustomization.0["spec"]).map_err(|error| {
-            Error::new(format!(
-                "cannot read the Kustomization `{name}` of {}: {error}",
-                self.name()
-            ))
-        })?;
-        Ok(spec.components)
+    /// Returns the Kustomizations that depend on the role. An app that Flux has not connected to the
+    /// database yet must not stop a failover.
+    async fn layers(&self) -> Result<Vec<Object>> {
+        let mut layers = Vec::new();
+        for name in self.cluster.layers_with_role() {
+            layers.push(self.flux_object(kinds::KUSTOMIZATION, name).await?);
+        }
+        for app in self.cluster.database_apps() {
+            let name = format!("app-{app}");
+            let layer = self
+                .api
+                .get(kinds::KUSTOMIZATION, Some(FLUX), &name)
+                .await?;
+            layers.extend(layer.filter(|it| it.label("inferadb.com/database-client").is_some()));
+        }
+        Ok(layers)
     }
 
     pub(crate) async fn pin(&self, role: Role, active_dns: &str) -> Result<()> {
@@ -101,19 +131,14 @@ impl Region {
         self.api
             .patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &settings)
             .await?;
-        for name in KUSTOMIZATIONS {
-            let mut components = self.components(name).await?;
-            for path in components
-                .iter_mut()
-                .filter(|it| it.starts_with("../roles/"))
-            {
-                *path = format!("../roles/{role}");
-            }
+        for layer in self.layers().await? {
+            let mut spec = fields_with(&layer, role).map_err(|error| error.context(self.name()))?;
             // An unready chart or source must not keep the services from starting. Flux restores
             // the dependencies later.
-            let patch = json!({ "metadata": metadata, "spec": { "components": components, "dependsOn": null } });
+            spec.insert("dependsOn".to_owned(), Json::Null);
+            let patch = json!({ "metadata": metadata, "spec": spec });
             self.api
-                .patch(kinds::KUSTOMIZATION, Some(FLUX), name, &patch)
+                .patch(kinds::KUSTOMIZATION, Some(FLUX), layer.name(), &patch)
                 .await?;
         }
         Ok(())
@@ -123,9 +148,9 @@ impl Region {
     /// Otherwise, a kill in between would leave pinned Kustomizations that no later run notices.
     pub(crate) async fn unpin(&self) -> Result<()> {
         let patch = json!({ "metadata": { "annotations": { RECONCILE: null } } });
-        for name in KUSTOMIZATIONS {
+        for layer in self.layers().await? {
             self.api
-                .patch(kinds::KUSTOMIZATION, Some(FLUX), name, &patch)
+                .patch(kinds::KUSTOMIZATION, Some(FLUX), layer.name(), &patch)
                 .await?;
         }
         self.api

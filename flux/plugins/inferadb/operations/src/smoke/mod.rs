@@ -3,6 +3,8 @@
 
 mod apps;
 mod client;
+mod known_bugs;
+mod region;
 mod requests;
 mod target;
 mod test_data;
@@ -10,6 +12,7 @@ mod verifier;
 
 use std::time::{Duration, Instant};
 
+use inferadb_environment::settings::KnownBug;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde::Serialize;
@@ -52,6 +55,24 @@ struct Check {
 
 /// Runs the test, and shows each check in `step`. A check that fails is part of the outcome.
 pub async fn run(target: &Target, step: &Step) -> Result<Outcome> {
+    run_checks(target, step, None).await
+}
+
+/// Also tries the known bugs of InferaDB's images. Only those in `accepted` may show.
+pub(crate) async fn run_with_known_bugs(
+    target: &Target,
+    step: &Step,
+    accepted: &[KnownBug],
+) -> Result<Outcome> {
+    target.inferadb()?;
+    run_checks(target, step, Some(accepted)).await
+}
+
+async fn run_checks(
+    target: &Target,
+    step: &Step,
+    accepted_bugs: Option<&[KnownBug]>,
+) -> Result<Outcome> {
     let mut checks = Checks {
         done: Vec::new(),
         step,
@@ -59,17 +80,23 @@ pub async fn run(target: &Target, step: &Step) -> Result<Outcome> {
     let mut cleanup_error = None;
     if target.inferadb.is_some() {
         let mut session = Session::new(target)?;
-        let _ = checks.run("tls", session.tls()).await
+        let serves = checks.run("tls", session.tls()).await
             && checks.run("region", session.region()).await
             && checks.run("token", session.token()).await
             && checks.run("write", session.write()).await
             && checks.run("allow", session.allow()).await
             && checks.run("deny", session.deny()).await;
+        if let Some(accepted) = accepted_bugs.filter(|_| serves) {
+            for bug in known_bugs::ALL {
+                let check = known_bugs::check(&session, bug, accepted.contains(&bug));
+                checks.run(&bug.to_string(), check).await;
+            }
+        }
         let cleanup = session.clean_up().await;
         cleanup_error = cleanup.err().map(|error| error.problem().to_owned());
     }
     for (app, endpoint) in &target.apps {
-        let check = apps::check(app, endpoint, &target.cluster.environment);
+        let check = apps::check(app, endpoint, &target.cluster);
         checks.run(app, check).await;
     }
     Ok(Outcome {
@@ -90,13 +117,20 @@ pub(crate) async fn check(target: &Target) -> Result<()> {
 }
 
 /// Repeats the test until it passes, and returns the last result. Waiting does not help if the
-/// gateway refuses this machine.
+/// gateway refuses this machine. A broken app must not delay the end of a recovery for long.
 pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> Result<Outcome> {
     let step = Step::start(format!("Testing {}", target.cluster.name));
     let started = Instant::now();
     // The deadline is checked between attempts, so that each one deletes its user.
     wait_until(&step, timeout + Duration::from_mins(10), async || {
         let outcome = run(target, &step).await?;
+        let is_of_app = |check: &Check| target.apps.iter().any(|(app, _)| *app == check.name);
+        let mut failed = outcome.checks.iter().filter(|check| !check.passed);
+        let timeout = if failed.all(is_of_app) {
+            timeout.min(SETTLE_TIMEOUT)
+        } else {
+            timeout
+        };
         Ok(match outcome.failure() {
             Some(failure) if started.elapsed() < timeout && !outcome.is_refused() => {
                 Poll::Pending(failure.problem().to_owned())

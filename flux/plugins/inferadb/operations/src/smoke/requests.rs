@@ -4,13 +4,12 @@ use http::{Method, StatusCode, header};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value, json};
 
-use super::Target;
 use super::client::{Client, Credentials, Response};
+use super::{Target, region};
 use crate::output::one_line;
 use crate::secret::Secret;
 
 const NAME: &str = "smoke-test";
-const REGION_HEADER: &str = "inferadb-region";
 
 /// One run. It remembers what it has created in control.
 pub(super) struct Session<'a> {
@@ -54,30 +53,7 @@ impl<'a> Session<'a> {
         let response = self
             .call(Method::GET, "/healthz", Credentials::None, None)
             .await?;
-        let next = if cluster.is_standby() {
-            "A standby serves no requests. Test the active cluster.".to_owned()
-        } else {
-            format!(
-                "Run `flux inferadb status {}` to see which region is active.",
-                cluster.environment
-            )
-        };
-        match response
-            .headers
-            .get(REGION_HEADER)
-            .and_then(|region| region.to_str().ok())
-        {
-            Some(region) if region == cluster.region => Ok(format!("{region} answers")),
-            Some(region) => Err(Error::new(format!(
-                "{region} answers instead of {}",
-                cluster.region
-            ))
-            .next(next)),
-            None => Err(
-                Error::new(format!("the answer has no header `{REGION_HEADER}`"))
-                    .next("Check that the name points to the cluster's load balancer."),
-            ),
-        }
+        region::check(cluster, &response)
     }
 
     pub(super) async fn token(&mut self) -> Result<String> {
@@ -159,7 +135,9 @@ impl<'a> Session<'a> {
 
     pub(super) async fn allow(&self) -> Result<String> {
         if field(
-            &self.ask_engine("evaluation", &evaluation("alice")).await?,
+            &self
+                .ask_engine("evaluation", &evaluation("alice", "smoke"))
+                .await?,
             "/decision",
             Value::as_bool,
         )? {
@@ -177,7 +155,7 @@ impl<'a> Session<'a> {
         let response = self
             .ask_engine(
                 "evaluations",
-                &json!({ "evaluations": [evaluation("bob")] }),
+                &json!({ "evaluations": [evaluation("bob", "smoke")] }),
             )
             .await?;
         if field(&response, "/evaluations/0/decision", Value::as_bool)? {
@@ -227,7 +205,7 @@ impl<'a> Session<'a> {
         .await
     }
 
-    async fn ask_engine(&self, path: &str, body: &Value) -> Result<Response> {
+    pub(super) async fn ask_engine(&self, path: &str, body: &Value) -> Result<Response> {
         self.call(
             Method::POST,
             &format!("/access/v1/{path}"),
@@ -317,16 +295,16 @@ impl<'a> Session<'a> {
     }
 }
 
-fn evaluation(user: &str) -> Value {
+pub(super) fn evaluation(user: &str, document: &str) -> Value {
     json!({
         "subject": { "type": "user", "id": user },
         "action": { "name": "viewer" },
-        "resource": { "type": "document", "id": "smoke" },
+        "resource": { "type": "document", "id": document },
     })
 }
 
 /// Returns a field of an answer. The error does not quote the answer, which can contain a key.
-fn field<T>(
+pub(super) fn field<T>(
     response: &Response,
     pointer: &str,
     read: impl FnOnce(&Value) -> Option<T>,

@@ -101,8 +101,8 @@ impl std::fmt::Display for Origin {
 }
 
 impl Target {
-    /// Finds InferaDB's endpoint. It only needs the provider and the Kubernetes API if the issuer of
-    /// its certificate is not public.
+    /// Finds the endpoints of the database's clients. It only needs the provider and the Kubernetes
+    /// API if the issuer of a certificate is not public.
     pub async fn of(cluster: &Cluster, args: &TargetArgs) -> Result<Self> {
         let url = args.url.as_ref().map(|url| Origin {
             is_tls: url.scheme() == Some(&Scheme::HTTPS),
@@ -116,27 +116,37 @@ impl Target {
         } else {
             None
         };
-        Ok(Self {
+        let mut target = Self {
             cluster: cluster.clone(),
             inferadb,
             apps: Vec::new(),
-        })
+        };
+        target.add_apps(args, true).await?;
+        Ok(target)
     }
 
-    /// Also finds the endpoints of the user's apps. A recovery of the database does not test them,
+    /// Also finds the endpoints of the other apps. A recovery of the database does not test them,
     /// because it must end even if one is broken.
     pub async fn with_apps(cluster: &Cluster, args: &TargetArgs) -> Result<Self> {
         let mut target = Self::of(cluster, args).await?;
-        for (app, hosts) in cluster.app_hosts()? {
+        target.add_apps(args, false).await?;
+        Ok(target)
+    }
+
+    async fn add_apps(&mut self, args: &TargetArgs, with_database: bool) -> Result<()> {
+        let cluster = &self.cluster;
+        let mut apps = cluster.app_hosts()?;
+        apps.retain(|app, _| cluster.database_apps().any(|it| it == app) == with_database);
+        for (app, hosts) in apps {
             for host in hosts {
                 // Only Docker has no domain for Let's Encrypt.
                 let secret = cluster.is_on_docker().then(|| secret_of(&host));
                 let url = Some(Origin::of(cluster, name_for(&host)));
                 let endpoint = Endpoint::find(cluster, args, url, secret.as_deref()).await?;
-                target.apps.push((app.clone(), endpoint));
+                self.apps.push((app.clone(), endpoint));
             }
         }
-        Ok(target)
+        Ok(())
     }
 
     pub(super) fn inferadb(&self) -> Result<&Endpoint> {

@@ -6,23 +6,29 @@ use super::requests::Session;
 use super::target::Target;
 use crate::progress::Step;
 
-/// A user with a vault and a relationship.
-pub(crate) struct TestData<'a>(Session<'a>);
+/// A user with a vault and a relationship. The data of other apps than InferaDB is unknown.
+pub(crate) struct TestData<'a>(Option<Session<'a>>);
 
 impl<'a> TestData<'a> {
     pub(crate) async fn write(target: &'a Target) -> Result<Self> {
+        if target.inferadb.is_none() {
+            return Ok(Self(None));
+        }
         let mut session = Session::new(target)?;
         session.token().await?;
         session.write().await?;
-        Ok(Self(session))
+        Ok(Self(Some(session)))
     }
 
     /// Checks that the target answers, and has the user, its key and the relationship.
     pub(crate) async fn check(&mut self, target: &'a Target) -> Result<()> {
-        self.0.move_to(target)?;
-        self.0.region().await?;
-        self.0.renew_token().await?;
-        self.0.allow().await?;
+        let Some(session) = &mut self.0 else {
+            return Ok(());
+        };
+        session.move_to(target)?;
+        session.region().await?;
+        session.renew_token().await?;
+        session.allow().await?;
         Step::done(&format!(
             "{} serves what a client wrote before the failover",
             target.cluster.name
@@ -31,6 +37,9 @@ impl<'a> TestData<'a> {
     }
 
     pub(crate) async fn delete(self) -> Result<()> {
-        self.0.clean_up().await
+        match self.0 {
+            Some(session) => session.clean_up().await,
+            None => Ok(()),
+        }
     }
 }

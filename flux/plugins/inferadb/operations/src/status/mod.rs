@@ -77,7 +77,7 @@ impl<'a> Monitor<'a> {
             Ok((api, snapshot)) => {
                 diagnosis::diagnose(cluster, &snapshot, &health, &mut status);
                 credentials::diagnose_git(cluster, &snapshot, &mut status);
-                recovery::observe(&snapshot, &mut status);
+                recovery::observe(self.cluster, &snapshot, &mut status);
                 let has_messages = !status.problems.is_empty();
                 let read = async {
                     if has_messages {
@@ -114,7 +114,7 @@ impl<'a> Monitor<'a> {
                 .await
                 .map_err(Unobserved::Credentials)?,
         };
-        let snapshot = Snapshot::read(&api, deadline)
+        let snapshot = Snapshot::read(&api, self.cluster, deadline)
             .await
             .map_err(Unobserved::Api)?;
         self.connection = Some(api.clone());

@@ -25,8 +25,8 @@ const NEEDS: [(&str, &str); 4] = [
 ];
 
 /// Notes what a cluster knows about the others.
-pub(super) fn observe(snapshot: &Snapshot, status: &mut ClusterStatus) {
-    status.untested_releases = standby::untested_releases(snapshot.objects(kinds::CANARY));
+pub(super) fn observe(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
+    status.untested_releases = standby::untested_releases(snapshot.objects(kinds::CANARY), cluster);
     let settings = snapshot.settings.iter().flatten().next();
     let list = settings.and_then(|it| it.text("/data/FLEET_CLUSTERS"));
     let entries: Vec<Json> = list
@@ -45,7 +45,7 @@ pub(crate) async fn recovery_gaps(fleet: &Fleet, statuses: &[ClusterStatus]) -> 
         let members: Vec<(&Cluster, &ClusterStatus)> = (statuses.iter())
             .filter(|status| status.environment == *name)
             .filter_map(|status| Some((fleet.cluster(&status.name).ok()?, status)))
-            .filter(|(cluster, _)| cluster.has_inferadb())
+            .filter(|(cluster, _)| cluster.has_database())
             .collect();
         let lacks = of_environment(fleet, &members).await;
         gaps.extend(lacks.into_iter().map(|lack| RecoveryGap {

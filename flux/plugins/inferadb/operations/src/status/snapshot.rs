@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::monitoring::Monitoring;
 use crate::database::Sample;
 use crate::duration::before;
-use crate::inventory::Role;
+use crate::inventory::{Cluster, Role};
 use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 use crate::standby::{self, Readiness};
 
@@ -62,7 +62,11 @@ pub(super) struct Snapshot {
 impl Snapshot {
     /// Fails if the API does not accept the credentials. Whatever fails after that is part of the
     /// snapshot.
-    pub(super) async fn read(api: &Kubernetes, deadline: Instant) -> Result<Self> {
+    pub(super) async fn read(
+        api: &Kubernetes,
+        cluster: &Cluster,
+        deadline: Instant,
+    ) -> Result<Self> {
         // Unlike `/readyz`, it does not wait for etcd.
         before(deadline, api.read("/version")).await?;
         let list = async |kind: &Kind| (kind.name, before(deadline, api.list(*kind, None)).await);
@@ -70,9 +74,12 @@ impl Snapshot {
             let read = api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings");
             let settings = before(deadline, read).await;
             let standby = match &settings {
-                Ok(Some(settings)) if role(settings) == Ok(Role::Standby) => {
-                    Some(before(deadline, async { Ok(standby::readiness(api).await) }).await)
-                }
+                Ok(Some(settings)) if role(settings) == Ok(Role::Standby) => Some(
+                    before(deadline, async {
+                        Ok(standby::readiness(api, cluster).await)
+                    })
+                    .await,
+                ),
                 _ => None,
             };
             (settings, standby)

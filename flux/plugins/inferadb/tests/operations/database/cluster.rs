@@ -6,6 +6,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 
+use inferadb_environment::DATABASE_APPS;
 use serde_json::{Value, json};
 
 use crate::fake_api::{FakeApi, Refusal};
@@ -128,6 +129,14 @@ impl Cluster {
             == "../roles/active"
     }
 
+    /// Whether Flux applies InferaDB's services, or without InferaDB, the workloads of the app `shop`.
+    pub(super) fn runs_clients(&self) -> bool {
+        let Some(app) = self.get(&format!("{KUSTOMIZATIONS}/app-shop")) else {
+            return self.is_active("apps");
+        };
+        app["spec"]["patches"][1]["target"]["annotationSelector"] == "inferadb.com/absent-in=active"
+    }
+
     pub(super) fn are_clients_disconnected(&self) -> bool {
         self.get(DENIAL).is_some()
     }
@@ -158,15 +167,35 @@ impl Cluster {
         let settings = self.fetched.lock().unwrap().clone();
         let role = json!({ "spec": { "components": [format!("../roles/{}", settings["data"]["DATABASE_ROLE"].as_str().unwrap())] } });
         let root = json!({ "status": { "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") } });
-        let kustomizations = [("database", &role), ("apps", &role), ("flux-system", &root)];
-        let kustomizations =
-            kustomizations.map(|(name, object)| (format!("{KUSTOMIZATIONS}/{name}"), object));
-        for (path, object) in [(SETTINGS.to_owned(), &settings)]
+        let mut kustomizations = vec![
+            ("database".to_owned(), role.clone()),
+            ("flux-system".to_owned(), root),
+        ];
+        if settings["data"]["INFERADB"] != "false" {
+            kustomizations.push(("apps".to_owned(), role));
+        }
+        let apps = settings["metadata"]["annotations"][DATABASE_APPS].as_str();
+        for app in apps.into_iter().flat_map(|list| list.split(',')) {
+            let selector = format!(
+                "inferadb.com/absent-in={}",
+                settings["data"]["DATABASE_ROLE"].as_str().unwrap()
+            );
+            let layer = json!({
+                "metadata": { "labels": { "inferadb.com/database-client": "true" } },
+                "spec": { "patches": [{ "target": {} }, { "target": { "annotationSelector": selector } }] },
+            });
+            kustomizations.push((format!("app-{app}"), layer));
+        }
+        let kustomizations = kustomizations.into_iter().map(|(name, mut object)| {
+            object["metadata"]["name"] = json!(name);
+            (format!("{KUSTOMIZATIONS}/{name}"), object)
+        });
+        for (path, object) in [(SETTINGS.to_owned(), settings)]
             .into_iter()
             .chain(kustomizations)
         {
             if !self.get(&path).as_ref().is_some_and(is_pinned) {
-                self.put(&path, object);
+                self.put(&path, &object);
             }
         }
     }

@@ -24,6 +24,19 @@ pub(super) struct Fork {
 
 impl Fork {
     pub(super) fn new(environment: &str, regions: usize) -> Self {
+        Self::with_options(environment, regions, "")
+    }
+
+    /// Returns an environment without InferaDB, in which the app `shop` has the public name.
+    pub(super) fn with_own_app(environment: &str) -> Self {
+        let app = format!(r#"{{"hosts":["{PUBLIC_NAME}"],"database":true}}"#);
+        let options = format!(
+            "--no-inferadb --with foundationdb,rate-limits --set domain=example.com --set apps.shop={app}"
+        );
+        Self::with_options(environment, 2, &options)
+    }
+
+    fn with_options(environment: &str, regions: usize, options: &str) -> Self {
         let workspace = Workspace::with_remote();
         workspace.add_local_release();
         let source = repository().join(format!("environments/{environment}.yaml"));
@@ -34,7 +47,7 @@ impl Fork {
         // The recordings have these buckets.
         let mut init = format!(
             "init {environment} --account 111111111111 --set bucket_prefix=test \
-             --git-url https://git.example/fork.git"
+             --git-url https://git.example/fork.git {options}"
         );
         if regions == 3 {
             init += " --region eu-west-2 --region-name lon1 --set regions.lon1.pod_cidr=10.130.0.0/16 \

@@ -16,12 +16,12 @@ use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 const MANIFESTS: &[&str] = &[
     "apps/shared/email-secret.yaml",
     "apps/shared/keys/external-secrets.yaml",
-    "components/foundationdb-storage/certificate.yaml",
+    "components/foundationdb-storage/client/certificate.yaml",
     "database/base/certificates.yaml",
     "database/base/cluster.yaml",
     "database/base/status.yaml",
-    "optional/inferadb/with-cloud/configs/foundationdb-ca.yaml",
-    "optional/inferadb/configs/foundationdb-operator/certificates.yaml",
+    "optional/foundationdb/with-cloud/configs/foundationdb-ca.yaml",
+    "optional/foundationdb/configs/foundationdb-operator/certificates.yaml",
 ];
 /// Text that is in every secret.
 const SECRET: [&str; 2] = ["planted", "PRIVATE KEY"];

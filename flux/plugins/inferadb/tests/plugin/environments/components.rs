@@ -40,7 +40,8 @@ const fn marks(component: Component) -> &'static [&'static str] {
             "operator-oauth",
             "cluster-secrets",
         ],
-        Component::InferaDb => &["fdb", "foundationdb", " inferadb/", "pushgateway"],
+        Component::FoundationDb => &["fdb", "foundationdb", " inferadb/"],
+        Component::InferaDb => &["engine", "inferadb-control", "master-key", "pushgateway"],
     }
 }
 
@@ -134,9 +135,11 @@ fn assert_each_works(home: &str) {
     assert_works(home, &BTreeSet::new());
     let mut all: BTreeSet<_> = Component::value_variants().iter().copied().collect();
     assert_works(home, &all);
-    // Without it, the nodes are smaller.
-    all.remove(&Component::InferaDb);
-    assert_works(home, &all);
+    // Without these, the nodes are smaller.
+    for component in [Component::InferaDb, Component::FoundationDb] {
+        all.remove(&component);
+        assert_works(home, &all);
+    }
 }
 
 #[test]

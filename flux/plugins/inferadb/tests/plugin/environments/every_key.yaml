@@ -1,8 +1,9 @@
 # For a key whose schema gives no other valid value: edits to try, each with the keys that must change with it. `.` is the key itself.
 values:
   release: &release [{ .: { version: 0.2.0, git: "https://git.example.com/deploy.git", commit: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa } }]
-  components: [{ .: [monitoring, dashboards, logs, traces, long-term-metrics, canaries, policies, rate-limits, tailscale, inferadb] }]
+  components: [{ .: [monitoring, dashboards, logs, traces, long-term-metrics, canaries, policies, rate-limits, tailscale, foundationdb, inferadb] }]
   apps: [{ .: { other: { hosts: [other.example.com] } } }]
+  domain: [{ .: example.org, apps.shop.hosts: [shop.example.org] }]
   apps.*.hosts: [{ .: [www.example.com] }]
   alerts.email.smtp_port: [{ .: 2525 }]
   alerts.email.smtp_host: [{ .: smtp.example.org }]

@@ -4,6 +4,7 @@ mod app_alerts;
 mod changes;
 mod committed;
 mod components;
+mod database_apps;
 mod etcd_snapshots;
 mod every_key;
 mod file;

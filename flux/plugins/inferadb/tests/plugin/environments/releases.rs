@@ -15,7 +15,7 @@ fn a_merge_alone_changes_no_release_and_plan_compares_two() {
     user.init(&format!("other {}", user.answers("dev")));
     user.repo.commit();
     let before = user.files();
-    let quota = "flux/optional/inferadb/with-trial/controllers/quota.yaml";
+    let quota = "flux/optional/foundationdb/with-trial/controllers/quota.yaml";
     let text = fs::read_to_string(user.product.path().join(quota)).unwrap();
     user.product.write(
         quota,

@@ -50,7 +50,10 @@ impl<'c, 'a> App<'c, 'a> {
         let name = object.name().strip_prefix("app-")?;
         let is_app = object.is("kustomize.toolkit.fluxcd.io", "Kustomization")
             && object.0["spec"]["dependsOn"][0]["name"] == format!("platform-{name}");
-        is_app.then_some(Self {
+        // The active region has the objects that a standby leaves out.
+        let is_absent = items(&object.0["spec"]["patches"])
+            .any(|it| it["target"]["annotationSelector"] == "inferadb.com/absent-in=standby");
+        (is_app && !is_absent).then_some(Self {
             name,
             layer,
             cluster,

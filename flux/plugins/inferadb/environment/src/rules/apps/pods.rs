@@ -54,6 +54,23 @@ pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
                 report("spec.containers", message);
             }
         }
+        let mut mounts = containers(&template["spec"]).flat_map(|it| items(&it["volumeMounts"]));
+        let has_volume = |mount: &Json| {
+            items(&template["spec"]["volumes"]).any(|volume| volume["name"] == mount["name"])
+        };
+        let is_of_database = |mount: &Json| {
+            mount["name"]
+                .as_str()
+                .is_some_and(|it| it.starts_with("fdb-"))
+        };
+        if mounts.any(|mount| is_of_database(mount) && !has_volume(mount)) {
+            let message = format!(
+                "the pods lack the volumes of the database. Set `apps.{}.database`, and give this \
+                 object the label `inferadb.com/storage: required`.",
+                app.name
+            );
+            report("spec.volumes", message);
+        }
         let name = template["metadata"]["labels"]["app.kubernetes.io/name"].as_str();
         if enforced("required-labels").is_some() && name.is_none_or(str::is_empty) {
             let message = "the policy `required-labels` refuses these pods. Add the label \

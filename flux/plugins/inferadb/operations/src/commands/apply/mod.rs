@@ -208,7 +208,7 @@ async fn check_can_proceed(
     if args.yes && args.region.is_none() && preview.has_changes() {
         for standby in running
             .iter()
-            .filter(|it| it.is_standby() && it.has_inferadb())
+            .filter(|it| it.is_standby() && it.has_database())
         {
             health::check_replicates(standby).await?;
         }

@@ -126,7 +126,7 @@ impl<'a> Progression<'a> {
             ..self.checked.expected(self.args.timeout)
         };
         Box::pin(readiness::wait(cluster, &api, &expected)).await?;
-        if cluster.has_inferadb() {
+        if cluster.has_database() {
             let Cluster {
                 name,
                 environment,

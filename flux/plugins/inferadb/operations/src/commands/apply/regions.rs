@@ -19,7 +19,7 @@ pub(super) async fn check_added(deployment: &Deployment, steps: &[Step]) -> Resu
 /// Opens the regions, if the steps remove one with a database.
 pub(super) async fn open(deployment: &Deployment, steps: &[Step]) -> Result<Option<Regions>> {
     let removes = steps.iter().any(|step| matches!(step, Step::Forget(_)));
-    if !removes || !deployment.settings().has_inferadb() {
+    if !removes || !deployment.settings().has_database() {
         return Ok(None);
     }
     Regions::of_deployment(deployment).await.map(Some)

@@ -12,7 +12,7 @@ pub(super) async fn check_plans(
     deployment: &Deployment,
     plans: &[(&Cluster, RegionPlan)],
 ) -> Result<()> {
-    for (cluster, plan) in plans.iter().filter(|(it, _)| it.has_inferadb()) {
+    for (cluster, plan) in plans.iter().filter(|(it, _)| it.has_database()) {
         let plan = plan.plan();
         if plan.is_some_and(Plan::deletes_cluster) {
             return Err(replacement(deployment, cluster)?);

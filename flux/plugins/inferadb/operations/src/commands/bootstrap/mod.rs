@@ -23,6 +23,7 @@ use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
 use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys, prerequisites};
 use crate::procedures::check_creation;
+use crate::progress::Step;
 use crate::secret_store::export_record;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
@@ -253,7 +254,8 @@ async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
     prompt::confirm("Apply this plan?", is_approved).await
 }
 
-/// Repeats the test until it passes, and returns the last result.
+/// Repeats the test until it passes, and returns the last result. Production must also give right
+/// answers where the images are known not to.
 async fn smoke_test(
     args: &BootstrapArgs,
     deployment: &Deployment,
@@ -267,5 +269,11 @@ async fn smoke_test(
             .or_else(|| format!("127.0.0.1:{port}").parse().ok());
     }
     let target = Target::with_apps(cluster, &options).await?;
-    smoke::run_until_it_passes(&target, smoke::SETTLE_TIMEOUT.min(args.timeout)).await
+    let timeout = smoke::SETTLE_TIMEOUT.min(args.timeout);
+    let outcome = smoke::run_until_it_passes(&target, timeout).await?;
+    if outcome.failure().is_some() || !cluster.is_production() || !cluster.has_inferadb() {
+        return Ok(outcome);
+    }
+    let step = Step::start(format!("Trying the known bugs in {}", cluster.name));
+    smoke::run_with_known_bugs(&target, &step, &deployment.settings().accepted_bugs).await
 }

@@ -70,7 +70,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     deployment.check_credentials(&clusters).await?;
     let regions;
     let retirement = match clusters[..] {
-        [cluster] if region.is_some() && cluster.has_inferadb() => {
+        [cluster] if region.is_some() && cluster.has_database() => {
             // With credentials for another account, the other regions would seem not to exist.
             deployment
                 .check_credentials(&deployment.clusters()?)
@@ -103,7 +103,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             .iter()
             .map(|cluster| cluster.name.as_str())
             .collect();
-        let data = if deployment.settings().has_inferadb() {
+        let data = if deployment.settings().has_database() {
             "the database and all volumes"
         } else {
             "all volumes"

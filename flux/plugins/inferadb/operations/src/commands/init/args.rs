@@ -124,7 +124,7 @@ pub struct InitArgs {
     /// Leave out the component tailscale. Needs `--admin-cidrs`
     #[arg(long)]
     no_tailscale: bool,
-    /// Leave out the components inferadb and rate-limits, to run only your own apps
+    /// Leave out the components inferadb, foundationdb and rate-limits, to run only your own apps
     #[arg(long)]
     no_inferadb: bool,
     /// Where the generated workflows run [default: github or gitlab, if the repository is on
@@ -170,7 +170,11 @@ impl InitArgs {
             unwanted.push(Component::Tailscale);
         }
         if self.no_inferadb {
-            unwanted.extend([Component::InferaDb, Component::RateLimits]);
+            unwanted.extend([
+                Component::InferaDb,
+                Component::FoundationDb,
+                Component::RateLimits,
+            ]);
         }
         let mut components = match &self.components {
             Some(components) => components.iter().copied().collect(),

@@ -183,7 +183,8 @@ async fn confirm_deletions(
 fn cannot_fail_over(environment: &Environment) -> bool {
     environment.permanent_regions().count() > 1
         && environment.home().is_some_and(Home::rewrites_dns)
-        && !(environment.settings().has_inferadb() && environment.settings().apps.is_empty())
+        && !(environment.settings().has_database()
+            && environment.settings().apps.values().all(|app| app.database))
 }
 
 fn explain_ci(environment: &Environment) {

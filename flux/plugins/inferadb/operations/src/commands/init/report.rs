@@ -88,7 +88,7 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
     } else {
         format!("Create the regions with `flux inferadb bootstrap {name} --push`.")
     });
-    if settings.has_inferadb() {
+    if settings.has_database() {
         steps.push(format!(
             "Start its replication with `flux inferadb failback {name} --region {region}`."
         ));

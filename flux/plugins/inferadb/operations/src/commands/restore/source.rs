@@ -81,6 +81,7 @@ impl Selection<'_> {
                 .insert(0, "Copy the original files into a new backup".to_owned());
         }
         match verification.check_master_key() {
+            _ if !region.cluster.has_inferadb() => {}
             Ok(warning) => text.warnings.extend(warning),
             // The first run has checked the key. Refusing now could leave the database empty.
             Err(error) if self.ignores_master_key || !is_new => {

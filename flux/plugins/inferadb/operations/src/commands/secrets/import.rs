@@ -97,8 +97,12 @@ fn read_export() -> Option<Export<Properties>> {
     let text = Secret::from(std::io::read_to_string(input).ok()?);
     let export: Export<Properties> = serde_json::from_str(text.expose()).ok()?;
     let is_known = |key: &String| SECRETS.iter().any(|entry| entry.key == key);
-    let has_master_key = export.secrets.get("control")?.contains_key("master_key");
-    (has_master_key && export.secrets.keys().all(is_known)).then_some(export)
+    // Only an environment with InferaDB has these two.
+    let is_complete = match export.secrets.get("control") {
+        Some(control) => control.contains_key("master_key"),
+        None => !export.secrets.is_empty() && !export.secrets.contains_key("engine"),
+    };
+    (is_complete && export.secrets.keys().all(is_known)).then_some(export)
 }
 
 impl Report for Imported<'_> {

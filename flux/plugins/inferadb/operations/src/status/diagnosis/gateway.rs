@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::subject;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object, kinds};
 use crate::status::model::ClusterStatus;
 use crate::status::snapshot::Snapshot;
@@ -18,11 +19,16 @@ const HOPS: &[(Kind, &str, &str)] = &[
     (kinds::BACKEND_TRAFFIC_POLICY, "policy", "/status/ancestors"),
 ];
 
-pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
+pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
+    let of_apps = cluster.database_apps();
+    let mut health_checks: Vec<_> = of_apps
+        .map(|app| format!("envoy-gateway-system/health-{app}"))
+        .collect();
+    health_checks.push("inferadb/health-check".to_owned());
     for (kind, hop, list) in HOPS {
         for object in snapshot.objects(*kind) {
-            // A standby fails its health check on purpose, with a route that has no Service.
-            if snapshot.standby.is_some() && object.qualified_name() == "inferadb/health-check" {
+            // A standby fails its health checks on purpose, with routes that have no Service.
+            if snapshot.standby.is_some() && health_checks.contains(&object.qualified_name()) {
                 continue;
             }
             for (hop, message) in rejections(object, hop, list) {

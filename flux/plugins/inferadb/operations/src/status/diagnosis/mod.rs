@@ -31,10 +31,10 @@ pub(super) fn diagnose(
     controllers::diagnose_inputs(snapshot, status);
     certificates::diagnose(snapshot, status);
     workloads::diagnose(snapshot, status);
-    if cluster.has_inferadb() {
+    if cluster.has_database() {
         database::diagnose(cluster, snapshot, status);
     }
-    gateway::diagnose(snapshot, status);
+    gateway::diagnose(cluster, snapshot, status);
     controllers::diagnose_appliers(snapshot, status);
     if cluster
         .annotation(inferadb_environment::PAGES_NOBODY)

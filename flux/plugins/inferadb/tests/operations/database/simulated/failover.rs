@@ -13,7 +13,7 @@ fn roles(world: &World) -> Vec<(bool, bool)> {
         .fork
         .clusters
         .iter()
-        .map(|it| (it.is_active("apps"), it.is_pinned()))
+        .map(|it| (it.runs_clients(), it.is_pinned()))
         .collect()
 }
 

@@ -10,6 +10,7 @@ mod google;
 mod invalid_files;
 mod model_traces;
 mod old_checkout;
+mod own_apps;
 mod preparation;
 mod regions;
 mod restore;

@@ -55,7 +55,7 @@ fn summary(world: &World, site: usize) -> Summary {
     Summary {
         epoch: stamp.map(|stamp| stamp.epoch),
         is_locked: world.is_locked(site),
-        is_active: world.fork.clusters[site].is_active("apps"),
+        is_active: world.fork.clusters[site].runs_clients(),
         writes: world.writes(site),
     }
 }

@@ -20,7 +20,7 @@ fn assert_is_as_before(world: &World) {
     let nyc1 = &world.regions[0];
     world.await_commits();
     assert!(world.lost_in(nyc1).is_empty());
-    assert!(nyc1.cluster.is_active("apps") && !nyc1.cluster.is_pinned());
+    assert!(nyc1.cluster.runs_clients() && !nyc1.cluster.is_pinned());
     assert_eq!(staging::regions(&world.fork.workspace), "nyc1");
     assert_eq!(world.fork.log(), "Fork");
     assert!(
@@ -59,7 +59,7 @@ fn a_killed_drill_moves_the_data_back_before_it_deletes_the_region() {
         return;
     };
     prepare(world);
-    while !world.regions[1].cluster.is_active("apps") {
+    while !world.regions[1].cluster.runs_clients() {
         assert!(world.run_one_step("drill staging --yes").is_none());
     }
     world.await_commits();

@@ -185,7 +185,7 @@ impl Databases {
         let mut sites = self.running();
         sites.retain(|site| {
             let cluster = &self.clusters[*site];
-            let has_clients = cluster.is_active("apps") && !cluster.are_clients_disconnected();
+            let has_clients = cluster.runs_clients() && !cluster.are_clients_disconnected();
             let it = &self.sites[*site];
             let is_open = it.is_established() || !it.has_seen_data;
             has_clients && is_open && it.is_original() && !it.has("lock")

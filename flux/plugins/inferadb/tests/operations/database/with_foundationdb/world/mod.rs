@@ -206,8 +206,7 @@ impl World {
             }
 
             let is_healthy = |index: &usize| {
-                self.regions[*index].cluster.is_active("apps")
-                    && self.regions[*index].gate() == "open"
+                self.regions[*index].cluster.runs_clients() && self.regions[*index].gate() == "open"
             };
             let healthy = [serving]
                 .into_iter()
@@ -325,7 +324,7 @@ impl World {
     /// Checks the bank's total in each region that serves.
     fn audit(&self) {
         for region in &self.regions {
-            if region.cluster.is_active("apps") && region.gate() == "open" {
+            if region.cluster.runs_clients() && region.gate() == "open" {
                 keys(region);
             }
         }

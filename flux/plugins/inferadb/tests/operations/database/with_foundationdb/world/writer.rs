@@ -67,9 +67,7 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
     for number in 0..36_000 {
         std::thread::sleep(Duration::from_millis(200));
         let cluster = &region.cluster;
-        if !cluster.is_reachable()
-            || !cluster.is_active("apps")
-            || cluster.are_clients_disconnected()
+        if !cluster.is_reachable() || !cluster.runs_clients() || cluster.are_clients_disconnected()
         {
             continue;
         }

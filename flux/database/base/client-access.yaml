@@ -1,29 +1,4 @@
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: allow-fdb-clients
-  namespace: inferadb
-spec:
-  podSelector:
-    matchLabels:
-      inferadb.com/fdb-client: "true"
-  policyTypes: [Egress]
-  egress:
-    - to:
-        - podSelector:
-            matchLabels:
-              foundationdb.org/fdb-cluster-name: inferadb-fdb
-      ports:
-        - port: 4500
-          protocol: TCP
-    - to:
-        - podSelector:
-            matchLabels:
-              app.kubernetes.io/name: region-gate
-      ports:
-        - port: 8080
-          protocol: TCP
----
+# For InferaDB's services in this namespace, and for the apps with `database: true`.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -37,6 +12,12 @@ spec:
   ingress:
     - from:
         - podSelector:
+            matchLabels:
+              inferadb.com/fdb-client: "true"
+        - namespaceSelector:
+            matchLabels:
+              inferadb.com/database-client: "true"
+          podSelector:
             matchLabels:
               inferadb.com/fdb-client: "true"
       ports:
@@ -56,6 +37,12 @@ spec:
   ingress:
     - from:
         - podSelector:
+            matchLabels:
+              inferadb.com/fdb-client: "true"
+        - namespaceSelector:
+            matchLabels:
+              inferadb.com/database-client: "true"
+          podSelector:
             matchLabels:
               inferadb.com/fdb-client: "true"
       ports:

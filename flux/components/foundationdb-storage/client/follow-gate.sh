@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Keeps FILE while the region's gate is open. Without an answer, the last one counts: a new pod waits, and a serving pod keeps
 # serving. Usage: follow-gate.sh URL FILE
+# Use no braces around variables: Flux substitutes in this ConfigMap, for the namespace of an app.
 set -euo pipefail
 
 while true; do

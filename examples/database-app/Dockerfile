@@ -1,0 +1,6 @@
+# The client library comes from the cluster. It needs glibc, so do not use Alpine.
+FROM docker.io/library/python:3.13-slim
+RUN pip install --no-cache-dir foundationdb==7.3.79
+COPY app.py /app.py
+USER 65532
+CMD ["python", "/app.py"]
