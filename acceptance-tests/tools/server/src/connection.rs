@@ -38,19 +38,22 @@ fn serve(stream: TcpStream, tls: Option<&TlsAcceptor>, answer: Answer) -> io::Re
     stream.set_nodelay(true)?;
     stream.set_nonblocking(true)?;
     let runtime = runtime::Builder::new_current_thread().enable_io().build()?;
-    runtime.block_on(async {
+    let handover = runtime.block_on(async {
         let mut stream = tokio::net::TcpStream::from_std(stream)?;
         let takeover = match tls {
             Some(tls) => exchange(&mut tls.accept(&mut stream).await?, answer).await,
             None => exchange(&mut stream, answer).await,
         };
-        let Some(takeover) = takeover else {
-            return Ok(());
-        };
-        let stream = stream.into_std()?;
-        stream.set_nonblocking(false)?;
-        takeover(stream)
-    })
+        let with_stream = |takeover| stream.into_std().map(|stream| (takeover, stream));
+        takeover.map(with_stream).transpose()
+    })?;
+    // It has four file descriptors, and the stand-in keeps thousands of connections.
+    drop(runtime);
+    let Some((takeover, stream)) = handover else {
+        return Ok(());
+    };
+    stream.set_nonblocking(false)?;
+    takeover(stream)
 }
 
 /// Answers one request. Returns the function that gets the connection next.
