@@ -149,6 +149,7 @@ elsewhere:
   state_encryption.rs: [state_encryption]
   trial.rs: [allowed_client_cidrs]
   workflows.rs: [ci.runner, ci.tool]
+  the plugin's tests of smoke: [accepted_bugs]
   the plugin's tests of Flux objects:
     - alerts
     - apps
@@ -156,7 +157,6 @@ elsewhere:
     - backup.snapshot_seconds
     - database
     - etcd_snapshots.region
-    - accepted_bugs
     - image_repository
     - image_signer
     - image_signer_issuer
