@@ -96,8 +96,7 @@ fn database_patches(release: &Tree, folder: &str) -> Result<Json> {
 
 /// Flux puts the name into a label, which has at most 63 characters. No app's name has a dot.
 fn layer_of_host(app: &str, host: &str) -> String {
-    let hash = Sha256::digest(host);
-    let hash: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+    let hash = hex::encode(Sha256::digest(host));
     format!("platform-{app:.45}.{hash:.8}")
 }
 
