@@ -265,6 +265,9 @@ patches:
       path: /spec/components/1
       value: ../../optional/inferadb/with-full/database
     - op: add
+      path: /spec/components/2
+      value: ../../optional/foundationdb/with-production/with-standbys/database
+    - op: add
       path: /spec/components/-
       value: ../../homes/aws/with-full/database
   target:

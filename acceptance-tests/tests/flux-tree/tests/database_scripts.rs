@@ -294,8 +294,9 @@ fn the_exporter_tells_the_recorded_states_apart() {
 #[test]
 #[ignore = "needs jq"]
 fn every_metric_of_an_alert_exists_and_is_missed_if_it_disappears() {
-    let alerts = files("flux/database")
+    let alerts = ["flux/database", "flux/optional/foundationdb"]
         .into_iter()
+        .flat_map(files)
         .filter(|(name, _)| name.ends_with("alerts.yaml"));
     let groups = alerts.map(|(_, text)| {
         serde_saphyr::from_str::<serde_json::Value>(&text).unwrap()["spec"]["groups"].take()

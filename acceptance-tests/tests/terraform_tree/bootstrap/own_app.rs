@@ -222,6 +222,11 @@ async fn an_app_gets_its_name_and_components_come_and_go() {
     assert_eq!(trial.records(), ["www"]);
     assert!(trial.releases().await.contains("kyverno"));
 
+    let without = "--components --set apps.hello.registries=null";
+    let output = trial.apply(without, "www.example.com").await;
+    assert!(output.contains("app-hello is ready"), "{output}");
+    assert_eq!(trial.releases().await, releases);
+
     let destroy = "git pull -q && flux inferadb destroy trial --confirm trial";
     trial.laptop.run(destroy).await.succeeds();
     assert_eq!(trial.records(), [""; 0]);

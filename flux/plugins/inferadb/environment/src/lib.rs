@@ -20,6 +20,7 @@ mod hcl;
 mod homes;
 mod images;
 mod locations;
+mod names;
 mod pending;
 mod prices;
 mod records;
@@ -44,6 +45,7 @@ pub use flux::{
 pub use generated_file::GeneratedFile;
 pub use homes::{Backend, Dns, HomeFacts, SecretCopies};
 pub use images::{Image, SERVICES};
+pub use names::{ABSENT_IN, DATABASE_CLIENT_LABEL, GATEWAY_NAMESPACE};
 pub use pending::merged_changes;
 pub use prices::Prices;
 pub use rules::{GUARDED_SETTINGS, RULES};

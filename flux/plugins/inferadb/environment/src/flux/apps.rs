@@ -8,10 +8,9 @@ use sha2::{Digest as _, Sha256};
 use super::parts::Parts;
 use crate::environment::Environment;
 use crate::error::Result;
+use crate::names::{DATABASE_CLIENT_LABEL, GATEWAY_NAMESPACE};
 use crate::settings::{App, Settings, listener_of, name_for, secret_of};
 use crate::yaml_edit;
-
-const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
 
 /// Returns the Kustomizations `platform-NAME` and `app-NAME`, and one for each host. They are
 /// templates in `folder`.
@@ -42,7 +41,7 @@ pub(super) fn layers(
     }
     if app.database {
         platform.push((&["spec", "dependsOn"], json!([{ "name": "database" }])));
-        let label = json!({ "inferadb.com/database-client": "true" });
+        let label = json!({ DATABASE_CLIENT_LABEL: "true" });
         own.push((&["metadata", "labels"], label));
         let waiver = json!({ "waive.inferadb.com/patch": "They are for every role and kind" });
         own.push((&["metadata", "annotations"], waiver));

@@ -26,6 +26,7 @@ impl Parts {
         let receivers = settings.alerts.iter().flat_map(Alerts::receivers);
         let receivers: Vec<&str> = receivers.collect();
         let mut with_buckets = Component::WITH_BUCKETS.iter();
+        let permanent = settings.regions.iter().filter(|region| !region.drill);
         let derived = [
             (profile.as_str(), true),
             ("cloud", profile.is_on_cloud()),
@@ -44,6 +45,7 @@ impl Parts {
                 "telemetry-buckets",
                 with_buckets.any(|(it, ..)| settings.has(*it)),
             ),
+            ("standbys", permanent.count() > 1),
             ("subnet-routers", settings.routed_network(region).is_some()),
             // Without a signer, InferaDB's images are reported as unsigned.
             (

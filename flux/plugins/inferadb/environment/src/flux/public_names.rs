@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 
+use crate::names::GATEWAY_NAMESPACE;
+
 /// Returns each patch with its layer. `records` are relative to the domain.
 pub(super) fn patches(records: &BTreeSet<String>) -> Vec<(&'static str, Json)> {
     let patch = |target: Json, operations: Json| json!({"target": target, "patch": yaml::emit(&operations)});
@@ -17,7 +19,7 @@ pub(super) fn patches(records: &BTreeSet<String>) -> Vec<(&'static str, Json)> {
         let host = json!(format!("{record}.${{DNS_ZONE}}"));
         let listener = json!(format!("https-{record}"));
         let parent =
-            json!({"name": "public", "namespace": "envoy-gateway-system", "sectionName": listener});
+            json!({"name": "public", "namespace": GATEWAY_NAMESPACE, "sectionName": listener});
         // The copy goes before the listener for all other names, and after those that others patch.
         let gateway = json!([
             {"op": "test", "path": "/spec/listeners/1/name", "value": "https"},

@@ -4,6 +4,7 @@
 //! must not push. So they *pin* the role: they change the objects that depend on it, and tell
 //! Flux to leave those alone until Git agrees.
 
+use inferadb_environment::{ABSENT_IN, DATABASE_CLIENT_LABEL};
 use inferadb_terminal::error::{Error, Result};
 use serde_json::{Value as Json, json};
 
@@ -25,7 +26,7 @@ pub(crate) struct Assignment {
 
 /// What precedes the role in the `components` of the release's Kustomizations, and in the `patches`
 /// of an app's.
-const ROLE_PREFIXES: [&str; 2] = ["../roles/", "inferadb.com/absent-in="];
+const ROLE_PREFIXES: [&str; 2] = ["../roles/", ABSENT_IN];
 
 /// Returns the fields of a Kustomization's `spec` that have the role, as they are with `role`.
 fn fields_with(kustomization: &Object, role: Role) -> Result<serde_json::Map<String, Json>> {
@@ -118,7 +119,7 @@ impl Region {
                 .api
                 .get(kinds::KUSTOMIZATION, Some(FLUX), &name)
                 .await?;
-            layers.extend(layer.filter(|it| it.label("inferadb.com/database-client").is_some()));
+            layers.extend(layer.filter(|it| it.label(DATABASE_CLIENT_LABEL).is_some()));
         }
         Ok(layers)
     }

@@ -51,6 +51,9 @@ struct Check {
     /// Whether the gateway does not admit this machine.
     #[serde(skip)]
     is_refused: bool,
+    /// Whether it asks an app. The name does not tell, because an app can be named `token`.
+    #[serde(skip)]
+    is_of_app: bool,
 }
 
 /// Runs the test, and shows each check in `step`. A check that fails is part of the outcome.
@@ -76,6 +79,7 @@ async fn run_checks(
     let mut checks = Checks {
         done: Vec::new(),
         step,
+        are_of_apps: false,
     };
     let mut cleanup_error = None;
     if target.inferadb.is_some() {
@@ -95,6 +99,7 @@ async fn run_checks(
         let cleanup = session.clean_up().await;
         cleanup_error = cleanup.err().map(|error| error.problem().to_owned());
     }
+    checks.are_of_apps = true;
     for (app, endpoint) in &target.apps {
         let check = apps::check(app, endpoint, &target.cluster);
         checks.run(app, check).await;
@@ -124,9 +129,8 @@ pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> R
     // The deadline is checked between attempts, so that each one deletes its user.
     wait_until(&step, timeout + Duration::from_mins(10), async || {
         let outcome = run(target, &step).await?;
-        let is_of_app = |check: &Check| target.apps.iter().any(|(app, _)| *app == check.name);
         let mut failed = outcome.checks.iter().filter(|check| !check.passed);
-        let timeout = if failed.all(is_of_app) {
+        let timeout = if failed.all(|check| check.is_of_app) {
             timeout.min(SETTLE_TIMEOUT)
         } else {
             timeout
@@ -144,6 +148,7 @@ pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> R
 struct Checks<'a> {
     done: Vec<Check>,
     step: &'a Step,
+    are_of_apps: bool,
 }
 
 impl Checks<'_> {
@@ -167,6 +172,7 @@ impl Checks<'_> {
             next_step,
             milliseconds: started.elapsed().as_millis(),
             is_refused,
+            is_of_app: self.are_of_apps,
         });
         passed
     }

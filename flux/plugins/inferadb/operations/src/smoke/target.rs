@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use http::Uri;
 use http::uri::{Authority, Scheme};
+use inferadb_environment::GATEWAY_NAMESPACE;
 use inferadb_environment::settings::{name_for, secret_of};
 use inferadb_terminal::error::{Error, Result};
 use rustls::RootCertStore;
@@ -15,7 +16,6 @@ use crate::kubernetes::{Kubernetes, Object, kinds};
 
 /// The only issuer whose certificates clients trust by themselves.
 const PUBLIC_ISSUER: &str = "letsencrypt-production";
-const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
 const INFERADB_SECRET: &str = "public-tls";
 const HTTPS_PORT: u16 = 443;
 const HTTP_PORT: u16 = 80;

@@ -193,6 +193,23 @@ fn a_database_in_one_region_needs_no_tailnet() {
 }
 
 #[test]
+#[ignore = "needs kustomize"]
+fn only_a_production_with_a_standby_pages_for_lost_replication() {
+    let user = User::new();
+    let components = "--components monitoring,rate-limits,tailscale,foundationdb";
+    user.init_for_apps("production", "digitalocean", components);
+    let pages = || {
+        let objects = user.objects("qa-fra1");
+        let mut rules = objects.of_kind("PrometheusRule").into_iter();
+        rules.any(|rule| rule.to_string().contains("FoundationDBReplicationLost"))
+    };
+    assert!(!pages());
+    user.init("qa --region lon1 --backup-region ams3");
+    user.deploy();
+    assert!(pages());
+}
+
+#[test]
 fn a_missing_dependency_is_an_error() {
     let user = User::new();
     user.init_for_apps("staging", "digitalocean", "--components");

@@ -9,6 +9,8 @@ use inferadb_fleet::checks::{Checker, Subject, Violation};
 use inferadb_go_compat::field_path::parse_path;
 use serde_json::Value as Json;
 
+use crate::names::ABSENT_IN;
+
 /// A field of an object, and what is wrong with it.
 type Obstacle<'c> = (Subject<'c>, String, String);
 
@@ -52,7 +54,7 @@ impl<'c, 'a> App<'c, 'a> {
             && object.0["spec"]["dependsOn"][0]["name"] == format!("platform-{name}");
         // The active region has the objects that a standby leaves out.
         let is_absent = items(&object.0["spec"]["patches"])
-            .any(|it| it["target"]["annotationSelector"] == "inferadb.com/absent-in=standby");
+            .any(|it| it["target"]["annotationSelector"] == format!("{ABSENT_IN}standby"));
         (is_app && !is_absent).then_some(Self {
             name,
             layer,

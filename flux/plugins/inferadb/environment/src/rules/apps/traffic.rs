@@ -5,9 +5,8 @@ use inferadb_fleet::kubernetes::object::Object;
 use serde_json::{Value as Json, json};
 
 use super::{App, Obstacle, items, pod_template};
+use crate::names::GATEWAY_NAMESPACE;
 use crate::settings::hosts_overlap;
-
-const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
 
 pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
     let mut obstacles = Vec::new();

@@ -1,4 +1,4 @@
-# Only production always has a standby. ../roles/standby removes this.
+# Staging may go without replication. The role `standby` removes this.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

@@ -1,0 +1,8 @@
+//! Names in the GitOps tree that the generators, the rules and the commands share.
+
+/// The namespace of the Gateway, its pods and its certificates.
+pub const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
+/// The label of the Kustomization of an app with the database.
+pub const DATABASE_CLIENT_LABEL: &str = "inferadb.com/database-client";
+/// Followed by a role, it selects the objects of an app that a region with that role leaves out.
+pub const ABSENT_IN: &str = "inferadb.com/absent-in=";
