@@ -6,9 +6,9 @@ set -euo pipefail
 source "$(dirname "$0")/fencing.sh"
 
 names=(region stamp lock fence source ceiling restored operation details lease renewed heartbeat version seal finish outcome
-  unreported standby replication_id)
+  unreported standby)
 declare -A keys
-all_names=("${names[@]}" recovery "echo-$2")
+all_names=("${names[@]}" replication_id recovery "echo-$2")
 list_data='getrangekeys "" inferadb-deploy/ 1; getrangekeys inferadb-deploy0 \xff 1'
 # First, so that the guard of the next step notices any command that changes the replication.
 output=$(as_admin "$(read_commands "${all_names[@]}"); $list_copies; $list_data" "$1")
@@ -37,5 +37,5 @@ pairs=()
 for name in "${names[@]}"; do pairs+=("$name=${keys[$name]}"); done
 # The version is a string, because jq rounds large numbers.
 jq --null-input --compact-output --arg version "${keys[now]}" --argjson time "$time" --argjson isEmpty "$is_empty" \
-  --argjson age "$age" --arg copies "$copies" --arg replication "${replication%%$'\n'*}" \
+  --argjson age "$age" --arg replicationId "${keys[replication_id]}" --arg copies "$copies" --arg replication "${replication%%$'\n'*}" \
   '$ARGS.named + {keys: ($ARGS.positional | map(split("=") | {(.[0]): (.[1:] | join("="))}) | add)}' --args "${pairs[@]}"

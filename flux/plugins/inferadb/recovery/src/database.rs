@@ -215,7 +215,7 @@ impl Database {
     /// Whether it has yielded to other data.
     pub fn is_fenced(&self) -> bool {
         let pair = self.stamp.zip(self.fence);
-        self.is_discarded() || pair.is_some_and(|(own, fence)| own.is_older_than(fence))
+        pair.is_some_and(|(own, fence)| own.is_fenced_by(fence))
     }
 
     /// Whether it has yielded to data with another identity.

@@ -3,13 +3,14 @@
 //!
 //! A [`Run`] turns an [`Observation`] of all regions into a [`Plan`], or into a [`Refusal`] with
 //! [`Advice`]. The executor takes the first step, and observes again. Start with
-//! `docs/operate/fencing.md`, which defines the terms, and then read `rules`. The model checker in
-//! `model` checks those rules.
+//! `docs/operate/fencing.md`, which defines the terms, and then read `rules`. [`pods`] has what a region
+//! decides without a command. The model checker in `model` checks both.
 
 mod database;
 mod loss;
 mod observation;
 mod plan;
+pub mod pods;
 mod refusal;
 mod request;
 mod rules;

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 const MAX_NAME: usize = 32;
 
-/// The name of a region. Names are ordered by their bytes, as in the scripts.
+/// The name of a region. Names are ordered by their bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Name([u8; MAX_NAME]);
 
@@ -45,9 +45,13 @@ impl Stamp {
     }
 
     /// Whether a database with this stamp must lock itself when it learns of `other`.
-    /// `flux/database/scripts/fencing.sh` has the same rule.
     pub fn yields_to(self, other: Self) -> bool {
         self.is_older_than(other) || (!self.is_established() && other.is_established())
+    }
+
+    /// Whether the key `fence` with this value keeps a database with this stamp locked.
+    pub(crate) fn is_fenced_by(self, fence: Self) -> bool {
+        self.identity != fence.identity || self.is_older_than(fence)
     }
 
     /// Returns the stamp of the same data in another epoch.

@@ -6,8 +6,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use inferadb_agent_protocol::{Description, Recovered};
 use inferadb_terminal::error::Result;
-use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::bucket::Bucket;
@@ -88,12 +88,6 @@ impl Backups<'_> {
     }
 
     pub(crate) async fn describe(&self, bucket: &Bucket, name: String) -> Result<Backup> {
-        #[derive(Deserialize)]
-        struct Description {
-            versions: Option<(i64, i64)>,
-            bytes: u64,
-            timeline: Vec<String>,
-        }
         let description: Description = self
             .script(&["describe", &bucket.url(&name)], TIMEOUT)
             .await?;
@@ -173,10 +167,6 @@ impl Backups<'_> {
     /// Copies the original files for a version into a new backup in the cluster's own bucket.
     /// Verifies that, and returns its URL.
     pub(crate) async fn recover(&self, url: &str, version: i64) -> Result<String> {
-        #[derive(Deserialize)]
-        struct Recovered {
-            url: String,
-        }
         self.script(&["recover", url, &version.to_string()], COPY_TIMEOUT)
             .await
             .map(|copy: Recovered| copy.url)

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
+use inferadb_agent_protocol::{BackupStatus, RestoreStatus};
 use inferadb_recovery::Version;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde::Deserialize as _;
 use serde_json::Value as Json;
 
-use super::backup_status::BackupStatus;
 use super::containers::{CLUSTER_FILE, STATUS};
-use super::restore_status::RestoreStatus;
 use super::state::{State, unexpected};
 use super::storage::Storage;
 use super::timeline::Timestamp;

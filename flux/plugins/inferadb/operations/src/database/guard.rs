@@ -3,17 +3,16 @@
 
 use std::time::Duration;
 
+use inferadb_agent_protocol::{Change, Entry, HAS_CHANGED, Key, encode, encode_operation};
 use inferadb_recovery::{Operation, Version};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde::Serialize;
 
 use super::client::{Database, TIMEOUT, as_temporary};
 use super::containers::{BACKUP_AGENT, DR_AGENT, LOCAL_FILE, REMOTE_FILE};
-use super::records::{Holder, RestorePoint, encode, encode_operation};
+use super::records::{Holder, RestorePoint};
 use super::state::State;
 
-/// The exit code of a guard that does not hold.
-const HAS_CHANGED: i32 = 75;
 /// More than the number of backups and standbys that a database can have.
 const MAX_CLEANUPS: usize = 16;
 const DR_TIMEOUT: Duration = Duration::from_mins(2);
@@ -22,24 +21,30 @@ const RESTORE_TIMEOUT: Duration = Duration::from_mins(30);
 
 /// The writes of one transaction. `docs/operate/fencing.md` lists the keys.
 #[derive(Default)]
-pub(crate) struct Changes(Vec<String>);
+pub(crate) struct Changes(Vec<Change>);
 
 impl Changes {
-    pub(crate) fn set(mut self, key: &str, value: impl std::fmt::Display) -> Self {
-        self.0.push(format!("{key}={value}"));
+    /// Begins with the deletion of all data.
+    pub(crate) fn without_data() -> Self {
+        Self(vec![Change::ClearData])
+    }
+
+    pub(crate) fn set(mut self, key: Key, value: impl std::fmt::Display) -> Self {
+        self.0.push(Change::set(key, value));
         self
     }
 
-    pub(crate) fn clear(self, keys: &[&str]) -> Self {
-        keys.iter().fold(self, |changes, key| changes.set(key, ""))
+    pub(crate) fn clear(mut self, keys: &[Key]) -> Self {
+        self.0.extend(keys.iter().copied().map(Change::clear));
+        self
     }
 
-    pub(crate) fn store(self, key: &str, record: &impl Serialize) -> Result<Self> {
-        Ok(self.set(key, encode(record)?))
+    pub(crate) fn store(self, key: Key, record: &impl Serialize) -> Result<Self> {
+        Ok(self.set(key, encoded(encode(record))?))
     }
 
     pub(crate) fn operation(self, operation: Operation) -> Result<Self> {
-        Ok(self.set("operation", encode_operation(operation)?))
+        Ok(self.set(Key::Operation, encoded(encode_operation(operation))?))
     }
 
     /// Locks the database, unless it is locked. FoundationDB's agents check that the lock has their
@@ -50,9 +55,17 @@ impl Changes {
         if state.is_locked {
             self
         } else {
-            self.set("lock", 1).clear(&["seal"])
+            self.set(Key::Lock, 1).clear(&[Key::Seal])
         }
     }
+}
+
+fn encoded(result: serde_json::Result<String>) -> Result<String> {
+    result.map_err(|error| Error::new(format!("cannot write JSON: {error}")))
+}
+
+fn words(items: &[impl ToString]) -> impl Iterator<Item = String> {
+    items.iter().map(ToString::to_string)
 }
 
 /// A database with the values that its keys must have. A difference is an [`ErrorKind::Conflict`].
@@ -60,9 +73,9 @@ impl Changes {
 pub(crate) struct Guard<'a> {
     database: Database<'a>,
     step: String,
-    expected: Vec<String>,
+    expected: Vec<Entry>,
     /// What the database at the other end of the link must have.
-    remote: Option<Vec<String>>,
+    remote: Option<Vec<Entry>>,
 }
 
 impl<'a> Guard<'a> {
@@ -78,7 +91,7 @@ impl<'a> Guard<'a> {
 
     /// Only expects the lease, so that a renewal succeeds while a step changes the other keys.
     pub(crate) fn of_lease(database: Database<'a>, step: &str, holder: &Holder) -> Result<Self> {
-        let expected = Changes::default().store("lease", holder)?.0;
+        let expected = vec![Entry(Key::Lease, encoded(encode(holder))?)];
         Ok(Self {
             database,
             step: step.to_owned(),
@@ -90,7 +103,7 @@ impl<'a> Guard<'a> {
     /// Only expects the observed stamp.
     pub(crate) fn of_stamp(database: Database<'a>, step: &str, state: &State) -> Self {
         let mut guard = Self::new(database, step, state);
-        guard.expected.retain(|pair| pair.starts_with("stamp="));
+        guard.expected.retain(|entry| entry.0 == Key::Stamp);
         guard
     }
 
@@ -113,14 +126,11 @@ impl<'a> Guard<'a> {
     /// change as a conflict.
     pub(crate) async fn commit(&mut self, changes: Changes) -> Result<()> {
         self.commit_with(&[], &changes).await?;
-        let key = |pair: &str| pair.split('=').next().map(str::to_owned);
         for change in changes.0 {
-            if let Some(old) = self
-                .expected
-                .iter_mut()
-                .find(|old| key(old) == key(&change))
+            if let Change::Write(new) = change
+                && let Some(old) = self.expected.iter_mut().find(|old| old.0 == new.0)
             {
-                *old = change;
+                *old = new;
             }
         }
         Ok(())
@@ -137,7 +147,8 @@ impl<'a> Guard<'a> {
     }
 
     async fn commit_with(&self, options: &[&str], changes: &Changes) -> Result<()> {
-        let changes: Vec<&str> = changes.0.iter().map(String::as_str).collect();
+        let changes: Vec<String> = words(&changes.0).collect();
+        let changes: Vec<&str> = changes.iter().map(String::as_str).collect();
         self.exec(&[options, &["--commit"], &changes].concat(), TIMEOUT)
             .await
             .map(drop)
@@ -220,19 +231,23 @@ impl<'a> Guard<'a> {
             container,
             file,
         } = self.database;
+        let own: Vec<String> = words(&self.expected).collect();
+        let remote: Option<Vec<String>> = self.remote.as_ref().map(|it| words(it).collect());
         let mut command = Vec::new();
-        if let Some(expected) = &self.remote {
+        if let Some(expected) = &remote {
             command.extend(["bash", "/scripts/guarded.sh", &self.step, REMOTE_FILE]);
             command.extend(expected.iter().map(String::as_str));
             command.push("--run");
         }
         command.extend(["bash", "/scripts/guarded.sh", &self.step, file]);
-        command.extend(self.expected.iter().map(String::as_str));
+        command.extend(own.iter().map(String::as_str));
         command.extend(arguments);
         api.exec(container, &command, limit)
             .await
             .map_err(|error| match error.kind() {
-                ErrorKind::Exit(HAS_CHANGED) => error.with_kind(ErrorKind::Conflict),
+                ErrorKind::Exit(code) if code == i32::from(HAS_CHANGED) => {
+                    error.with_kind(ErrorKind::Conflict)
+                }
                 _ => as_temporary(error),
             })
     }

@@ -4,7 +4,6 @@
 //! `backups` has the buckets. `sample` only reads a log, and so needs no permission to run
 //! programs. Failover and restore are in `procedures`.
 
-mod backup_status;
 mod backups;
 mod bucket;
 mod client;
@@ -14,18 +13,17 @@ mod link;
 #[cfg(test)]
 mod recordings;
 mod records;
-mod restore_status;
 mod sample;
 mod state;
 mod storage;
 mod timeline;
 mod verification;
 
-pub(crate) use backup_status::{BackupStatus, MAX_BACKUP_LAG};
 pub(crate) use backups::{Backup, Backups};
 pub(crate) use bucket::Bucket;
 pub(crate) use client::Database;
 pub(crate) use guard::{Changes, Guard};
+pub(crate) use inferadb_agent_protocol::{BackupStatus, Key, MAX_BACKUP_LAG};
 pub(crate) use link::Link;
 pub(crate) use records::{Details, Holder, Outcome, RestorePoint};
 pub(crate) use sample::Sample;

@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use inferadb_agent_protocol::{BackupStatus, RestoreStatus, parse_replication};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::backup_status::BackupStatus;
-use super::restore_status::RestoreStatus;
-use super::state::{State, parse_replication};
+use super::state::State;
 use super::storage::Storage;
 
 #[derive(Deserialize)]

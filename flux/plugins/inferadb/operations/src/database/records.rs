@@ -1,10 +1,6 @@
 //! What commands store in a database, for the next run and for people.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use inferadb_recovery::{Loss, Operation};
-use inferadb_terminal::error::{Error, Result};
-use serde::de::DeserializeOwned;
+use inferadb_recovery::Loss;
 use serde::{Deserialize, Serialize};
 
 use super::timeline::Timestamp;
@@ -55,33 +51,4 @@ pub(crate) struct Outcome {
     pub(crate) last_write: Option<Timestamp>,
     /// The regions that could still accept writes.
     pub(crate) unlocked: Vec<String>,
-}
-
-/// Encodes a record as JSON in Base64, which needs no quoting in fdbcli.
-pub(super) fn encode(value: &impl Serialize) -> Result<String> {
-    serde_json::to_vec(value)
-        .map(|json| STANDARD.encode(json))
-        .map_err(|error| Error::new(format!("cannot write JSON: {error}")))
-}
-
-pub(super) fn decode<T: DeserializeOwned>(text: &str) -> Option<T> {
-    serde_json::from_slice(&STANDARD.decode(text).ok()?).ok()
-}
-
-/// The scripts close the gate during any operation but this one and `manual`.
-const REMOVING_STANDBYS: &str = "drill";
-
-pub(super) fn encode_operation(operation: Operation) -> Result<String> {
-    match operation {
-        Operation::RemovingStandbys => Ok(REMOVING_STANDBYS.to_owned()),
-        _ => encode(&operation),
-    }
-}
-
-pub(super) fn decode_operation(text: &str) -> Option<Operation> {
-    match text {
-        REMOVING_STANDBYS => Some(Operation::RemovingStandbys),
-        "manual" => Some(Operation::Manual),
-        _ => decode(text),
-    }
 }

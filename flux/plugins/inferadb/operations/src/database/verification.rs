@@ -7,47 +7,33 @@ use crate::output::{bytes, count};
 
 /// All files for a version exist, and those that were read are well-formed.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Verification {
-    files: usize,
-    bytes: u64,
-    read_files: usize,
-    read_bytes: u64,
-    /// Why FoundationDB cannot restore from the files where they are. It can be null, but not
-    /// missing.
-    #[serde(deserialize_with = "Option::deserialize")]
-    obstacle: Option<String>,
-    /// The fingerprints of the master keys that the cluster had while it wrote the backup.
-    master_keys: Vec<String>,
-    /// The fingerprint of the key that the reading cluster has now.
-    cluster_key: Option<String>,
-}
+pub(crate) struct Verification(inferadb_agent_protocol::Verification);
 
 impl Verification {
     /// Whether a restore must first copy the original files into a new backup.
     pub(crate) fn needs_recovery(&self) -> bool {
-        self.obstacle.is_some()
+        self.0.obstacle.is_some()
     }
 
     /// Returns why FoundationDB cannot restore from the files where they are.
     pub(crate) fn obstacle(&self) -> Option<&str> {
-        self.obstacle.as_deref()
+        self.0.obstacle.as_deref()
     }
 
     /// Describes what was checked, and what remains unchecked.
     pub(crate) fn summary(&self) -> String {
         let mut sentences = vec![format!(
             "Found {} ({}) in the bucket, and decoded {} ({}).",
-            count(self.files, "file"),
-            bytes(self.bytes),
-            self.read_files,
-            bytes(self.read_bytes)
+            count(self.0.files, "file"),
+            bytes(self.0.bytes),
+            self.0.read_files,
+            bytes(self.0.read_bytes)
         )];
-        if self.read_files < self.files {
+        if self.0.read_files < self.0.files {
             sentences.push("The content of the others is unchecked.".to_owned());
         }
         sentences.push("Keys and values are unchecked, because they have no checksums.".to_owned());
-        if let Some(obstacle) = &self.obstacle {
+        if let Some(obstacle) = &self.0.obstacle {
             sentences.push(format!(
                 "A restore first copies the original files, because {obstacle}."
             ));
@@ -59,8 +45,8 @@ impl Verification {
     /// decrypt the restored data. The smoke test would not notice, because it creates a new client.
     /// Returns a warning if the keys cannot be compared with certainty.
     pub(crate) fn check_master_key(&self) -> Result<Option<String>> {
-        let recorded = self.master_keys.join(" and ");
-        let warning = match (&self.cluster_key, self.master_keys.as_slice()) {
+        let recorded = self.0.master_keys.join(" and ");
+        let warning = match (&self.0.cluster_key, self.0.master_keys.as_slice()) {
             (Some(key), [only]) if key == only => return Ok(None),
             (_, []) => "The backup records no master key, so it was not compared.".to_owned(),
             (Some(key), all) if all.contains(key) => format!(
@@ -92,7 +78,7 @@ mod tests {
     use super::*;
 
     fn verification(recorded: &str, cluster_key: Option<&str>) -> Verification {
-        Verification {
+        Verification(inferadb_agent_protocol::Verification {
             files: 3,
             bytes: 30,
             read_files: 3,
@@ -100,7 +86,7 @@ mod tests {
             obstacle: None,
             master_keys: recorded.split_whitespace().map(str::to_owned).collect(),
             cluster_key: cluster_key.map(str::to_owned),
-        }
+        })
     }
 
     #[test]
@@ -127,7 +113,7 @@ mod tests {
     fn says_that_unread_files_are_unchecked() {
         let mut verification = verification("", None);
         assert!(!verification.summary().contains("the others"));
-        verification.read_files = 2;
+        verification.0.read_files = 2;
         assert!(verification.summary().contains("the others is unchecked"));
     }
 }

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::wait::{Progress, while_progressing};
 use crate::database::containers::{NAMESPACE, STATUS};
-use crate::database::{BackupStatus, Backups, Changes, Database, Guard, Link, State};
+use crate::database::{BackupStatus, Backups, Changes, Database, Guard, Key, Link, State};
 use crate::duration::before;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
@@ -85,7 +85,7 @@ impl Region {
         // yet.
         let mut guard = Guard::of_stamp(self.database(), "Acknowledge", state);
         guard
-            .commit(Changes::default().clear(&["unreported"]))
+            .commit(Changes::default().clear(&[Key::Unreported]))
             .await
     }
 
@@ -111,6 +111,7 @@ impl Region {
                 name: Some(name),
                 latest,
                 written,
+                ..
             } = status
             else {
                 return Ok(Progress::At(

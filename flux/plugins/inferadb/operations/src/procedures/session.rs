@@ -16,7 +16,7 @@ use super::refusal::Wording;
 use super::regions::Regions;
 use super::snapshot::{LEASE_DURATION, Observer, Snapshot};
 use super::steps::Context;
-use crate::database::{Changes, Database, Guard, Holder, RestorePoint};
+use crate::database::{Changes, Database, Guard, Holder, Key, RestorePoint};
 use crate::process::Program;
 use crate::progress;
 
@@ -144,7 +144,10 @@ impl<'a> Session<'a> {
         for database in std::mem::take(&mut self.leases) {
             // A lease that cannot be released expires.
             let _ = self
-                .change_lease(database, Changes::default().clear(&["lease", "renewed"]))
+                .change_lease(
+                    database,
+                    Changes::default().clear(&[Key::Lease, Key::Renewed]),
+                )
                 .await;
         }
         result.map_err(resumable)
@@ -270,7 +273,7 @@ impl<'a> Session<'a> {
                 // The next observation shows a lease that is lost.
                 if let Ok(now) = database.now().await {
                     let _ = self
-                        .change_lease(*database, Changes::default().set("renewed", now.0))
+                        .change_lease(*database, Changes::default().set(Key::Renewed, now.0))
                         .await;
                 }
             }

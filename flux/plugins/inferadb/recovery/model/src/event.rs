@@ -1,8 +1,10 @@
 //! What happens without a command.
 
+use inferadb_recovery::pods::Gate;
 use inferadb_recovery::{Request, Stamp};
 
 use crate::bug::Bug;
+use crate::gate::gate_beside;
 use crate::world::{History, Site, World, name};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,16 +91,19 @@ impl World {
     /// Gives a site an empty database, and the role from Git.
     pub(crate) fn create(&mut self, site: usize, bug: Bug) {
         let root = self.histories.len();
-        let mut serving = self.writers().into_iter().filter(|other| *other != site);
-        let is_latecomer =
-            serving.any(|it| self.sites[it].keys.stamp.is_some_and(Stamp::is_established));
+        let serving = self.writers().into_iter().filter(|other| *other != site);
+        let established = serving
+            .map(|other| (name(other), self.sites[other].keys.stamp))
+            .find(|(_, stamp)| stamp.is_some_and(Stamp::is_established));
         self.add_history(History {
             root,
-            is_latecomer,
+            is_latecomer: established.is_some(),
             ..History::default()
         });
         self.sites[site] = Site::new(site, root, self.branch);
-        self.sites[site].has_seen_data = is_latecomer && !matches!(bug, Bug::GateForgets);
+        if let Some((region, stamp)) = established.filter(|_| !matches!(bug, Bug::GateForgets)) {
+            self.sites[site].gate = gate_beside(region, stamp);
+        }
         self.remove_standby(site);
     }
 
@@ -106,7 +111,7 @@ impl World {
     pub(crate) fn restart_gates(&mut self) {
         self.sites
             .iter_mut()
-            .for_each(|it| it.has_seen_data = false);
+            .for_each(|it| it.gate = Gate::default());
         self.histories
             .iter_mut()
             .for_each(|it| it.is_latecomer = false);

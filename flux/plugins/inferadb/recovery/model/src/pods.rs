@@ -1,23 +1,28 @@
-//! What the scripts in `flux/database/scripts`, FoundationDB's agents and Flux do by themselves.
+//! What the pods, FoundationDB's agents and Flux do by themselves. The pods' decisions are the
+//! product's.
 
+use inferadb_recovery::pods::{Beat, Link, Side, restored_stamp};
 use inferadb_recovery::{Epoch, Identity, Replication, RestoreState, Stamp};
 
 use crate::bug::Bug;
 use crate::world::{Content, History, World, name};
 
 impl World {
-    /// `standby.sh` only runs the agents for the original of the data that they began to copy, and
-    /// only while it can check that.
+    fn link(&self, site: usize, remote: usize) -> Link {
+        let source = &self.sites[remote];
+        let is_fed = source.keys.feeds.contains(&name(site));
+        Link::decide(&self.sites[site].pod_keys(), &source.pod_keys(), is_fed)
+    }
+
     pub(crate) fn replicate(&mut self, site: usize) -> bool {
         let Some(remote) = self.remote(site) else {
             return false;
         };
-        let source = self.sites[remote].clone();
         let own = &self.sites[site].keys;
-        let is_original = source.has_own_stamp() && !source.is_busy() && !source.keys.is_restored;
-        if !is_original || own.source != source.keys.stamp || !own.replication.is_running() {
+        if !own.replication.is_running() || !self.link(site, remote).copies_in {
             return false;
         }
+        let source = self.sites[remote].clone();
         // A reverse replication copies no ranges, so a late start would leave a gap.
         let is_late = own.replication == Replication::Submitted;
         if !is_late && !source.keys.feeds.contains(&name(site)) {
@@ -30,7 +35,8 @@ impl World {
         it.keys.heartbeat = source.keys.heartbeat;
         it.keys.is_empty = source.keys.is_empty;
         it.keys.replication = Replication::Complete;
-        if !source.keys.is_locked {
+        if self.link(site, remote).confirms {
+            let it = &mut self.sites[site];
             it.echo = Some(self.now);
             it.skew = 0;
         }
@@ -77,15 +83,19 @@ impl World {
         it.keys.is_locked = false;
     }
 
-    /// Lets all agents finish their work, and runs `finish-restore.sh`.
+    /// Lets all agents finish their work, and the pods activate a restore that was left to them.
     pub(crate) fn catch_up(&mut self) {
         for site in self.all() {
             self.complete_restore(site);
             let it = &self.sites[site];
-            let is_done =
-                it.is_up && !it.keys.is_locked && it.keys.restore == RestoreState::Completed;
-            if let Some(counter) = it.delegated.filter(|_| is_done) {
-                self.activate(site, counter, 0);
+            let is_watched = it.is_up && it.beat(&[]) == Beat::Withdraw;
+            let stamp = it.delegated.filter(|_| is_watched).and_then(|counter| {
+                let region = name(site);
+                let epoch = Epoch { counter, region };
+                restored_stamp(&it.pod_keys(), it.keys.restore, epoch, Identity(0))
+            });
+            if let Some(stamp) = stamp {
+                self.activate(site, stamp.epoch.counter, 0);
             }
             self.replicate(site);
         }
@@ -153,45 +163,37 @@ impl World {
     }
 
     /// Gates exchange their epochs with the region that answers the public name, and DR agents
-    /// compare both databases. Only the agents can authenticate data with another identity.
+    /// compare both databases.
     pub(crate) fn exchange_epochs(&mut self, bug: Bug) {
         for site in self.all() {
-            if let Some(public) = self.writers().first().copied() {
-                let stamps = self.sites[site]
-                    .keys
-                    .stamp
-                    .zip(self.sites[public].keys.stamp);
-                match stamps.filter(|(own, other)| own.identity == other.identity && own != other) {
-                    Some((_, other)) if matches!(bug, Bug::GateIgnoresEpochs) => {
-                        self.fence(site, other);
-                    }
-                    Some(_) => self.compare(site, public),
-                    None => {}
+            if let Some(public) = self.writers().first().copied().filter(|it| *it != site) {
+                let [own, other] = [site, public].map(|it| self.sites[it].keys.stamp);
+                if let Some((own, other)) = own.zip(other)
+                    && own.identity == other.identity
+                    && own != other
+                    && matches!(bug, Bug::GateIgnoresEpochs)
+                {
+                    self.fence(site, other);
+                } else if self.sites[site].is_up {
+                    self.hear(site, public);
+                    self.hear(public, site);
                 }
             }
             if let Some(remote) = self.remote(site) {
-                self.compare(site, remote);
+                match self.link(site, remote).fence {
+                    Some((Side::Local, stamp)) => self.fence(site, stamp),
+                    Some((Side::Remote, stamp)) => self.fence(remote, stamp),
+                    None => {}
+                }
             }
         }
     }
 
-    fn compare(&mut self, first: usize, second: usize) {
-        if [first, second]
-            .iter()
-            .any(|site| !self.sites[*site].is_up || self.sites[*site].is_busy())
-        {
-            return;
-        }
-        for (own, other) in [(first, second), (second, first)] {
-            let keys = &self.sites[own].keys;
-            let peer = &self.sites[other].keys;
-            if let Some((stamp, newer)) = keys.stamp.zip(peer.stamp)
-                && stamp.yields_to(newer)
-                && !keys.is_fenced()
-                && !peer.is_restored
-            {
-                self.fence(own, newer);
-            }
+    fn hear(&mut self, site: usize, other: usize) {
+        let other = &self.sites[other];
+        let offered = other.keys.stamp.filter(|_| other.beat(&[]).offers_epoch());
+        if let Beat::Fence(stamp) = self.sites[site].beat(offered.as_slice()) {
+            self.fence(site, stamp);
         }
     }
 

@@ -4,10 +4,13 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use inferadb_recovery::pods::{Activity, Beat, Echo, Gate, Keys, Pulse};
 use inferadb_recovery::{
-    Database, Epoch, Identity, Lease, Link, Name, Observation, Observed, Operation, Region,
-    Replication, Request, RestoreState, Role, Stamp, Version,
+    Database, Epoch, Identity, Lease, Link, Name, Observation, Observed, Region, Replication,
+    Request, RestoreState, Role, Stamp, Version,
 };
+
+use crate::gate::opens;
 
 /// Returns the name of a site. The public name prefers the sites in this order.
 pub fn name(site: usize) -> Name {
@@ -53,8 +56,8 @@ pub struct Site {
     pub skew: i32,
     pub(crate) is_up: bool,
     pub(crate) is_deleted: bool,
-    /// Whether its gate has seen other data serve.
-    pub(crate) has_seen_data: bool,
+    /// What its gate remembers of its start.
+    pub(crate) gate: Gate,
     /// The active site according to its settings.
     pub(crate) active: usize,
     pub(crate) is_pinned: bool,
@@ -136,19 +139,41 @@ impl Site {
             skew: 0,
             is_up: true,
             is_deleted: false,
-            has_seen_data: false,
+            gate: Gate::default(),
             active,
             is_pinned: false,
             is_disconnected: false,
         }
     }
 
-    /// Whether a command keeps its scripts from acting.
+    /// Returns what its pods read.
+    pub(crate) fn pod_keys(&self) -> Keys {
+        let keys = &self.keys;
+        Keys {
+            region: Some(keys.name),
+            stamp: keys.stamp,
+            fence: keys.fence,
+            source: keys.source,
+            is_locked: keys.is_locked,
+            is_sealed: keys.seal.is_some(),
+            is_restored: keys.is_restored,
+            activity: keys.operation.map_or(Activity::Idle, Activity::from),
+        }
+    }
+
+    /// Returns what its heartbeat does after it has heard of these stamps.
+    pub(crate) fn beat(&self, heard: &[Stamp]) -> Beat {
+        let pulse = Pulse {
+            region: self.keys.name,
+            has_secret: true,
+            heard,
+            standby_silence: None,
+        };
+        Beat::decide(&self.pod_keys(), &pulse)
+    }
+
     pub(crate) fn is_busy(&self) -> bool {
-        !matches!(
-            self.keys.operation,
-            None | Some(Operation::RemovingStandbys)
-        )
+        self.pod_keys().activity == Activity::Busy
     }
 
     pub(crate) fn has_own_stamp(&self) -> bool {
@@ -212,14 +237,25 @@ impl World {
             .then_some(remote)
     }
 
-    /// What `heartbeat.sh` and the gate allow. The gate's timers only close it more often, so the
-    /// model does without them.
     pub(crate) fn accepts_writes(&self, site: usize) -> bool {
         let it = &self.sites[site];
         let has_clients = it.is_up && it.active == site && !it.is_disconnected;
-        let is_new = it.keys.stamp.is_none_or(|stamp| !stamp.is_established());
-        let is_open = !(is_new && it.has_seen_data);
-        has_clients && is_open && !it.keys.is_locked && !it.is_busy() && it.has_own_stamp()
+        has_clients && opens(it.gate, &it.pod_keys(), it.beat(&[]))
+    }
+
+    /// Returns the age of a copy, as its region measures it.
+    fn age(&self, site: usize) -> Option<Duration> {
+        let it = &self.sites[site];
+        let clock = |minutes: u32| Duration::from_mins(minutes.into());
+        // Late enough for any clock that was set back.
+        let written = 1000;
+        let minutes = self.now - it.echo?;
+        let echo = Echo {
+            version: Version(0),
+            time: clock(written),
+        };
+        let now = clock((written + minutes).saturating_add_signed(it.skew));
+        echo.age(Version(u64::from(minutes) * 60_000_000), now)
     }
 
     pub fn writers(&self) -> Vec<usize> {
@@ -262,8 +298,6 @@ impl World {
         let answers = |name: &Name| index(*name) < person.sites && self.sites[index(*name)].is_up;
         let region = |site: usize| {
             let it = &self.sites[site];
-            let by_version = it.echo.map(|echo| self.now - echo);
-            let age = by_version.map(|age| age.max(age.saturating_add_signed(it.skew)));
             let database = Database {
                 lease: if it.owner == Some(person.id) {
                     Lease::Ours
@@ -271,7 +305,7 @@ impl World {
                     Lease::Available
                 },
                 version: self.version(site),
-                age: age.map(|minutes| Duration::from_mins(minutes.into())),
+                age: self.age(site),
                 is_delegated: it.delegated.is_some(),
                 feeds: it.keys.feeds.iter().copied().filter(answers).collect(),
                 has_silent_standby: !it.keys.feeds.iter().all(answers),

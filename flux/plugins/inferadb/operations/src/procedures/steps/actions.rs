@@ -1,5 +1,6 @@
 //! What each action changes in a database or a cluster.
 
+use inferadb_agent_protocol::Delegation;
 use inferadb_recovery::{
     Action, COMMIT_WINDOW, Epoch, Identity, Name, Operation, Replication, Stage, Stake, Stamp,
     Version,
@@ -7,14 +8,20 @@ use inferadb_recovery::{
 use inferadb_terminal::error::Result;
 
 use super::context::{Context, missing_details};
-use crate::database::{Changes, Details, Guard, Outcome};
+use crate::database::{Changes, Details, Guard, Key, Outcome};
 use crate::inventory::Role;
 use crate::procedures::clients;
 
 /// The keys that describe the previous data or epoch. If they stayed, the new data would look
 /// locked, fenced or restored.
-const PREVIOUS: [&str; 7] = [
-    "lock", "fence", "source", "seal", "restored", "finish", "standby",
+const PREVIOUS: [Key; 7] = [
+    Key::Lock,
+    Key::Fence,
+    Key::Source,
+    Key::Seal,
+    Key::Restored,
+    Key::Finish,
+    Key::Standby,
 ];
 
 impl Context<'_> {
@@ -23,35 +30,39 @@ impl Context<'_> {
         let locked = || self.state().map(|state| Changes::default().lock(state));
         let transaction = match self.step.action {
             Action::Lease => changes
-                .store("lease", self.holder)?
-                .set("renewed", self.state()?.time.0),
+                .store(Key::Lease, self.holder)?
+                .set(Key::Renewed, self.state()?.time.0),
             Action::Lock => locked()?,
-            Action::Fence(stamp) => locked()?.set("fence", stamp),
-            Action::Announce(stamp) => changes.set("source", stamp),
-            Action::HandOver(stamp) => locked()?.set("source", stamp),
-            Action::TakeBack => changes.clear(&["source", "seal", "lock"]),
+            Action::Fence(stamp) => locked()?.set(Key::Fence, stamp),
+            Action::Announce(stamp) => changes.set(Key::Source, stamp),
+            Action::HandOver(stamp) => locked()?.set(Key::Source, stamp),
+            Action::TakeBack => changes.clear(&[Key::Source, Key::Seal, Key::Lock]),
             Action::Seal => {
                 let Version(version) = self.state()?.version;
-                locked()?.set("seal", version).set("version", version)
+                locked()?.set(Key::Seal, version).set(Key::Version, version)
             }
-            Action::Establish(stamp) => changes.set("stamp", stamp),
+            Action::Establish(stamp) => changes.set(Key::Stamp, stamp),
             // A remaining `finish` would let the pods activate the data of an earlier restore.
             Action::Begin(operation, ceiling) => locked()?
                 .operation(operation)?
-                .store("details", &self.new_details(operation)?)?
-                .set("ceiling", ceiling)
-                .clear(&["finish", "outcome", "unreported"]),
+                .store(Key::Details, &self.new_details(operation)?)?
+                .set(Key::Ceiling, ceiling)
+                .clear(&[Key::Finish, Key::Outcome, Key::Unreported]),
             Action::Delegate(counter) => {
-                changes.set("finish", format!("{}.{counter}", self.details()?.tag()))
+                let tag = self.details()?.tag();
+                changes.set(Key::Finish, Delegation { tag, counter })
             }
-            Action::Withdraw => changes.clear(&["finish"]),
+            Action::Withdraw => changes.clear(&[Key::Finish]),
             Action::Park(counter) => locked()?
-                .set("stamp", self.stamp()?.in_epoch(counter, self.step.region))
-                .set("restored", 1)
-                .set("unreported", 1)
-                .clear(&["operation", "finish"]),
-            Action::Finish => locked()?.clear(&["operation"]),
-            Action::Resume => changes.clear(&["operation", "seal", "lock"]),
+                .set(
+                    Key::Stamp,
+                    self.stamp()?.in_epoch(counter, self.step.region),
+                )
+                .set(Key::Restored, 1)
+                .set(Key::Unreported, 1)
+                .clear(&[Key::Operation, Key::Finish]),
+            Action::Finish => locked()?.clear(&[Key::Operation]),
+            Action::Resume => changes.clear(&[Key::Operation, Key::Seal, Key::Lock]),
             Action::Commit(operation) => return self.decide(operation).await,
             Action::Switch(source) => return self.switch(source).await,
             Action::EndReplication => return self.end_replication().await,
@@ -126,7 +137,7 @@ impl Context<'_> {
                 .saturating_add(COMMIT_WINDOW.as_secs() * 1_000_000),
         );
         let changes = Changes::default().lock(state).operation(operation)?;
-        let changes = changes.clear(&["details", "outcome", "unreported"]);
+        let changes = changes.clear(&[Key::Details, Key::Outcome, Key::Unreported]);
         self.guard().await?.commit_before(last, changes).await
     }
 
@@ -165,14 +176,16 @@ impl Context<'_> {
         self.abort_in_both(source).await?;
         // The gate would wait for this standby after each outage. Others set the key again.
         let mut guard = self.guard_of(source).await?;
-        guard.commit(Changes::default().clear(&["standby"])).await
+        guard
+            .commit(Changes::default().clear(&[Key::Standby]))
+            .await
     }
 
     /// Renews the leases, which fails unless both databases answer and are as they were observed.
     async fn confirm_deletion(&self, source: Option<Name>) -> Result<()> {
         for name in source.into_iter().chain([self.step.region]) {
             if let Ok(state) = self.snapshot.state(name) {
-                let renewal = Changes::default().set("renewed", state.time.0);
+                let renewal = Changes::default().set(Key::Renewed, state.time.0);
                 self.guard_of(name).await?.commit(renewal).await?;
             }
         }
@@ -190,11 +203,14 @@ impl Context<'_> {
     async fn activate(&self, counter: u32) -> Result<()> {
         let state = self.state()?;
         let mut changes = Changes::default()
-            .set("stamp", self.stamp()?.in_epoch(counter, self.step.region))
-            .set("version", state.version.0)
-            .set("unreported", 1)
+            .set(
+                Key::Stamp,
+                self.stamp()?.in_epoch(counter, self.step.region),
+            )
+            .set(Key::Version, state.version.0)
+            .set(Key::Unreported, 1)
             .clear(&PREVIOUS)
-            .clear(&["operation"]);
+            .clear(&[Key::Operation]);
         if let Some(Operation::Failover { .. }) = state.operation {
             // A killed `fdbdr switch` may not have raised the version. New commits could then get
             // lower versionstamps than the copied ones.
@@ -215,7 +231,7 @@ impl Context<'_> {
                 last_write: state.last_write,
                 unlocked: unlocked.collect(),
             };
-            changes = changes.store("outcome", &outcome)?;
+            changes = changes.store(Key::Outcome, &outcome)?;
         }
         self.commit(changes).await
     }
@@ -228,7 +244,7 @@ impl Context<'_> {
         // this region can have the only copy.
         let mut guard = guard.linked_to(self.snapshot.state(source.epoch.region)?);
         let changes = deletion(Operation::Failback(Stage::Cleared))?;
-        guard.commit(changes.set("source", source)).await?;
+        guard.commit(changes.set(Key::Source, source)).await?;
         guard.fdbdr(&["start"]).await
     }
 
@@ -252,7 +268,7 @@ impl Context<'_> {
             .await?;
         guard.stop_copies().await?;
         guard
-            .commit(Changes::default().clear(&["operation", "standby"]))
+            .commit(Changes::default().clear(&[Key::Operation, Key::Standby]))
             .await
     }
 
@@ -272,8 +288,8 @@ impl Context<'_> {
 /// Deletes all data and the lock, as `fdbrestore` and `fdbdr` require. The same transaction stores
 /// the new stage. Otherwise, a kill could leave an empty database that counts as intact.
 fn deletion(operation: Operation) -> Result<Changes> {
-    Changes::default()
-        .clear(&["data", "stamp"])
+    Changes::without_data()
+        .clear(&[Key::Stamp])
         .clear(&PREVIOUS)
         .operation(operation)
 }

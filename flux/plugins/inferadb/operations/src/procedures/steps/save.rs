@@ -3,7 +3,7 @@
 use inferadb_terminal::error::Result;
 
 use super::context::Context;
-use crate::database::{BackupStatus, Bucket, Changes, Details};
+use crate::database::{BackupStatus, Bucket, Changes, Details, Key};
 use crate::output::bytes;
 use crate::procedures::wait::{Progress, while_progressing};
 
@@ -42,7 +42,7 @@ impl Context<'_> {
             undo: Some(name),
             ..details.clone()
         };
-        self.commit(Changes::default().store("details", &details)?)
+        self.commit(Changes::default().store(Key::Details, &details)?)
             .await
     }
 

@@ -1,16 +1,16 @@
 //! Databases with their agents and buckets. The behavior is that of FoundationDB 7.3.79
-//! (`fdbclient/DatabaseBackupAgent.actor.cpp`) with the scripts of `flux/database`.
+//! (`fdbclient/DatabaseBackupAgent.actor.cpp`) with the decisions of the product's pods.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use inferadb_recovery::Stamp;
+use inferadb_agent_protocol::{Delegation, Entry, Key, Values};
+use inferadb_recovery::pods::{Activity, Beat, Gate, Keys, Link, Pulse, Side, restored_stamp};
+use inferadb_recovery::{Epoch, Identity, RestoreState, Stamp};
+use inferadb_recovery_model::{name, opens};
 
 use crate::database::cluster::Cluster;
 use crate::database::fork::REGIONS;
-
-/// The keys that replication and backups copy.
-const COPIED: [&str; 3] = ["stamp", "heartbeat", "version"];
 
 #[derive(Clone, Default)]
 pub(crate) struct Data {
@@ -49,8 +49,8 @@ pub(crate) struct Database {
     pub(super) restores: BTreeMap<String, Restore>,
     /// Whether the last program has asked for the progress of a restore.
     pub(super) is_watched: bool,
-    /// Whether its gate has seen other data serve.
-    pub(super) has_seen_data: bool,
+    /// What its gate remembers of its start.
+    pub(super) gate: Gate,
     /// Milliseconds by which its clock is ahead.
     pub(crate) skew: i64,
     pub(crate) is_bucket_broken: bool,
@@ -72,7 +72,8 @@ impl Database {
     }
 
     pub(crate) fn set(&mut self, name: &str, value: impl std::fmt::Display) {
-        let keys = if COPIED.contains(&name) {
+        let is_copied = Key::all().any(|key| key.is_copied() && key.to_string() == name);
+        let keys = if is_copied {
             &mut self.data.keys
         } else {
             &mut self.system
@@ -95,12 +96,43 @@ impl Database {
         )
     }
 
-    fn is_busy(&self) -> bool {
-        !["", "manual", "drill"].contains(&self.get("operation"))
+    pub(super) fn value(&self, key: Key) -> &str {
+        match self.get(&key.to_string()) {
+            owner if key == Key::Lock && !owner.is_empty() => "1",
+            value => value,
+        }
     }
 
-    fn is_original(&self) -> bool {
-        self.get("stamp").ends_with(self.get("region")) && !self.is_busy() && !self.has("restored")
+    pub(super) fn values(&self) -> Values {
+        let entry = |key| Entry(key, self.value(key).to_owned());
+        Key::all().map(entry).collect()
+    }
+
+    /// The pods neither serve nor copy a database whose keys they do not understand.
+    fn keys(&self) -> Keys {
+        self.values().for_pods().unwrap_or(Keys {
+            region: self.get("region").parse().ok(),
+            activity: Activity::Busy,
+            ..Keys::default()
+        })
+    }
+
+    /// Returns what its heartbeat does after it has heard of these stamps.
+    fn beat(&self, site: usize, heard: &[Stamp]) -> Beat {
+        let pulse = Pulse {
+            region: name(site),
+            has_secret: true,
+            heard,
+            standby_silence: None,
+        };
+        Beat::decide(&self.keys(), &pulse)
+    }
+
+    fn fence(&mut self, stamp: Stamp) {
+        self.set("fence", stamp);
+        if !self.has("lock") {
+            self.set("lock", "ours");
+        }
     }
 
     /// Lets the agents restore some blocks.
@@ -187,8 +219,7 @@ impl Databases {
             let cluster = &self.clusters[*site];
             let has_clients = cluster.runs_clients() && !cluster.are_clients_disconnected();
             let it = &self.sites[*site];
-            let is_open = it.is_established() || !it.has_seen_data;
-            has_clients && is_open && it.is_original() && !it.has("lock")
+            has_clients && opens(it.gate, &it.keys(), it.beat(*site, &[]))
         });
         sites
     }
@@ -220,13 +251,25 @@ impl Databases {
         let time = self.clock(site);
         let region = REGIONS[site];
         let it = &mut self.sites[site];
-        it.set("region", region);
-        if !it.has("lock") && !it.has("operation") {
-            if !it.has("stamp") {
+        if let Beat::Initialize {
+            creates_identity, ..
+        } = it.beat(site, &[])
+        {
+            it.set("region", region);
+            if creates_identity {
                 it.set("stamp", format!("{version:016x}.0.{region}"));
             }
-            it.set("heartbeat", time);
-            it.set("version", version);
+        }
+        match it.beat(site, &[]) {
+            Beat::Fence(stamp) => it.fence(stamp),
+            Beat::StandBy => it.set("standby", ""),
+            Beat::Serve { commits: true, .. } => {
+                it.set("heartbeat", time);
+                it.set("version", version);
+            }
+            _ => {}
+        }
+        if !it.has("lock") && !it.has("operation") {
             it.backups.entry("default".to_owned()).or_insert_with(|| {
                 let name = format!("production-{region}-{time}");
                 self.backups.insert(name.clone(), Data::default());
@@ -242,45 +285,61 @@ impl Databases {
         }
     }
 
+    fn link(&self, site: usize, remote: usize) -> Link {
+        let source = &self.sites[remote];
+        Link::decide(
+            &self.sites[site].keys(),
+            &source.keys(),
+            source.feeds.contains(&site),
+        )
+    }
+
+    /// Whether the agents of a standby may copy into the active region.
+    pub(super) fn copies_back(&self, site: usize) -> bool {
+        self.remote(site)
+            .is_some_and(|remote| self.link(site, remote).copies_back)
+    }
+
     fn replicate(&mut self, site: usize) {
         let Some(remote) = self.remote(site) else {
             return;
         };
+        let copies_in = self.link(site, remote).copies_in;
         let [own, source] = self.sites.get_disjoint_mut([site, remote]).unwrap();
-        let is_allowed = source.is_original() && own.get("source") == source.get("stamp");
-        if !is_allowed || !own.is_replicating() || !source.feeds.contains(&site) {
+        if !copies_in || !own.is_replicating() || !source.feeds.contains(&site) {
             return;
-        }
-        if !source.has("lock") {
-            source.set("standby", self.now);
         }
         own.data.clone_from(&source.data);
         if own.is_stalled && own.replication == Replication::Copying {
             own.data.writes.pop_first();
         } else {
             own.replication = Replication::Complete;
-            own.echo = if source.has("lock") {
-                own.echo
-            } else {
-                Some(self.now)
-            };
+        }
+        if self.link(site, remote).confirms {
+            self.sites[remote].set("standby", self.now);
+            self.sites[site].echo = Some(self.now);
         }
     }
 
-    /// Lets all agents finish their work, and runs `finish-restore.sh`.
+    /// Lets all agents finish their work, and the pods activate a restore that was left to them.
     pub(crate) fn catch_up(&mut self) {
         for site in self.running() {
             let it = &mut self.sites[site];
             it.restore(self.restore_blocks, self.restore_blocks);
-            if let Some((tag, counter)) = it.get("finish").split_once('.')
-                && it.restores[tag].state == "completed"
+            let Ok(Delegation { tag, counter }) = it.get("finish").parse() else {
+                continue;
+            };
+            let state = match it.restores[&tag].state {
+                "completed" => RestoreState::Completed,
+                "aborted" => RestoreState::Aborted,
+                _ => RestoreState::Running,
+            };
+            let region = name(site);
+            let epoch = Epoch { counter, region };
+            if it.beat(site, &[]) == Beat::Withdraw
+                && let Some(stamp) = restored_stamp(&it.keys(), state, epoch, Identity(0))
             {
-                let stamp = it.stamp().unwrap();
-                let counter = counter.parse::<u32>().unwrap().max(stamp.epoch.counter + 1);
-                it.set(
-                    "stamp",
-                    stamp.in_epoch(counter, REGIONS[site].parse().unwrap()),
-                );
+                it.set("stamp", stamp);
                 it.set("unreported", 1);
                 it.set("operation", "");
                 it.set("finish", "");
@@ -289,32 +348,28 @@ impl Databases {
         self.tick();
     }
 
-    /// Does what the gates and `standby.sh` do with the stamps.
+    /// Does what the gates and the DR agents do with the stamps.
     pub(crate) fn exchange_epochs(&mut self) {
         for site in self.running() {
-            let identity = |site: usize| self.sites[site].stamp().map(|it| it.identity);
-            let public = self
-                .writers()
-                .first()
-                .copied()
-                .filter(|it| identity(*it) == identity(site));
-            for other in public.into_iter().chain(self.remote(site)) {
-                self.compare(site, other);
-                self.compare(other, site);
+            if let Some(public) = self.writers().first().copied() {
+                self.hear(site, public);
+                self.hear(public, site);
+            }
+            if let Some(remote) = self.remote(site) {
+                match self.link(site, remote).fence {
+                    Some((Side::Local, stamp)) => self.sites[site].fence(stamp),
+                    Some((Side::Remote, stamp)) => self.sites[remote].fence(stamp),
+                    None => {}
+                }
             }
         }
     }
 
-    fn compare(&mut self, own: usize, other: usize) {
-        if let Ok([own, other]) = self.sites.get_disjoint_mut([own, other])
-            && let Some((stamp, newer)) = own.stamp().zip(other.stamp())
-            && stamp.yields_to(newer)
-            && !(own.is_busy() || other.is_busy() || other.has("restored") || own.has("fence"))
-        {
-            own.set("fence", newer);
-            if !own.has("lock") {
-                own.set("lock", "ours");
-            }
+    fn hear(&mut self, site: usize, other: usize) {
+        let offers_epoch = self.sites[other].beat(other, &[]).offers_epoch();
+        let offered = self.sites[other].stamp().filter(|_| offers_epoch);
+        if let Beat::Fence(stamp) = self.sites[site].beat(site, offered.as_slice()) {
+            self.sites[site].fence(stamp);
         }
     }
 }

@@ -129,9 +129,13 @@ impl World {
 
     pub(super) fn rebuild(&self, site: usize) {
         let mut others = self.writers().into_iter().filter(|other| *other != site);
-        let has_seen_data = others.any(|other| self.databases().sites[other].is_established());
+        let established = others.find(|other| self.databases().sites[*other].is_established());
+        let gate = established.map(|other| {
+            let stamp = self.databases().sites[other].stamp();
+            inferadb_recovery_model::gate_beside(inferadb_recovery_model::name(other), stamp)
+        });
         self.databases().sites[site] = Database {
-            has_seen_data,
+            gate: gate.unwrap_or_default(),
             ..Database::default()
         };
         self.remove_standby(site);

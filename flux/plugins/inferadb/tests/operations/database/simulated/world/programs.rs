@@ -1,14 +1,12 @@
 //! The programs that the plugin runs in pods. Their answers have the formats of the recordings.
 
+use inferadb_agent_protocol::Entry;
 use serde_json::{Map, Value, json};
 
 use super::database::{Data, Databases, Replication, Restore};
 
 /// Standard output, or an exit code with a message.
 pub(crate) type Answer = Result<String, (i32, String)>;
-
-const KEYS: &str = "region stamp lock fence source ceiling restored operation details lease renewed \
-                    heartbeat version seal finish outcome unreported standby";
 
 fn require(holds: bool, message: &str) -> Answer {
     if holds {
@@ -44,11 +42,7 @@ impl Databases {
             ["perl", "/scripts/backup-files.pl", action, url, ..] => {
                 self.read_bucket(site, action, url)
             }
-            ["test", "-s", _] => require(
-                self.remote(pod)
-                    .is_some_and(|it| self.sites[it].has("source")),
-                "",
-            ),
+            ["test", "-s", _] => require(self.copies_back(pod), ""),
             ["bash", "/scripts/dr-verify.sh", ..] => require(
                 self.sites[site].data.writes == self.sites[pod].data.writes,
                 "Keys are missing.",
@@ -86,22 +80,8 @@ impl Databases {
         }
     }
 
-    fn value(&self, site: usize, name: &str) -> &str {
-        let it = &self.sites[site];
-        if name == "lock" && it.has(name) {
-            "1"
-        } else {
-            it.get(name)
-        }
-    }
-
     fn state(&self, site: usize) -> Value {
         let it = &self.sites[site];
-        let mut keys: Map<_, _> = KEYS
-            .split(' ')
-            .map(|name| (name.to_owned(), self.value(site, name).into()))
-            .collect();
-        keys.insert("replication_id".to_owned(), format!("id{site}").into());
         let replication = match it.replication {
             Replication::Never => "No previous backups found.",
             Replication::Copying => {
@@ -118,7 +98,8 @@ impl Databases {
         let backup = it.backups.get("default").map(|_| "log-backup\n".to_owned());
         let standbys = it.feeds.iter().map(|site| format!("log-id{site}\n"));
         json!({
-            "keys": keys,
+            "keys": it.values(),
+            "replicationId": format!("id{site}"),
             "version": self.version(site).to_string(),
             "time": self.clock(site),
             "isEmpty": it.data.writes.is_empty(),
@@ -156,11 +137,11 @@ impl Databases {
                 }
                 Ok(String::new())
             }
-            _ => match words[0].split_once('=').unwrap() {
-                (name, value) if self.value(site, name) == value => {
+            _ => match words[0].parse().unwrap() {
+                Entry(key, value) if self.sites[site].value(key) == value => {
                     self.guarded(pod, site, &words[1..])
                 }
-                (name, _) => changed(name),
+                Entry(key, _) => changed(&key.to_string()),
             },
         }
     }

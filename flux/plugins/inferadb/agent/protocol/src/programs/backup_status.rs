@@ -5,12 +5,18 @@ use std::time::Duration;
 use serde::Deserialize;
 
 /// A continuous backup that is further behind is broken.
-pub(crate) const MAX_BACKUP_LAG: Duration = Duration::from_mins(15);
+pub const MAX_BACKUP_LAG: Duration = Duration::from_mins(15);
 
-pub(crate) enum BackupStatus {
+/// The backup with one tag.
+pub enum BackupStatus {
     /// It was aborted, or has never started.
     Stopped,
+    /// It writes a snapshot or the log.
     Running {
+        /// Where it writes to.
+        url: Option<String>,
+        /// The seconds between two snapshots. `None` until an agent has started it.
+        snapshot_interval: Option<u64>,
         /// `None` if it is not in a bucket, so that `restore` cannot read it.
         name: Option<String>,
         /// `None` until the first snapshot is complete.
@@ -19,18 +25,26 @@ pub(crate) enum BackupStatus {
         written: u64,
     },
     /// A backup of one snapshot has ended.
-    Completed { name: Option<String>, version: i64 },
+    Completed {
+        /// `None` if it is not in a bucket.
+        name: Option<String>,
+        /// The version that it restores.
+        version: i64,
+    },
 }
 
+/// The last version that a backup can restore.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(crate) struct RestorablePoint {
-    pub(crate) version: i64,
+pub struct RestorablePoint {
+    /// The version.
+    pub version: i64,
     lag_seconds: Option<f64>,
 }
 
 impl RestorablePoint {
-    pub(crate) fn is_recent(&self) -> bool {
+    /// Whether it is less than [`MAX_BACKUP_LAG`] behind.
+    pub fn is_recent(&self) -> bool {
         self.lag_seconds
             .is_some_and(|lag| lag < MAX_BACKUP_LAG.as_secs_f64())
     }
@@ -46,6 +60,7 @@ struct Output {
     status: Option<Flags>,
     #[serde(rename = "DestinationURL")]
     url: Option<String>,
+    snapshot_interval_seconds: Option<u64>,
     latest_restorable_point: Option<RestorablePoint>,
     /// Missing until an agent has started the backup.
     #[serde(default)]
@@ -62,7 +77,7 @@ struct Flags {
 impl BackupStatus {
     /// Parses the output of `fdbbackup status --json`. Unknown output is `None`. If it counted as
     /// stopped, a running backup would not be aborted before a deletion.
-    pub(super) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let output: Output = serde_json::from_str(text).ok()?;
         if !output.schema_version.starts_with("1.")
             || output.id.is_some() != output.status.is_some()
@@ -73,6 +88,8 @@ impl BackupStatus {
         let latest = output.latest_restorable_point;
         Some(match (output.status, latest) {
             (Some(Flags { running: true, .. }), latest) => Self::Running {
+                url: output.url,
+                snapshot_interval: output.snapshot_interval_seconds,
                 name,
                 latest,
                 written: output.range_bytes_written,
@@ -90,7 +107,8 @@ impl BackupStatus {
         })
     }
 
-    pub(crate) fn is_running(&self) -> bool {
+    /// Whether the database keeps mutations for it.
+    pub fn is_running(&self) -> bool {
         matches!(self, Self::Running { .. })
     }
 }

@@ -2,17 +2,19 @@
 
 use inferadb_recovery::RestoreState;
 
-pub(crate) struct RestoreStatus {
-    pub(crate) state: RestoreState,
+/// One restore.
+pub struct RestoreStatus {
+    /// How far it is.
+    pub state: RestoreState,
     /// A number that grows while the agents make progress.
-    pub(crate) work: u64,
+    pub work: u64,
     /// The progress, for people.
-    pub(crate) summary: String,
+    pub summary: String,
 }
 
 impl RestoreStatus {
     /// `getProgress_impl` in `fdbclient/FileBackupAgent.actor.cpp` writes a line for each tag.
-    pub(super) fn parse(output: &str, tag: &str) -> Option<Self> {
+    pub fn parse(output: &str, tag: &str) -> Option<Self> {
         let start = format!("Tag: {tag} ");
         let Some(line) = output.lines().find(|line| line.starts_with(&start)) else {
             let is_understood = output.trim().is_empty() || output.starts_with("Tag: ");

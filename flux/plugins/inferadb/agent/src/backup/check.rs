@@ -1,0 +1,128 @@
+//! The daily check of the backups in this region's bucket and in its replica. It does not ask the
+//! database. `docs/operate/backups.md` lists the rules.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+use super::contents::{Backup, names};
+use super::naming::{Purpose, purpose};
+use super::reading::verify;
+use crate::bucket::{BackupUrl, Bucket, Original};
+use crate::context::Context;
+
+const HOUR: Duration = Duration::from_hours(1);
+const DAY: Duration = Duration::from_hours(24);
+/// Reading the replica is billed as traffic between regions.
+const SAMPLE_BYTES: u64 = 256 << 20;
+
+pub(crate) async fn run(context: &Context, days: u16, replica: &str) -> Result<()> {
+    let own: BackupUrl = context.require("FDB_BACKUP_URL")?.parse()?;
+    // The expiry counts versions, which run ahead of the clock at each recovery.
+    let retention = DAY * days.into() * 9 / 10;
+    let mut has_failed = false;
+    for name in [&*own.bucket, replica]
+        .into_iter()
+        .filter(|it| !it.is_empty())
+    {
+        let mut url = own.clone();
+        name.clone_into(&mut url.bucket);
+        let check = async {
+            let bucket = Bucket::open(context, &url).await?;
+            check_changes(&bucket, retention).await?;
+            check_newest_backup(&bucket, retention).await
+        };
+        let summary = check.await.unwrap_or_else(|error| {
+            has_failed = true;
+            format!("FAILED: {error:#}")
+        });
+        context.host.print(&format!("{name}: {summary}."));
+    }
+    ensure!(
+        !has_failed,
+        "a check has failed. Follow docs/runbooks/fdb-restore.md"
+    );
+    Ok(())
+}
+
+/// Returns when a file was overwritten, or hidden within its retention.
+fn damage_time(file: &Original, retention: Duration) -> Option<Duration> {
+    let folder = file
+        .key
+        .strip_prefix("data/")
+        .and_then(|it| it.split('/').nth(1));
+    let hidden = file.hidden.filter(|time| *time < file.written + retention);
+    file.overwritten
+        .or(hidden)
+        .filter(|_| folder != Some("properties"))
+}
+
+/// Nothing undoes such a change, so it only counts for three days. It would otherwise hide new
+/// problems for a month.
+async fn check_changes(bucket: &Bucket<'_>, retention: Duration) -> Result<()> {
+    let since = bucket.context.host.now().saturating_sub(3 * DAY);
+    let (mut count, mut first) = (0, Duration::MAX);
+    bucket
+        .visit("", |file| {
+            if let Some(time) = damage_time(&file, retention).filter(|time| *time > since) {
+                count += 1;
+                first = first.min(time);
+            }
+        })
+        .await?;
+    if count > 0 {
+        bail!(
+            "{count} files were hidden or overwritten, the first at {}",
+            format(first)?
+        );
+    }
+    Ok(())
+}
+
+async fn check_newest_backup(bucket: &Bucket<'_>, retention: Duration) -> Result<String> {
+    let host = &bucket.context.host;
+    let now = host.now();
+    let is_continuous =
+        |name: &String| purpose(bucket.url.name(), name) == Some(Purpose::Continuous);
+    let name = names(bucket).await?.into_iter().rfind(is_continuous);
+    let name = name.context("it has no backup")?;
+    let backup = Backup::new(bucket, &name);
+    let range = backup.restorable().await?;
+    let (last, log) = range
+        .and_then(|range| Some((range.last, range.log?)))
+        .with_context(|| format!("{name} has no complete snapshot with a log"))?;
+    let (started, written) = (format(log.started)?, format(log.written)?);
+    ensure!(
+        log.written + HOUR >= now,
+        "the log of {name} ends at {written}"
+    );
+    let index = backup.index().await?.context("its index has disappeared")?;
+    ensure!(
+        log.started <= (index.written + HOUR).max(now.saturating_sub(retention)),
+        "the log of {name} is missing before {started}"
+    );
+
+    let result = verify(&backup, last, SAMPLE_BYTES).await?;
+    // `restore` always copies from another region.
+    if let Some(obstacle) = result.obstacle.filter(|_| !bucket.is_remote()) {
+        bail!("{name} cannot be restored in place: {obstacle}");
+    }
+    if host.variable("NEEDS_MASTER_KEY").is_some() {
+        let key = result.cluster_key;
+        let key = key.context("the Secret master-key-fingerprint does not exist")?;
+        ensure!(
+            result.master_keys == [key],
+            "{name} records another master key than this cluster's, or none"
+        );
+    }
+    Ok(format!(
+        "{name} is complete until {written}. Decoded {} of {} files",
+        result.read_files, result.files
+    ))
+}
+
+fn format(time: Duration) -> Result<String> {
+    Ok(OffsetDateTime::from_unix_timestamp(time.as_secs().try_into()?)?.format(&Rfc3339)?)
+}

@@ -1,0 +1,200 @@
+//! Keeps a continuous backup running, unless the database is a standby. Each start gets a new name,
+//! so a backup never spans two databases or a jump of the commit version
+//! (`docs/architecture-decisions/0036`).
+//!
+//! A backup only knows versions. So this also notes which version the database had at which time.
+
+use std::fmt;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use inferadb_agent_protocol::{BackupStatus, Key, parse_replication};
+
+use super::contents::{Backup, Folder};
+use super::naming::{self, Purpose};
+use super::reading::cluster_key;
+use crate::bucket::{BackupUrl, Bucket};
+use crate::context::Context;
+use crate::context::client::Access;
+use crate::database::{Database, bytes_of, system_key};
+
+const PAUSE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_mins(1);
+const MAX_DRIFT_MILLISECONDS: u64 = 1000;
+const MAX_POINT_DISTANCE_MILLISECONDS: i64 = 6 * 60 * 60 * 1000;
+
+/// Runs `backup_agent`, and only ends if that does.
+pub(crate) async fn run(context: &Context) -> Result<()> {
+    let file = context.require("FDB_CLUSTER_FILE")?;
+    let mut keeper = Keeper::new(Database::new(context, &file))?;
+    let command = ["backup_agent", "-C", &file];
+    tokio::select! {
+        error = context.keep_running(&command) => Err(error),
+        never = context.repeat("The backup", PAUSE, async || keeper.round().await) => match never {},
+    }
+}
+
+/// A version that the database had reached at a time, in milliseconds since 1970.
+#[derive(Clone, Copy)]
+struct Point {
+    time: i64,
+    version: i64,
+}
+
+impl Point {
+    /// Versions grow by 1,000 in a millisecond, but jump at each recovery.
+    fn continues(self, earlier: Self) -> bool {
+        let offset = |point: Self| point.version / 1000 - point.time;
+        offset(self).abs_diff(offset(earlier)) <= MAX_DRIFT_MILLISECONDS
+            && self.time - earlier.time <= MAX_POINT_DISTANCE_MILLISECONDS
+    }
+}
+
+impl fmt::Display for Point {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.time, self.version)
+    }
+}
+
+/// What it has written into one backup.
+#[derive(Default)]
+struct Notes {
+    backup: String,
+    noted: Option<Point>,
+    /// The point of the last round.
+    previous: Option<Point>,
+    master_key: Option<String>,
+}
+
+pub(crate) struct Keeper<'a> {
+    database: Database<'a>,
+    url: BackupUrl,
+    snapshot_seconds: u64,
+    notes: Notes,
+}
+
+impl<'a> Keeper<'a> {
+    pub(crate) fn new(database: Database<'a>) -> Result<Self> {
+        let interval = database.context.require("SNAPSHOT_INTERVAL")?;
+        let seconds = interval.strip_suffix('s').and_then(|it| it.parse().ok());
+        Ok(Self {
+            database,
+            url: database.context.require("FDB_BACKUP_URL")?.parse()?,
+            snapshot_seconds: seconds.context("write SNAPSHOT_INTERVAL like 86400s")?,
+            notes: Notes::default(),
+        })
+    }
+
+    pub(crate) async fn round(&mut self) -> Result<()> {
+        // Only a commit has an exact version.
+        let (is_locked, has_operation, version) = self
+            .database
+            .transact(Access::Admin, async |transaction| {
+                let lock = transaction.get(&bytes_of(Key::Lock)).await?;
+                let operation = transaction.get(&bytes_of(Key::Operation)).await?;
+                transaction.set(&system_key("clock"), b"1");
+                Ok((
+                    lock.is_some(),
+                    operation.is_some(),
+                    transaction.commit().await?,
+                ))
+            })
+            .await?;
+        // The time comes after it, so a restore never includes a later commit.
+        let time = self.database.context.host.now().as_millis().try_into()?;
+
+        let name = match self.database.backup_status().await? {
+            BackupStatus::Running {
+                name,
+                snapshot_interval,
+                ..
+            } => {
+                if is_locked && self.is_standby().await? {
+                    self.fdbbackup("abort", &[]).await?;
+                } else if snapshot_interval.is_some_and(|it| it != self.snapshot_seconds) {
+                    let seconds = self.snapshot_seconds.to_string();
+                    self.fdbbackup("modify", &["--snapshot-interval", &seconds])
+                        .await?;
+                }
+                name.context("the running backup is not in a bucket")?
+            }
+            _ if is_locked || has_operation => return Ok(()),
+            BackupStatus::Stopped | BackupStatus::Completed { .. } => self.start().await?,
+        };
+        self.note(name, Point { time, version }).await
+    }
+
+    async fn is_standby(&self) -> Result<bool> {
+        let status = self.database.replication_status().await?;
+        let replication = parse_replication(&status);
+        let replication = replication.context("cannot read the output of `fdbdr status`")?;
+        Ok(replication.is_running())
+    }
+
+    /// Returns the name of the new backup.
+    async fn start(&self) -> Result<String> {
+        let now = self.database.context.host.now();
+        let name = naming::new(self.url.name(), now, Purpose::Continuous)?;
+        let url = self.url.with_name(&name).to_string();
+        let seconds = self.snapshot_seconds.to_string();
+        let options = [
+            "--destcontainer",
+            &url,
+            "--snapshot-interval",
+            &seconds,
+            "--no-stop-when-done",
+        ];
+        self.fdbbackup("start", &options).await?;
+        // A restore that has begun meanwhile has not seen this backup.
+        if self.database.values().await?.has(Key::Operation)? {
+            self.fdbbackup("abort", &[]).await?;
+        }
+        Ok(name)
+    }
+
+    async fn fdbbackup(&self, action: &str, options: &[&str]) -> Result<()> {
+        let host = &self.database.context.host;
+        let command = [&["fdbbackup", action, "-C", self.database.file], options].concat();
+        host.print(host.output(&command, TIMEOUT).await?.trim());
+        Ok(())
+    }
+
+    async fn note(&mut self, name: String, point: Point) -> Result<()> {
+        if name != self.notes.backup {
+            self.notes = Notes {
+                backup: name,
+                ..Notes::default()
+            };
+        }
+        // The points on both sides of a jump are enough.
+        if !self.notes.noted.is_some_and(|noted| point.continues(noted)) {
+            let points = self.notes.previous.into_iter().chain([point]);
+            self.write(Folder::Timeline, points.map(|it| it.to_string()))
+                .await?;
+            self.notes.noted = Some(point);
+        }
+        self.notes.previous = Some(point);
+
+        // `restore` compares the fingerprint, because the data is useless without its master key.
+        let master_key = cluster_key(self.database.context).await?;
+        if master_key != self.notes.master_key {
+            self.write(Folder::MasterKey, master_key.iter().cloned())
+                .await?;
+            self.notes.master_key = master_key;
+        }
+        Ok(())
+    }
+
+    async fn write(&self, folder: Folder, names: impl Iterator<Item = String>) -> Result<()> {
+        let write = async {
+            let bucket = Bucket::open(self.database.context, &self.url).await?;
+            let backup = Backup::new(&bucket, &self.notes.backup);
+            for name in names {
+                backup.note(folder, &name).await?;
+            }
+            Ok(())
+        };
+        let result = tokio::time::timeout(TIMEOUT, write).await;
+        result.context("the bucket does not answer")?
+    }
+}

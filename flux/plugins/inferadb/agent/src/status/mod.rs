@@ -1,0 +1,118 @@
+//! The Deployment `fdb-status`. It runs the heartbeat, and serves these pages:
+//!
+//! | path | content |
+//! | --- | --- |
+//! | `/database` | what clients would find, for the gate |
+//! | `/cluster-file` | the cluster file, for standbys |
+//! | `/metrics` | the status of the database. The operator has none of backups and replication |
+//! | `/live` | nothing. It fails once the client library has hung for two minutes |
+//!
+//! It only needs the client library, so it works with each version for which it has one.
+
+pub(crate) mod drain_guard;
+pub(crate) mod metrics;
+
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::Result;
+use serde_json::Value as Json;
+use x509_parser::pem::parse_x509_pem;
+
+use crate::context::client::Access;
+use crate::context::host::Host;
+use crate::context::{Context, files};
+use crate::database::Database;
+use crate::fencing::epochs::Epochs;
+use crate::fencing::heartbeat::{Health, Heartbeat};
+use crate::http::{exposition, serve};
+use metrics::Sample;
+
+const HEARTBEAT_PAUSE: Duration = Duration::from_secs(1);
+const SAMPLE_PAUSE: Duration = Duration::from_secs(30);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
+
+pub(crate) async fn run(context: &Context, listen: SocketAddr, epochs: Epochs) -> Result<()> {
+    let file = context.require("FDB_CLUSTER_FILE")?;
+    let database = Database::new(context, &file);
+    let pages = Pages::new(database);
+    let heartbeat = Heartbeat {
+        database,
+        region: context.region()?,
+        epochs,
+        health: pages.health.clone(),
+    };
+    let served = pages.clone();
+    let _server = serve(listen, move |path, _| served.page(path))?;
+    let never = tokio::select! {
+        it = context.repeat("The heartbeat", HEARTBEAT_PAUSE, async || heartbeat.round().await) => it,
+        it = context.repeat("The status", SAMPLE_PAUSE, async || pages.sample(database).await) => it,
+    };
+    match never {}
+}
+
+#[derive(Clone)]
+pub(crate) struct Pages {
+    host: Arc<dyn Host>,
+    cluster_file: String,
+    pub(crate) health: Health,
+    metrics: Arc<Mutex<Option<String>>>,
+}
+
+impl Pages {
+    pub(crate) fn new(database: Database<'_>) -> Self {
+        Self {
+            host: Arc::clone(&database.context.host),
+            cluster_file: database.file.to_owned(),
+            health: Health::default(),
+            metrics: Arc::default(),
+        }
+    }
+
+    pub(crate) fn page(&self, path: &str) -> Option<String> {
+        let now = self.host.uptime();
+        match path {
+            "/database" => serde_json::to_string(&self.health.availability(now)?).ok(),
+            "/cluster-file" => std::fs::read_to_string(&self.cluster_file).ok(),
+            "/metrics" => self.metrics.lock().ok()?.clone(),
+            "/live" => (!self.health.hangs(now)).then(String::new),
+            _ => None,
+        }
+    }
+
+    pub(crate) async fn sample(&self, database: Database<'_>) -> Result<()> {
+        let (status, values) = tokio::join!(read_status(database), database.values());
+        let sample = Sample {
+            // Without a status, the database counts as unavailable.
+            status: status.as_ref().unwrap_or(&Json::Null),
+            values: values.ok(),
+            ca_expiry: self.ca_expiry().await,
+            now: self.host.now(),
+        };
+        let metrics = sample.metrics();
+        let page = exposition(&metrics)?;
+        *self.metrics.lock().unwrap_or_else(PoisonError::into_inner) = Some(page);
+        // `flux inferadb status` reads this line from the log.
+        let pairs = metrics.iter().map(|(name, _, it)| format!("{name}={it}"));
+        self.host.print(&pairs.collect::<Vec<_>>().join(" "));
+        status.map(drop)
+    }
+
+    async fn ca_expiry(&self) -> Option<Duration> {
+        let text = files::read(self.host.variable("FDB_TLS_CA_FILE")?).await;
+        let (_, pem) = parse_x509_pem(text.ok()??.as_bytes()).ok()?;
+        let seconds = pem.parse_x509().ok()?.validity().not_after.timestamp();
+        Some(Duration::from_secs(seconds.try_into().ok()?))
+    }
+}
+
+async fn read_status(database: Database<'_>) -> Result<Json> {
+    let text = database
+        .transact_within(STATUS_TIMEOUT, Access::Admin, async |transaction| {
+            transaction.get(b"\xff\xff/status/json").await
+        })
+        .await?;
+    let text = text.unwrap_or_default();
+    Ok(serde_json::from_str(&String::from_utf8_lossy(&text))?)
+}

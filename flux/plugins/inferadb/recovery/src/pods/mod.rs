@@ -1,0 +1,15 @@
+//! What the pods of a region decide by themselves, without a command.
+//!
+//! `heartbeat` decides whether a database serves, `gate` whether its region does, and `link` which
+//! replication may run. The agent observes and acts. The model checker and the simulated databases
+//! of the tests call the same functions.
+
+mod gate;
+mod heartbeat;
+mod keys;
+mod link;
+
+pub use gate::{Gate, Peer, Public, Reason, Sight, Verdict};
+pub use heartbeat::{Availability, Beat, Pulse, restored_stamp};
+pub use keys::{Activity, Keys};
+pub use link::{Echo, Link, Side};
