@@ -1,5 +1,5 @@
-//! Transactions through FoundationDB's client library. It reads its TLS settings and the folder
-//! with the libraries of other versions from the variables that start with `FDB_`.
+//! Transactions through FoundationDB's client library. It reads its TLS settings from the
+//! variables that start with `FDB_TLS_`.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::HashMap;
@@ -8,11 +8,14 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow};
 use async_trait::async_trait;
 use foundationdb::api::{FdbApiBuilder, NetworkAutoStop};
-use foundationdb::options::{StreamingMode, TransactionOption};
+use foundationdb::options::{NetworkOption, StreamingMode, TransactionOption};
 use foundationdb::{Database, FdbError, RangeOption};
 use futures_util::TryStreamExt as _;
 use inferadb_agent::{Access, Client, Pair, Transaction, Transient};
 
+/// The variable with the folder of the libraries for other versions. FoundationDB's own would also
+/// reach `fdbcli`, which fails with a library that is older than itself.
+const LIBRARIES: &str = "CLIENT_LIBRARIES";
 const DATABASE_LOCKED: i32 = 1038;
 const MAX_SHUTDOWN: Duration = Duration::from_secs(5);
 
@@ -27,7 +30,10 @@ pub(crate) struct Library {
 impl Library {
     fn start(&self) -> Result<()> {
         if self.network.get().is_none() {
-            let builder = FdbApiBuilder::default().build()?;
+            let mut builder = FdbApiBuilder::default().build()?;
+            if let Ok(folder) = std::env::var(LIBRARIES) {
+                builder = builder.set_option(NetworkOption::ExternalClientDirectory(folder))?;
+            }
             // SAFETY: The handle must be dropped before the process exits. `main` owns it, and the
             // agent only ends by returning from there.
             #[expect(unsafe_code, reason = "the crate has no safe way to start")]

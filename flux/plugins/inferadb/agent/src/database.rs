@@ -8,7 +8,7 @@ use inferadb_agent_protocol::{BackupStatus, Change, Entry, Key, Values};
 use inferadb_recovery::{Identity, Name, Stamp, Version};
 
 use crate::context::Context;
-use crate::context::client::{Access, Transaction, Transient};
+use crate::context::client::{Access, Hangs, Transaction, Transient};
 
 /// The start of our keys in the data, which replication and backups copy.
 pub(crate) const DATA_PREFIX: &[u8] = b"inferadb-deploy/";
@@ -38,10 +38,6 @@ const PROGRAM_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct HasChanged(pub(crate) String);
-
-#[derive(Debug, thiserror::Error)]
-#[error("the client library does not answer")]
-pub(crate) struct Hangs;
 
 /// A database, by its cluster file.
 #[derive(Clone, Copy)]

@@ -200,6 +200,14 @@ impl Values {
         keys.iter().map(entry).collect()
     }
 
+    /// Returns the values as if a key did not exist.
+    #[must_use]
+    pub fn without(&self, key: Key) -> Self {
+        let mut values = self.clone();
+        values.0.insert(key, String::new());
+        values
+    }
+
     /// Returns what the pods decide by.
     pub fn for_pods(&self) -> Result<Keys, InvalidValue> {
         // A later release of the plugin may know more operations.

@@ -30,7 +30,7 @@ pub(crate) async fn run(context: &Context) -> Result<()> {
     let command = ["backup_agent", "-C", &file];
     tokio::select! {
         error = context.keep_running(&command) => Err(error),
-        never = context.repeat("The backup", PAUSE, async || keeper.round().await) => match never {},
+        error = context.repeat("The backup", PAUSE, async || keeper.round().await) => Err(error),
     }
 }
 

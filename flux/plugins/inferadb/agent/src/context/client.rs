@@ -22,6 +22,13 @@ pub enum Access {
 #[error("{0}")]
 pub struct Transient(pub String);
 
+/// Much longer than the gate needs to close, because a new process knows nothing at first.
+pub(crate) const MAX_HANG: Duration = Duration::from_mins(2);
+
+#[derive(Debug, thiserror::Error)]
+#[error("the client library does not answer")]
+pub(crate) struct Hangs;
+
 /// Opens databases.
 #[async_trait(?Send)]
 pub trait Client {

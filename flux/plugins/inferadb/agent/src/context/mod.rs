@@ -4,14 +4,13 @@ pub(crate) mod client;
 pub(crate) mod files;
 pub(crate) mod host;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use inferadb_recovery::Name;
 
-use client::Client;
+use client::{Client, Hangs, MAX_HANG};
 use host::Host;
 
 /// How long a comparison waits for a backup or a replication.
@@ -58,15 +57,25 @@ impl Context {
 
     /// Runs rounds with a pause between them, even if they fail. It logs a failure once, so that
     /// the last lines of the log keep the status for `flux inferadb status`.
+    ///
+    /// It only ends if the client library keeps hanging, so that the kubelet starts a new process.
     pub(crate) async fn repeat(
         &self,
         title: &str,
         pause: Duration,
         mut round: impl AsyncFnMut() -> Result<()>,
-    ) -> Infallible {
+    ) -> anyhow::Error {
         let mut last = None;
+        let mut responsive = self.host.uptime();
         loop {
-            let failure = round().await.err().map(|error| format!("{error:#}"));
+            let error = round().await.err();
+            let now = self.host.uptime();
+            if !error.as_ref().is_some_and(anyhow::Error::is::<Hangs>) {
+                responsive = now;
+            } else if now.saturating_sub(responsive) > MAX_HANG {
+                return Hangs.into();
+            }
+            let failure = error.map(|error| format!("{error:#}"));
             if failure != last {
                 self.host.print(&match &failure {
                     Some(failure) => format!("{title} has failed: {failure}"),

@@ -12,7 +12,7 @@ use reqwest::{Client, Url};
 
 use super::epochs::{self, Answer, Claim};
 use crate::context::{Context, files};
-use crate::http::{exposition, fetch, probing_client, serve};
+use crate::http::{cluster_client, exposition, fetch, internet_client, serve};
 
 const PAUSE: Duration = Duration::from_secs(5);
 /// The header with which each gateway names its region.
@@ -22,8 +22,9 @@ pub(crate) async fn run(context: &Context, listen: SocketAddr, memory: PathBuf) 
     let keeper = Gatekeeper::new(context, memory).await?;
     let state = keeper.state.clone();
     let _server = serve(listen, move |path, _| state.page(path))?;
-    let rounds = context.repeat("The gate", PAUSE, async || keeper.round().await);
-    match rounds.await {}
+    Err(context
+        .repeat("The gate", PAUSE, async || keeper.round().await)
+        .await)
 }
 
 /// The gate, and why it has its state.
@@ -136,7 +137,8 @@ fn describe(gate: Gate, reason: Reason, sight: &Sight) -> String {
 
 /// Makes the requests of a round.
 struct Scout {
-    http: Client,
+    inside: Client,
+    outside: Client,
     region: String,
     public: Url,
     /// The exchange of epochs behind the public name.
@@ -157,7 +159,8 @@ impl Scout {
         let verification = context.host.variable("VERIFY_CERTIFICATE");
         let internet = context.require("INTERNET_URLS")?;
         Ok(Some(Self {
-            http: probing_client(verification.as_deref() != Some("false"))?,
+            inside: cluster_client()?,
+            outside: internet_client(verification.as_deref() != Some("false"))?,
             region: context.region()?.to_string(),
             public_epoch: public.join("epoch")?,
             public,
@@ -172,8 +175,8 @@ impl Scout {
 
     async fn look(&self) -> Sight {
         let (response, own) = tokio::join!(
-            self.http.get(self.public.clone()).send(),
-            self.exchange(&self.own_epoch, None)
+            self.outside.get(self.public.clone()).send(),
+            exchange(&self.inside, &self.own_epoch, None)
         );
         let own = own.map(|answer| answer.claim);
         let public = match response {
@@ -204,23 +207,17 @@ impl Scout {
     /// Both regions learn the other's epoch, whichever of them DNS prefers. The gate only carries
     /// the signed stamps.
     async fn compare(&self, own: Option<&Claim>) -> Option<(inferadb_recovery::Stamp, Verdict)> {
-        let other = self.exchange(&self.public_epoch, own).await?.claim;
-        let answer = self.exchange(&self.own_epoch, Some(&other)).await;
+        let other = exchange(&self.outside, &self.public_epoch, own)
+            .await?
+            .claim;
+        let answer = exchange(&self.inside, &self.own_epoch, Some(&other)).await;
         let verdict = answer.map_or(Verdict::Unknown, |answer| answer.verdict);
         Some((other.stamp, verdict))
     }
 
-    async fn exchange(&self, url: &Url, claim: Option<&Claim>) -> Option<Answer> {
-        let mut request = self.http.get(url.clone());
-        if let Some(claim) = claim {
-            request = request.header(epochs::HEADER, claim.to_string());
-        }
-        serde_json::from_str(&fetch(request).await.ok()?).ok()
-    }
-
     async fn has_internet(&self) -> bool {
         let requests = self.internet.iter().cloned();
-        let responses = join_all(requests.map(|url| self.http.get(url).send())).await;
+        let responses = join_all(requests.map(|url| self.outside.get(url).send())).await;
         responses.iter().any(Result::is_ok)
     }
 
@@ -247,6 +244,14 @@ impl Scout {
     }
 
     async fn ask_heartbeat(&self, url: Url) -> Option<Availability> {
-        serde_json::from_str(&fetch(self.http.get(url)).await.ok()?).ok()
+        serde_json::from_str(&fetch(self.inside.get(url)).await.ok()?).ok()
     }
+}
+
+async fn exchange(client: &Client, url: &Url, claim: Option<&Claim>) -> Option<Answer> {
+    let mut request = client.get(url.clone());
+    if let Some(claim) = claim {
+        request = request.header(epochs::HEADER, claim.to_string());
+    }
+    serde_json::from_str(&fetch(request).await.ok()?).ok()
 }

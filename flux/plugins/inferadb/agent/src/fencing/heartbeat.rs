@@ -11,11 +11,8 @@ use zeroize::Zeroizing;
 
 use super::epochs::Epochs;
 use super::lock::fence;
-use crate::context::client::Access;
-use crate::database::{Database, Hangs, SECRET, apply, new_stamp, read_values, read_version};
-
-/// Much longer than the gate needs to close, because a new process knows nothing at first.
-const MAX_HANG: Duration = Duration::from_mins(2);
+use crate::context::client::{Access, Hangs, MAX_HANG};
+use crate::database::{Database, SECRET, apply, new_stamp, read_values, read_version};
 
 /// What the heartbeat has last found. The answers depend on the time of the question, so they
 /// change even if it never returns from a call. All times are the host's uptime.
@@ -110,8 +107,9 @@ impl Heartbeat<'_> {
     }
 
     async fn decide(&self, reading: &Reading, now: Duration) -> Result<(Keys, Beat)> {
-        let keys = reading.values.for_pods()?;
-        let confirmed = reading.values.parse(Key::Standby)?;
+        // A typo in a key that says nothing about this data must not stop the region.
+        let keys = reading.values.without(Key::Source).for_pods()?;
+        let confirmed = reading.values.parse(Key::Standby).unwrap_or(Some(0));
         let pulse = Pulse {
             region: self.region,
             has_secret: reading.secret.is_some(),

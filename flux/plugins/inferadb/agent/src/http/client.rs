@@ -16,13 +16,22 @@ pub(crate) fn builder() -> ClientBuilder {
         .redirect(redirect::Policy::none())
 }
 
-/// Returns a client whose requests are short. Each has a new lookup and connection, or it would
-/// stay with a region that DNS has left.
-pub(crate) fn probing_client(verifies_certificates: bool) -> Result<Client> {
-    let builder = builder()
+/// Each request has a new lookup and connection, or it would stay with a region that DNS has left.
+fn probing() -> ClientBuilder {
+    builder()
         .timeout(Duration::from_secs(4))
         .pool_max_idle_per_host(0)
-        .tls_danger_accept_invalid_certs(!verifies_certificates);
+}
+
+/// Returns a client for short requests to pods. A headless Service can still have the address of
+/// a lost pod, so it leaves time for the next one.
+pub(crate) fn cluster_client() -> Result<Client> {
+    Ok(probing().connect_timeout(Duration::from_secs(2)).build()?)
+}
+
+/// Returns a client for short requests to the internet.
+pub(crate) fn internet_client(verifies_certificates: bool) -> Result<Client> {
+    let builder = probing().tls_danger_accept_invalid_certs(!verifies_certificates);
     Ok(builder.build()?)
 }
 

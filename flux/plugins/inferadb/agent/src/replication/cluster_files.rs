@@ -16,7 +16,7 @@ use tokio::net::UdpSocket;
 
 use super::folder::{Folder, HOSTS, LOCAL, REMOTE};
 use crate::context::Context;
-use crate::http::{fetch, probing_client};
+use crate::http::{cluster_client, fetch};
 
 /// The headless Service `fdb-status`, which each region has.
 const SERVICE: &str = "fdb-status.inferadb.svc.cluster.local";
@@ -38,7 +38,7 @@ impl Discovery {
             .parse()
             .context("ACTIVE_REGION_DNS is no IP address")?;
         Ok(Self {
-            http: probing_client(true)?,
+            http: cluster_client()?,
             service: (SERVICE, 8080),
             dns: (dns, 53).into(),
         })

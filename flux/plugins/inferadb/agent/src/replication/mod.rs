@@ -25,7 +25,7 @@ pub(crate) async fn run(context: &Context, folder: &Folder) -> Result<()> {
         // The check runs in any case, because the agents stop without it.
         let refreshed = discovery.refresh(folder).await;
         let checked = check::round(context, folder).await;
-        refreshed.and(checked)
+        checked.and(refreshed)
     });
-    match rounds.await {}
+    Err(rounds.await)
 }

@@ -6,13 +6,13 @@ use anyhow::{Result, ensure};
 
 use super::metrics::{DRAIN_ALLOWED, TIMESTAMP};
 use crate::context::Context;
-use crate::http::{fetch, probing_client};
+use crate::http::{cluster_client, fetch};
 
 const MAX_AGE: Duration = Duration::from_secs(90);
 
 /// Succeeds if a recent status says that a database node may go down.
 pub(crate) async fn check(context: &Context, url: &str) -> Result<()> {
-    let page = fetch(probing_client(true)?.get(url)).await?;
+    let page = fetch(cluster_client()?.get(url)).await?;
     let value = |metric: &str| {
         let mut samples = page.lines().filter_map(|line| line.split_once(' '));
         samples.find(|(name, _)| *name == metric)?.1.parse().ok()

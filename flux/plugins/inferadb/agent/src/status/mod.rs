@@ -45,11 +45,11 @@ pub(crate) async fn run(context: &Context, listen: SocketAddr, epochs: Epochs) -
     };
     let served = pages.clone();
     let _server = serve(listen, move |path, _| served.page(path))?;
-    let never = tokio::select! {
+    let error = tokio::select! {
         it = context.repeat("The heartbeat", HEARTBEAT_PAUSE, async || heartbeat.round().await) => it,
         it = context.repeat("The status", SAMPLE_PAUSE, async || pages.sample(database).await) => it,
     };
-    match never {}
+    Err(error)
 }
 
 #[derive(Clone)]

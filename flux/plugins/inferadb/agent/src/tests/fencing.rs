@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use http::HeaderMap;
@@ -11,6 +12,7 @@ use tempfile::TempDir;
 use test_server::Response;
 
 use super::played::{Pod, Program, expand};
+use crate::context::client::Hangs;
 use crate::fencing::epochs::{Answer, Claim, Epochs, HEADER};
 use crate::fencing::gate::Gatekeeper;
 use crate::fencing::heartbeat::Heartbeat;
@@ -210,6 +212,7 @@ async fn only_the_unlocked_original_of_an_epoch_serves() {
     for (keys, availability, beats, offers) in [
         ("", "available", true, true),
         ("standby=1", "unconfirmed", true, true),
+        ("source=typo standby=typo", "unconfirmed", true, true),
         ("operation=manual", "available", false, true),
         ("operation=drill", "available", false, true),
         ("operation=eyJ9", "locked", false, false),
@@ -227,7 +230,7 @@ async fn only_the_unlocked_original_of_an_epoch_serves() {
         assert_eq!(nyc1.availability(), availability, "{keys}");
         assert_eq!(nyc1.get("heartbeat").is_some(), beats, "{keys}");
         assert_eq!(nyc1.tell("none").is_some(), offers, "{keys}");
-        assert_eq!(nyc1.get("standby").is_some(), keys == "standby=1");
+        assert_eq!(nyc1.get("standby").is_some(), availability == "unconfirmed");
     }
 }
 
@@ -266,6 +269,22 @@ async fn the_gate_closes_while_a_call_of_the_client_library_hangs() {
     nyc1.beat().await.unwrap_err();
     assert!(nyc1.pages.page("/live").is_some());
     assert_eq!(nyc1.availability(), "unavailable");
+}
+
+#[tokio::test]
+async fn only_a_lasting_hang_ends_a_process() {
+    let pod = Pod::new("", "");
+    let mut rounds = 0;
+    let round = async || {
+        rounds += 1;
+        anyhow::ensure!(rounds != 10, "the database is down");
+        Err(anyhow::Error::from(Hangs).context("cannot read"))
+    };
+    let error = pod
+        .context
+        .repeat("It", Duration::from_secs(10), round)
+        .await;
+    assert!(error.is::<Hangs>() && rounds == 10 + 13, "{rounds}");
 }
 
 #[tokio::test]

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 use test_server::Response;
 
 use super::played::{Pod, Program};
-use crate::http::probing_client;
+use crate::http::cluster_client;
 use crate::replication::check;
 use crate::replication::cluster_files::Discovery;
 use crate::replication::folder::{DESTINATION, Folder, HOSTS, LOCAL, REMOTE, SOURCE};
@@ -215,7 +215,7 @@ async fn a_cluster_file_needs_a_majority_of_coordinators_that_are_not_local() {
         _ => Response::new(200, served.lock().unwrap().clone()),
     });
     let discovery = Discovery {
-        http: probing_client(true).unwrap(),
+        http: cluster_client().unwrap(),
         service: ("localhost", server.port()),
         dns: start_dns(),
     };
