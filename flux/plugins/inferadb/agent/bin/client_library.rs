@@ -124,15 +124,25 @@ impl Transaction for Open {
     }
 
     async fn commit(self: Box<Self>) -> Result<i64> {
-        let committed = self.0.commit().await.map_err(|error| failure(*error))?;
+        let committed = self
+            .0
+            .commit()
+            .await
+            .map_err(|error| classify(*error, error.is_retryable_not_committed()))?;
         committed.committed_version().map_err(failure)
     }
 }
 
-/// The library also calls a lock retryable, and a commit whose result is unknown.
+/// Before the commit, even an error that could hide one is harmless. With several libraries, the
+/// first transaction always gets such an error.
 fn failure(error: FdbError) -> anyhow::Error {
+    classify(error, error.is_retryable())
+}
+
+fn classify(error: FdbError, is_retryable: bool) -> anyhow::Error {
     let message = format!("{} ({})", error.message(), error.code());
-    if error.is_retryable_not_committed() && error.code() != DATABASE_LOCKED {
+    // The library would wait for the end of a lock.
+    if is_retryable && error.code() != DATABASE_LOCKED {
         Transient(message).into()
     } else {
         anyhow!(message)
