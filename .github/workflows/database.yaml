@@ -17,7 +17,9 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: xtask/scripts/install-foundationdb.sh "$RUNNER_TEMP" >>"$GITHUB_PATH"
-      - run: sudo apt-get update && sudo apt-get install --yes bind9-dnsutils bubblewrap dnsmasq-base ncat
+      - run: sudo apt-get update && sudo apt-get install --yes bubblewrap dnsmasq-base libclang-dev
       - run: sudo --preserve-env env "PATH=$PATH" make test-database # Ubuntu restricts user namespaces
+        env:
+          FDB_CLIENT_LIB_PATH: ${{ runner.temp }}/foundationdb/usr/lib
       - if: always() # the cache is saved without root
         run: sudo chown -R "$USER" "$HOME"

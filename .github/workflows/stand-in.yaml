@@ -21,11 +21,11 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: acceptance-tests/simulators/stand-in/image.sh build
+      - run: xtask/scripts/image.sh build acceptance-tests/simulators/stand-in
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ${{ matrix.runner }}
-          path: .build/stand-in
+          path: .build/images/stand-in
           include-hidden-files: true
 
   publish:
@@ -43,8 +43,8 @@ jobs:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           merge-multiple: true
-          path: .build/stand-in
+          path: .build/images/stand-in
       - run: printenv TOKEN | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
         env:
           TOKEN: ${{ github.token }}
-      - run: acceptance-tests/simulators/stand-in/image.sh push ghcr.io/inferadb/stand-in "$GITHUB_REF_NAME"
+      - run: xtask/scripts/image.sh push acceptance-tests/simulators/stand-in ghcr.io/inferadb/stand-in/{engine,control,dashboard}:"$GITHUB_REF_NAME"

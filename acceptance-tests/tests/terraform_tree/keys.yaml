@@ -151,6 +151,7 @@ elsewhere:
   workflows.rs: [ci.runner, ci.tool]
   the plugin's tests of smoke: [accepted_bugs]
   the plugin's tests of Flux objects:
+    - agent_repository
     - alerts
     - apps
     - backup.restorable_days

@@ -60,6 +60,8 @@ data:
   CONTROL_REPLICAS_MIN: "2"
   CONTROL_REPLICAS_MAX: "6"
   DASHBOARD_REPLICAS: "2"
+  FDB_AGENT_REPOSITORY: "ghcr.io/inferadb/deploy/fdb-agent"
+  FDB_AGENT_TAG: "main"
   FDB_REDUNDANCY_MODE: "three_data_hall"
   FDB_NODES: "9"
   FDB_NODES_AVAILABLE: "8"

@@ -60,6 +60,8 @@ data:
   CONTROL_REPLICAS_MIN: "2"
   CONTROL_REPLICAS_MAX: "2"
   DASHBOARD_REPLICAS: "1"
+  FDB_AGENT_REPOSITORY: "ghcr.io/inferadb/deploy/fdb-agent"
+  FDB_AGENT_TAG: "main"
   FDB_REDUNDANCY_MODE: "double"
   FDB_NODES: "3"
   FDB_NODES_AVAILABLE: "2"

@@ -59,6 +59,8 @@ data:
   CONTROL_REPLICAS_MIN: "1"
   CONTROL_REPLICAS_MAX: "1"
   DASHBOARD_REPLICAS: "1"
+  FDB_AGENT_REPOSITORY: "ghcr.io/inferadb/deploy/fdb-agent"
+  FDB_AGENT_TAG: "main"
   FDB_REDUNDANCY_MODE: "single"
   FDB_NODES: "1"
   FDB_NODES_AVAILABLE: "0"

@@ -3,7 +3,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: inferadb
 resources:
-  - ../scripts
   - admins.yaml
   - alerts.yaml
   - certificates.yaml
@@ -14,3 +13,5 @@ resources:
   - rbac.yaml
   - region-gate.yaml
   - status.yaml
+components:
+  - ../../components/fdb-agent

@@ -41,27 +41,10 @@ spec:
       containers:
         - name: gate
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/every.sh, "5", /scripts/region-gate.sh, /public]
+          command: [tini, -g, --, /agent/fdb-agent, gate, /memory/gate.json]
           env:
             - name: REGION
               value: ${REGION}
-          resources:
-            requests:
-              cpu: 5m
-              memory: 16Mi
-            limits:
-              memory: 128Mi
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
-            - { name: public, mountPath: /public }
-        - name: http
-          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, ncat, --listen, --keep-open, "8080", --exec, /bin/bash /scripts/serve.sh /public]
           ports:
             - name: http
               containerPort: 8080
@@ -72,8 +55,8 @@ spec:
             periodSeconds: 5
           resources:
             requests:
-              cpu: 5m
-              memory: 16Mi
+              cpu: 10m
+              memory: 32Mi
             limits:
               memory: 128Mi
           securityContext:
@@ -82,13 +65,10 @@ spec:
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
-            - { name: public, mountPath: /public, readOnly: true }
+            - { name: agent, mountPath: /agent, readOnly: true }
+            - { name: memory, mountPath: /memory }
       volumes:
-        - name: scripts
-          configMap:
-            name: fdb-scripts
-        - name: public
+        - name: memory
           emptyDir: { medium: Memory, sizeLimit: 1Mi } # empty again after a reboot
 ---
 apiVersion: v1

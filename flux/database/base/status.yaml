@@ -38,62 +38,15 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: fdb-status
-      containers:
-        - name: foundationdb
+      initContainers:
+        # One for each minor version that the servers run or are upgraded to: docs/runbooks/fdb-upgrade.md
+        - name: fdb-library-7-3
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/every.sh, "30", /scripts/status.sh, /public]
-          env:
-            - name: FDB_CLUSTER_FILE
-              value: /var/run/fdb/cluster-file
-            - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
-              value: fdb-tools
-            - name: FDB_TLS_CERTIFICATE_FILE
-              value: /var/run/fdb-tls/tls.crt
-            - name: FDB_TLS_KEY_FILE
-              value: /var/run/fdb-tls/tls.key
-            - name: FDB_TLS_CA_FILE
-              value: /var/run/fdb-tls/ca.crt
-            - name: FDB_TLS_VERIFY_PEERS
-              value: S.CN=fdb-server
+          args: [--mode, init, --copy-library, "7.3", --output-dir, /var/run/fdb-libraries]
           resources:
             requests:
-              cpu: 10m
-              memory: 32Mi
-            limits:
-              memory: 512Mi
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
-            - { name: public, mountPath: /public }
-            - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
-            - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
-        - name: heartbeat
-          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/every.sh, "1", /scripts/heartbeat.sh, /public, /epochs]
-          env:
-            - name: REGION
-              value: ${REGION}
-            - name: FDB_CLUSTER_FILE
-              value: /var/run/fdb/cluster-file
-            - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
-              value: fdb-tools
-            - name: FDB_TLS_CERTIFICATE_FILE
-              value: /var/run/fdb-tls/tls.crt
-            - name: FDB_TLS_KEY_FILE
-              value: /var/run/fdb-tls/tls.key
-            - name: FDB_TLS_CA_FILE
-              value: /var/run/fdb-tls/ca.crt
-            - name: FDB_TLS_VERIFY_PEERS
-              value: S.CN=fdb-server
-          resources:
-            requests:
-              cpu: 25m
-              memory: 32Mi
+              cpu: 5m
+              memory: 16Mi
             limits:
               memory: 256Mi
           securityContext:
@@ -102,15 +55,28 @@ spec:
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
-            - { name: public, mountPath: /public }
-            - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
-            - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
-            - { name: epochs, mountPath: /epochs }
-        - name: http
+            - { name: fdb-libraries, mountPath: /var/run/fdb-libraries }
+      containers:
+        - name: foundationdb
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, ncat, --listen, --keep-open, "8080", --exec, /bin/bash /scripts/serve.sh /public]
+          command: [tini, -g, --, /agent/fdb-agent, status, /epochs]
+          env:
+            - name: REGION
+              value: ${REGION}
+            - name: CLIENT_LIBRARIES
+              value: /var/run/fdb-libraries
+            - name: FDB_CLUSTER_FILE
+              value: /var/run/fdb/cluster-file
+            - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
+              value: fdb-tools
+            - name: FDB_TLS_CERTIFICATE_FILE
+              value: /var/run/fdb-tls/tls.crt
+            - name: FDB_TLS_KEY_FILE
+              value: /var/run/fdb-tls/tls.key
+            - name: FDB_TLS_CA_FILE
+              value: /var/run/fdb-tls/ca.crt
+            - name: FDB_TLS_VERIFY_PEERS
+              value: S.CN=fdb-server
           ports:
             - name: http
               containerPort: 8080
@@ -119,26 +85,32 @@ spec:
               path: /metrics
               port: http
             periodSeconds: 5
+          livenessProbe: # fails if the client library hangs, but not if the database is down
+            httpGet:
+              path: /live
+              port: http
+            timeoutSeconds: 5
           resources:
             requests:
-              cpu: 5m
-              memory: 16Mi
+              cpu: 40m
+              memory: 80Mi
             limits:
-              memory: 128Mi
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
-            - { name: public, mountPath: /public, readOnly: true }
+            - { name: agent, mountPath: /agent, readOnly: true }
+            - { name: epochs, mountPath: /epochs }
+            - { name: fdb-libraries, mountPath: /var/run/fdb-libraries, readOnly: true }
+            - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
+            - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
       volumes:
-        - name: scripts
-          configMap:
-            name: fdb-scripts
-        - name: public
-          emptyDir: { medium: Memory, sizeLimit: 1Mi }
+        - name: fdb-libraries
+          emptyDir: { sizeLimit: 512Mi }
         - name: epochs
           emptyDir: { medium: Memory, sizeLimit: 1Mi }
         - name: tmp

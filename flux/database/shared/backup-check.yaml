@@ -38,7 +38,7 @@ spec:
           containers:
             - name: foundationdb
               image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-              command: [tini, -g, --, perl, /scripts/backup-check.pl, "--days=${FDB_BACKUP_RETENTION_DAYS}", "--replica=${FDB_BACKUP_REPLICA}"]
+              command: [tini, -g, --, /agent/fdb-agent, check-backups, "--days=${FDB_BACKUP_RETENTION_DAYS}", "--replica=${FDB_BACKUP_REPLICA}"]
               env:
                 - name: FDB_BACKUP_URL
                   value: ${FDB_BACKUP_URL}
@@ -62,14 +62,11 @@ spec:
                 capabilities:
                   drop: [ALL]
               volumeMounts:
-                - { name: scripts, mountPath: /scripts, readOnly: true }
+                - { name: agent, mountPath: /agent, readOnly: true }
                 - { name: scratch, mountPath: /scratch }
                 - { name: master-key-fingerprint, mountPath: /var/run/master-key, readOnly: true }
                 - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
           volumes:
-            - name: scripts
-              configMap:
-                name: fdb-scripts
             - name: scratch
               emptyDir: { sizeLimit: 4Gi }
             - name: master-key-fingerprint

@@ -43,7 +43,7 @@ spec:
           containers:
             - name: foundationdb
               image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-              command: [tini, -g, --, bash, /scripts/backup-expiry.sh, "--days=${FDB_BACKUP_RETENTION_DAYS}"]
+              command: [tini, -g, --, /agent/fdb-agent, expire-backups, "--days=${FDB_BACKUP_RETENTION_DAYS}"]
               env:
                 - name: DATABASE_ROLE
                   value: ${DATABASE_ROLE}
@@ -67,13 +67,10 @@ spec:
                 capabilities:
                   drop: [ALL]
               volumeMounts:
-                - { name: scripts, mountPath: /scripts, readOnly: true }
+                - { name: agent, mountPath: /agent, readOnly: true }
                 - { name: scratch, mountPath: /scratch }
                 - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
           volumes:
-            - name: scripts
-              configMap:
-                name: fdb-scripts
             - name: scratch
               emptyDir: { sizeLimit: 4Gi }
             - name: fdb-tls

@@ -43,7 +43,7 @@ spec:
       containers:
         - name: foundationdb
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/backup-agent.sh, /timeline]
+          command: [tini, -g, --, /agent/fdb-agent, back-up]
           env:
             - name: FDB_BACKUP_URL
               value: ${FDB_BACKUP_URL}
@@ -73,19 +73,13 @@ spec:
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
-            - { name: timeline, mountPath: /timeline }
+            - { name: agent, mountPath: /agent, readOnly: true }
             - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
             - { name: scratch, mountPath: /scratch }
             - { name: master-key-fingerprint, mountPath: /var/run/master-key, readOnly: true }
             - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
-        - name: scripts
-          configMap:
-            name: fdb-scripts
-        - name: timeline
-          emptyDir: { sizeLimit: 16Mi }
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 16Mi }
         - name: fdb-cluster-file

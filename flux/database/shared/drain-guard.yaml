@@ -40,7 +40,7 @@ spec:
           command: [tini, -g, --, sleep, infinity]
           readinessProbe:
             exec:
-              command: [bash, /scripts/drain-guard.sh, "http://fdb-status:8080/metrics"]
+              command: [/agent/fdb-agent, drain-guard, "http://fdb-status:8080/metrics"]
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 1
@@ -56,8 +56,4 @@ spec:
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
-      volumes:
-        - name: scripts
-          configMap:
-            name: fdb-scripts
+            - { name: agent, mountPath: /agent, readOnly: true }

@@ -4,7 +4,7 @@
   value:
     name: epoch
     image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-    command: [tini, -g, --, ncat, --listen, --keep-open, --max-conns, "16", "8081", --exec, /bin/bash /scripts/exchange-epochs.sh /epochs]
+    command: [tini, -g, --, /agent/fdb-agent, epochs, /epochs]
     ports:
       - name: epoch
         containerPort: 8081
@@ -20,5 +20,5 @@
       capabilities:
         drop: [ALL]
     volumeMounts:
-      - { name: scripts, mountPath: /scripts, readOnly: true }
+      - { name: agent, mountPath: /agent, readOnly: true }
       - { name: epochs, mountPath: /epochs }

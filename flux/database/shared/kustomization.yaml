@@ -17,6 +17,7 @@ resources:
   - restore-test.yaml
   - status-access.yaml
 components:
+  - ../../components/fdb-agent
   - ../../components/fdb-backup-credentials
 replicas:
   - name: fdb-status # the heartbeat must survive the loss of a zone

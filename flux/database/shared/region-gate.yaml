@@ -17,5 +17,5 @@ spec:
               value: https://github.com https://www.cloudflare.com
             - name: EPOCH_URL
               value: http://fdb-status:8081/epoch
-            - name: DATABASE_URL # remove it while fdb-status has an older minor version than the servers
+            - name: DATABASE_URL
               value: http://fdb-status:8080/database

@@ -42,7 +42,7 @@ spec:
           containers:
             - name: foundationdb
               image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-              command: [tini, -g, --, bash, /scripts/restore-test.sh, /scratch]
+              command: [tini, -g, --, /agent/fdb-agent, test-restore, /scratch]
               env:
                 - name: FDB_CLUSTER_FILE
                   value: /var/run/fdb/cluster-file
@@ -66,14 +66,11 @@ spec:
                 capabilities:
                   drop: [ALL]
               volumeMounts:
-                - { name: scripts, mountPath: /scripts, readOnly: true }
+                - { name: agent, mountPath: /agent, readOnly: true }
                 - { name: scratch, mountPath: /scratch }
                 - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
                 - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
           volumes:
-            - name: scripts
-              configMap:
-                name: fdb-scripts
             - name: scratch
               emptyDir: { sizeLimit: 64Gi } # the kubelet deletes it however the pod ends
             - name: fdb-cluster-file

@@ -9,6 +9,18 @@ use crate::cargo::Build;
 pub(super) fn run(sh: &Shell, patterns: &[String]) -> Result<()> {
     needs::obtain(sh, "foundationdb")?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
+    // The crate `foundationdb` links the library in this folder, and the pods of the tests load it.
+    let library = sh.var("FDB_CLIENT_LIB_PATH");
+    sh.set_var(
+        "FDB_CLIENT_LIB_PATH",
+        library.unwrap_or_else(|_| "/usr/lib".to_owned()),
+    );
+    // Alone, because its dependencies would change the features of all others.
+    cmd!(
+        sh,
+        "cargo build --quiet --locked --package=inferadb-agent --features=client-library"
+    )
+    .run()?;
     let patterns = if patterns.is_empty() {
         &[String::new()]
     } else {

@@ -208,15 +208,14 @@ fn require_foundationdb(sh: &Shell) -> Result<()> {
         ],
         "Install the server and the clients from https://github.com/apple/foundationdb/releases, \
          in the version of versions.yaml. Their packages put backup_agent into \
-         /usr/lib/foundationdb/backup_agent.",
+         /usr/lib/foundationdb/backup_agent. Unless libfdb_c.so is in /usr/lib, set \
+         FDB_CLIENT_LIB_PATH to its folder.",
     )?;
     require(
         sh,
-        &[
-            "bwrap", "curl", "dig", "dnsmasq", "ip", "ncat", "ps", "unshare",
-        ],
+        &["bwrap", "curl", "dnsmasq", "ip", "ps", "unshare"],
         "These tests need Linux. On Debian, run \
-         `apt-get install bind9-dnsutils bubblewrap curl dnsmasq-base iproute2 ncat procps`.",
+         `apt-get install bubblewrap curl dnsmasq-base iproute2 libclang-dev procps`.",
     )
 }
 

@@ -13,7 +13,6 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 use tokio::time::timeout;
 
-use crate::database_scripts::require_jq;
 use crate::oracle::answers_for;
 use crate::tree::{files, read, yaml};
 
@@ -192,7 +191,6 @@ fn sidecar(directory: &Path, refresh_seconds: &str) -> Command {
 #[tokio::test]
 #[ignore = "needs jq"]
 async fn replaces_the_session_and_keeps_it_if_sts_fails() {
-    require_jq();
     let directory = TempDir::new().unwrap();
     let directory = directory.path();
     let set_token = |token: &str| {

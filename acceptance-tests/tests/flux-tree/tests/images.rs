@@ -61,6 +61,7 @@ fn one_setting_names_the_images_and_allows_them() {
     let job = |(cluster, name): (&str, &str)| {
         let mut settings = find(built_objects(), cluster, "ConfigMap", "cluster-settings").clone();
         settings["data"]["IMAGE_REPOSITORY"] = "example.com/fork".into();
+        settings["data"]["FDB_AGENT_REPOSITORY"] = "example.com/agent".into();
         let mut kustomization = find(built_objects(), cluster, "Kustomization", name).clone();
         kustomization["spec"]
             .as_object_mut()
@@ -80,7 +81,9 @@ fn one_setting_names_the_images_and_allows_them() {
         .unwrap()
         .to_string();
     assert!(
-        policy.contains("'example.com/fork/'") && !policy.contains("ghcr.io/inferadb"),
+        policy.contains("'example.com/fork/'")
+            && policy.contains("'example.com/agent:'")
+            && !policy.contains("ghcr.io/inferadb"),
         "{policy}"
     );
     for text in answers.iter().map(Json::to_string) {

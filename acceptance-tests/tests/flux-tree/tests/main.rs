@@ -11,14 +11,11 @@
 mod apps;
 mod architectures;
 mod aws;
-mod backup_bucket;
 mod backup_credentials;
-mod backup_scripts;
 mod clouds;
 mod clusters;
 mod database;
-mod database_scripts;
-mod fencing_scripts;
+mod database_clients;
 mod foundation;
 mod gateway;
 mod image_updates;

@@ -74,6 +74,7 @@ fn the_policy_trusts_only_the_own_signer_and_a_setting_enforces_it() {
         let mut values = vec![
             ("image_signer", json!(SIGNER)),
             ("image_signer_issuer", json!(issuer)),
+            ("agent_repository", json!("example.com/agent")),
         ];
         values.extend(required.map(|required| ("require_signatures", json!(required))));
         let objects = build("prod-nyc1", &values);
@@ -89,6 +90,9 @@ fn the_policy_trusts_only_the_own_signer_and_a_setting_enforces_it() {
             json!([{"issuer": issuer, "subject": SIGNER}])
         );
         assert!(!policy.to_string().contains("ghcr.io"), "{policy}");
+        // The database's pods must never wait for Sigstore.
+        let exception = "!c.image.startsWith('example.com/agent:')";
+        assert!(policy["matchConditions"].to_string().contains(exception));
         // A standby's check in advance replaces the other, so it must be as strict.
         let for_volumes = &named(&objects, "image-volume-signatures")["spec"];
         let containers = "(images.containers + images.initContainers + images.ephemeralContainers)";

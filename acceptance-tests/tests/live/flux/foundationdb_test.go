@@ -81,7 +81,7 @@ func (c *cluster) runProcess(database object, class, id string) error {
 	return cmp.Or(c.create(database, pod), fmt.Errorf("%s is new", pod.id()))
 }
 
-// databaseStatus returns the line that flux/database/scripts/status.sh logs.
+// databaseStatus returns the line that `fdb-agent status` logs.
 func (c *cluster) databaseStatus() string {
 	line := fmt.Sprint("fdb_status_timestamp_seconds=", time.Now().Unix())
 	if !slices.ContainsFunc(c.list(databaseKind), func(o object) bool { return o.get("status", "health", "available") == true }) {

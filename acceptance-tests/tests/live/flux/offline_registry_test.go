@@ -55,9 +55,9 @@ func images() map[string]image {
 			entrypoint: []string{"sh", "-c", "echo $BEHAVIOR >/tmp/behavior && HOME=/tmp exec caddy run --config /Caddyfile"},
 			programs:   map[string]string{"/bin/caddy": tool("caddy"), "/Caddyfile": testdata("Caddyfile")},
 		},
-		"fdb-kubernetes-monitor": {programs: map[string]string{
-			"/bin/fdbcli":  testdata("fdbcli"),
-			"/status.json": filepath.Join(*repository, "flux/plugins/inferadb/tests/operations/database/recordings/status-active.json"),
+		"fdb-agent": {programs: map[string]string{"/fdb-agent": testdata("fdb-agent")}},
+		"fdb-kubernetes-monitor": {entrypoint: []string{"sh", "-c", ":"}, programs: map[string]string{
+			"/metrics.snap": filepath.Join(*repository, "flux/plugins/inferadb/agent/src/tests/snapshots/inferadb_agent__tests__status__fdb-status.snap"),
 		}},
 	}
 }

@@ -112,8 +112,7 @@ var scrapers = map[string]func(t *testing.T) string{
 		return metrics
 	},
 	"fdb-status": func(t *testing.T) string {
-		metrics := must(run("env", "HEARTBEAT=1", "FENCED=0", "CA_EXPIRY=1", "jq", "--raw-output", "--from-file", "flux/database/scripts/status.jq",
-			"flux/plugins/inferadb/tests/operations/database/recordings/status-active.json"))
+		metrics := agentPage("status__fdb-status")
 		assert.Contains(t, metrics, "fdb_read_probe_success 1")
 		assert.Contains(t, metrics, "fdb_commit_probe_success 1")
 		return metrics
@@ -124,10 +123,14 @@ var scrapers = map[string]func(t *testing.T) string{
 		return read(directory, "metrics")
 	},
 	"region-gate": func(t *testing.T) string {
-		directory := t.TempDir()
-		must(run("env", "PUBLIC_URL=", "bash", "flux/database/scripts/region-gate.sh", directory))
-		return read(directory, "metrics")
+		return agentPage("fencing__region-gate")
 	},
+}
+
+// agentPage returns a page of the database's agent, from the snapshot that its own tests compare.
+func agentPage(name string) string {
+	snapshot := read(repository, "flux/plugins/inferadb/agent/src/tests/snapshots/inferadb_agent__tests__"+name+".snap")
+	return strings.SplitN(snapshot, "---\n", 3)[2]
 }
 
 func TestEmittersHaveTheMetricsOfTheCatalog(t *testing.T) {

@@ -60,7 +60,7 @@ spec:
       containers:
         - name: agent
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/dr-agent.sh, /var/run/fdb/source.cluster, /var/run/fdb/local.cluster]
+          command: [tini, -g, --, /agent/fdb-agent, replicate, in, /var/run/fdb]
           env:
             - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
               value: fdb-tools
@@ -84,14 +84,14 @@ spec:
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
+            - { name: agent, mountPath: /agent, readOnly: true }
             - { name: cluster-files, mountPath: /var/run/fdb, readOnly: true }
             - { name: cluster-files, mountPath: /etc/hosts, subPath: hosts, readOnly: true }
             - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
         - name: reverse-agent # idle until `fdbdr switch`, which requires it
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/dr-agent.sh, /var/run/fdb/local.cluster, /var/run/fdb/destination.cluster]
+          command: [tini, -g, --, /agent/fdb-agent, replicate, back, /var/run/fdb]
           env:
             - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
               value: fdb-tools
@@ -115,14 +115,14 @@ spec:
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
+            - { name: agent, mountPath: /agent, readOnly: true }
             - { name: cluster-files, mountPath: /var/run/fdb, readOnly: true }
             - { name: cluster-files, mountPath: /etc/hosts, subPath: hosts, readOnly: true }
             - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
-        - name: cluster-files
+        - name: link
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/every.sh, "5", /scripts/cluster-files.sh, /var/run/fdb]
+          command: [tini, -g, --, /agent/fdb-agent, link, /var/run/fdb]
           env:
             - name: ACTIVE_REGION_DNS
               value: ${ACTIVE_REGION_DNS}
@@ -151,7 +151,7 @@ spec:
             capabilities:
               drop: [ALL]
           volumeMounts:
-            - { name: scripts, mountPath: /scripts, readOnly: true }
+            - { name: agent, mountPath: /agent, readOnly: true }
             - { name: cluster-files, mountPath: /var/run/fdb }
             - { name: cluster-files, mountPath: /etc/hosts, subPath: hosts, readOnly: true }
             - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
@@ -193,9 +193,6 @@ spec:
             runAsNonRoot: false
             runAsUser: 0
       volumes:
-        - name: scripts
-          configMap:
-            name: fdb-scripts
         - name: cluster-files
           emptyDir: { sizeLimit: 1Mi }
         - name: tmp

@@ -2,9 +2,10 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: fdb-dr
 resources:
-  - ../../../scripts
   - namespace
   - credentials.yaml
   - deployment.yaml
   - network-policies.yaml
   - pod-monitor.yaml
+components:
+  - ../../../../components/fdb-agent

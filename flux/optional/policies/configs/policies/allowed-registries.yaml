@@ -17,6 +17,7 @@ spec:
       expression: >-
         [
           '${IMAGE_REPOSITORY}/',
+          '${FDB_AGENT_REPOSITORY}:',
           'docker.io/envoyproxy/',
           'docker.io/foundationdb/',
           'docker.io/grafana/',

@@ -20,7 +20,8 @@ spec:
     - name: starts-an-inferadb-image
       expression: >-
         (object.spec.containers + object.spec.?initContainers.orValue([]) + object.spec.?ephemeralContainers.orValue([])).exists(c,
-          c.image.startsWith('${IMAGE_REPOSITORY}/') && !(c.image in '${HELD_IMAGES}'.split(',')) && (
+          c.image.startsWith('${IMAGE_REPOSITORY}/') && !(c.image in '${HELD_IMAGES}'.split(',')) &&
+          !c.image.startsWith('${FDB_AGENT_REPOSITORY}:') && (
             request.operation != 'UPDATE' ||
             !(oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) + oldObject.spec.?ephemeralContainers.orValue([]))
               .exists(old, old.image == c.image)

@@ -14,7 +14,3 @@ patches:
       apiVersion: v1
       kind: Any
       metadata: { name: any }
-  - target: { kind: Deployment, name: fdb-status }
-    patch: |
-      - { op: test, path: /spec/template/spec/containers/1/name, value: heartbeat }
-      - { op: remove, path: /spec/template/spec/containers/1 }

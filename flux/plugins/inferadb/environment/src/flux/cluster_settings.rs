@@ -365,7 +365,13 @@ fn database(environment: &Environment, region: &Region) -> Values {
         let Bucket { name, region, host } = bucket;
         format!("blobstore://@{host}/{folder}?bucket={name}&region={region}&secure_connection=1")
     });
+    let agent = settings
+        .has_database()
+        .then(|| environment.agent_image(region));
+    let (repository, tag) = agent.map(|image| (image.name, image.tag)).unzip();
     vec![
+        ("FDB_AGENT_REPOSITORY", json!(repository)),
+        ("FDB_AGENT_TAG", json!(tag)),
         ("FDB_REDUNDANCY_MODE", json!(environment.redundancy(region))),
         ("FDB_NODES", json!(nodes)),
         ("FDB_NODES_AVAILABLE", json!(nodes.saturating_sub(1))),

@@ -207,6 +207,11 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
     #[change(Ordered(Order::Secrets))]
     pub private_registry: bool,
+    /// Public repository with the image of the database's agent. Defaults to that of the release.
+    #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example/fdb-agent")]
+    #[schemars(extend("x-scope" = [Scope::FoundationDb]))]
+    #[change(Free)]
+    pub agent_repository: Option<String>,
     /// Identity that signs the images with cosign.
     #[schemars(pattern(formats::SIGNER))]
     #[schemars(example = &"https://github.com/example/deploy/.github/workflows/sign-image.yaml@refs/heads/main")]

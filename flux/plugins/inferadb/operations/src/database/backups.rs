@@ -1,12 +1,12 @@
 //! Backups in buckets, through a backup agent, which has the credentials.
 //!
-//! `flux/database/scripts/backup-files.pl` reads them. Unlike FoundationDB, it also sees files that
-//! are hidden or overwritten.
+//! Our agent reads them there. Unlike FoundationDB, it also sees files that are
+//! hidden or overwritten.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use inferadb_agent_protocol::{Description, Recovered};
+use inferadb_agent_protocol::{Description, PROGRAM, Recovered};
 use inferadb_terminal::error::Result;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
@@ -19,7 +19,7 @@ use crate::kubernetes::Kubernetes;
 
 /// A month of logs is over 100,000 objects, and a verification reads for up to ten minutes.
 const TIMEOUT: Duration = Duration::from_mins(30);
-/// The script ends sooner if a transfer makes no progress.
+/// The agent ends sooner if a transfer makes no progress.
 const COPY_TIMEOUT: Duration = Duration::from_hours(24);
 
 /// A point in a backup that can be restored.
@@ -74,7 +74,7 @@ pub(crate) struct Backups<'a>(pub(crate) &'a Kubernetes);
 impl Backups<'_> {
     /// Returns the names of the backups, the oldest first.
     pub(crate) async fn names(&self, bucket: &Bucket) -> Result<Vec<String>> {
-        self.script(&["list", &bucket.url("")], TIMEOUT)
+        self.ask(&["list", &bucket.url("")], TIMEOUT)
             .await
             .map_err(|error| error.context(format!("cannot read the bucket `{}`", bucket.name)))
     }
@@ -88,9 +88,7 @@ impl Backups<'_> {
     }
 
     pub(crate) async fn describe(&self, bucket: &Bucket, name: String) -> Result<Backup> {
-        let description: Description = self
-            .script(&["describe", &bucket.url(&name)], TIMEOUT)
-            .await?;
+        let description: Description = self.ask(&["describe", &bucket.url(&name)], TIMEOUT).await?;
         Ok(Backup {
             name,
             versions: description.versions.map(|(first, last)| first..=last),
@@ -141,8 +139,7 @@ impl Backups<'_> {
 
     /// Starts a backup that ends after one snapshot.
     pub(crate) async fn start_once(&self, tag: &str, url: &str) -> Result<()> {
-        self.script::<IgnoredAny>(&["note-key", url], TIMEOUT)
-            .await?;
+        self.ask::<IgnoredAny>(&["note-key", url], TIMEOUT).await?;
         self.run(&[
             "fdbbackup",
             "start",
@@ -159,7 +156,7 @@ impl Backups<'_> {
 
     /// Reads the files for a version in the bucket. Fails if one is missing or corrupt.
     pub(crate) async fn verify(&self, url: &str, version: i64) -> Result<Verification> {
-        self.script(&["verify", url, &version.to_string()], TIMEOUT)
+        self.ask(&["verify", url, &version.to_string()], TIMEOUT)
             .await
             .map_err(|error| error.context("cannot verify the backup"))
     }
@@ -167,16 +164,16 @@ impl Backups<'_> {
     /// Copies the original files for a version into a new backup in the cluster's own bucket.
     /// Verifies that, and returns its URL.
     pub(crate) async fn recover(&self, url: &str, version: i64) -> Result<String> {
-        self.script(&["recover", url, &version.to_string()], COPY_TIMEOUT)
+        self.ask(&["recover", url, &version.to_string()], COPY_TIMEOUT)
             .await
             .map(|copy: Recovered| copy.url)
             .map_err(|error| error.context("cannot copy the files of the backup"))
     }
 
-    async fn script<T: DeserializeOwned>(&self, arguments: &[&str], limit: Duration) -> Result<T> {
-        let command = [&["perl", "/scripts/backup-files.pl"], arguments].concat();
+    async fn ask<T: DeserializeOwned>(&self, arguments: &[&str], limit: Duration) -> Result<T> {
+        let command = [&[PROGRAM, "backups"], arguments].concat();
         let output = self.0.exec(BACKUP_AGENT, &command, limit).await?;
-        serde_json::from_str(&output).map_err(|_| unexpected("backup-files.pl"))
+        serde_json::from_str(&output).map_err(|_| unexpected("fdb-agent backups"))
     }
 
     async fn run(&self, command: &[&str]) -> Result<String> {

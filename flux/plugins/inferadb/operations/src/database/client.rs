@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inferadb_agent_protocol::{BackupStatus, RestoreStatus};
+use inferadb_agent_protocol::{BackupStatus, PROGRAM, RestoreStatus};
 use inferadb_recovery::Version;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde::Deserialize as _;
@@ -43,11 +43,7 @@ impl<'a> Database<'a> {
     /// Reads the state. `region` is the region of the reading pod, whose echo gives the age of a
     /// copy.
     pub(crate) async fn state(&self, region: &str) -> Result<State> {
-        State::parse(
-            &self
-                .run(&["bash", "/scripts/state.sh", self.file, region])
-                .await?,
-        )
+        State::parse(&self.run(&[PROGRAM, "state", self.file, region]).await?)
     }
 
     /// Returns `status json`.

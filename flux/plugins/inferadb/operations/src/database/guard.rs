@@ -1,9 +1,9 @@
-//! Changes a database, if it is still as it was observed. `flux/database/scripts/guarded.sh`
-//! compares in the pod, so a pause of this process cannot come between the check and the change.
+//! Changes a database, if it is still as it was observed. The agent compares in the pod, so a pause
+//! of this process cannot come between the check and the change.
 
 use std::time::Duration;
 
-use inferadb_agent_protocol::{Change, Entry, HAS_CHANGED, Key, encode, encode_operation};
+use inferadb_agent_protocol::{Change, Entry, HAS_CHANGED, Key, PROGRAM, encode, encode_operation};
 use inferadb_recovery::{Operation, Version};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde::Serialize;
@@ -222,7 +222,7 @@ impl<'a> Guard<'a> {
     }
 
     async fn run(&self, command: &[&str], limit: Duration) -> Result<String> {
-        self.exec(&[&["--run"], command].concat(), limit).await
+        self.exec(&[&["--"], command].concat(), limit).await
     }
 
     async fn exec(&self, arguments: &[&str], limit: Duration) -> Result<String> {
@@ -233,14 +233,12 @@ impl<'a> Guard<'a> {
         } = self.database;
         let own: Vec<String> = words(&self.expected).collect();
         let remote: Option<Vec<String>> = self.remote.as_ref().map(|it| words(it).collect());
-        let mut command = Vec::new();
-        if let Some(expected) = &remote {
-            command.extend(["bash", "/scripts/guarded.sh", &self.step, REMOTE_FILE]);
-            command.extend(expected.iter().map(String::as_str));
-            command.push("--run");
-        }
-        command.extend(["bash", "/scripts/guarded.sh", &self.step, file]);
+        let mut command = vec![PROGRAM, "step", &self.step, file, "--expect"];
         command.extend(own.iter().map(String::as_str));
+        if let Some(expected) = &remote {
+            command.extend(["--source", REMOTE_FILE, "--expect-source"]);
+            command.extend(expected.iter().map(String::as_str));
+        }
         command.extend(arguments);
         api.exec(container, &command, limit)
             .await

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use inferadb_agent_protocol::PROGRAM;
 use inferadb_terminal::error::{ErrorKind, Result};
 
 use super::client::{Database, TIMEOUT};
@@ -27,7 +28,7 @@ impl<'a> Link<'a> {
         Ok(!self.0.pods(REVERSE_AGENT).await?.is_empty())
     }
 
-    /// Whether `standby.sh` has seen the announcement of a switch, and lets the reverse agents run.
+    /// Whether the container `link` has seen the announcement of a switch, and lets the reverse agents run.
     pub(crate) async fn may_reverse(&self) -> Result<bool> {
         let command = ["test", "-s", "/var/run/fdb/destination.cluster"];
         match self.0.exec(REVERSE_AGENT, &command, TIMEOUT).await {
@@ -38,7 +39,7 @@ impl<'a> Link<'a> {
 
     /// Compares a sample of both databases, and returns the result as a sentence.
     pub(crate) async fn compare(&self, timeout: Duration) -> Result<String> {
-        let command = ["bash", "/scripts/dr-verify.sh", REMOTE_FILE, LOCAL_FILE];
+        let command = [PROGRAM, "compare", REMOTE_FILE, LOCAL_FILE];
         Ok(self
             .0
             .exec(DR_AGENT, &command, timeout)

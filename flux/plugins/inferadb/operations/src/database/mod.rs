@@ -1,4 +1,4 @@
-//! FoundationDB, through its own programs in the pods of `flux/database`.
+//! FoundationDB, through its programs and our agent in the pods of `flux/database`.
 //!
 //! `client` reads one database, and `guard` changes it. `link` is the replication between two, and
 //! `backups` has the buckets. `sample` only reads a log, and so needs no permission to run

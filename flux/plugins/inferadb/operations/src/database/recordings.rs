@@ -24,7 +24,7 @@ struct Call {
 
 /// Returns what the plugin makes of an answer.
 fn meaning(Call { call, stdout, .. }: &Call) -> Option<String> {
-    Some(if call.contains("state.sh") {
+    Some(if call.contains("fdb-agent state") {
         format!(
             "replication {:?}",
             State::parse(stdout).unwrap().replication

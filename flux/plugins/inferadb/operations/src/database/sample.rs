@@ -1,6 +1,5 @@
-//! The state of FoundationDB, from the log of the Deployment `fdb-status`
-//! (`flux/database/scripts/status.sh`). Unlike its metrics, the log needs neither Prometheus nor a
-//! network policy that admits the API server.
+//! The state of FoundationDB, from the log of the Deployment `fdb-status`. Unlike its metrics, the
+//! log needs neither Prometheus nor a network policy that admits the API server.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +12,7 @@ use crate::kubernetes::{Kubernetes, kinds};
 
 const TIMESTAMP: &str = "fdb_status_timestamp_seconds";
 
-/// The metrics at one time. `flux/database/scripts/status.jq` defines them.
+/// The metrics at one time. `agent/src/status/metrics.rs` defines them.
 pub(crate) struct Sample {
     pub(crate) time: OffsetDateTime,
     metrics: BTreeMap<String, f64>,

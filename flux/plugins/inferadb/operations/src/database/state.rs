@@ -1,13 +1,12 @@
-//! The output of `flux/database/scripts/state.sh`. What is not understood is an error.
+//! The output of `fdb-agent state`. What is not understood is an error.
 
 use std::time::Duration;
 
 use inferadb_agent_protocol::{
-    Entry, InvalidValue, Key, Values, decode, decode_operation, parse_replication,
+    Entry, InvalidValue, Key, State as Output, decode, decode_operation, parse_replication,
 };
 use inferadb_recovery::{Name, Operation, Replication, Stamp, Version};
 use inferadb_terminal::error::{Error, Result};
-use serde::Deserialize;
 
 use super::records::{Details, Holder, Outcome};
 use super::timeline::Timestamp;
@@ -55,38 +54,22 @@ pub(crate) struct State {
     /// The pod's time.
     pub(crate) time: Timestamp,
     replication_id: Option<String>,
-    copies: String,
+    copies: Vec<String>,
     /// The values of [`GUARDED_KEYS`].
     pub(super) guarded: Vec<Entry>,
 }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Output {
-    keys: Values,
-    replication_id: String,
-    version: String,
-    time: Timestamp,
-    is_empty: bool,
-    age: Option<u64>,
-    copies: String,
-    replication: String,
-}
-
 impl State {
     pub(super) fn parse(text: &str) -> Result<Self> {
-        let output: Output = serde_json::from_str(text).map_err(|_| unexpected("state.sh"))?;
+        let output: Output =
+            serde_json::from_str(text).map_err(|_| unexpected("fdb-agent state"))?;
         let replication = parse_replication(&output.replication).ok_or_else(|| {
             Error::unreachable(format!(
                 "`fdbdr status` printed no known state: {}",
                 one_line(&output.replication, 200)
             ))
         })?;
-        let version = output
-            .version
-            .parse()
-            .map_err(|_| unexpected("getversion"))?;
-        Self::of(output, replication, version).map_err(|error| {
+        Self::of(output, replication).map_err(|error| {
             Error::new(error.to_string()).next(
                 "Use the plugin that belongs to this repository. If somebody has set the key by \
                  hand, correct it: docs/operate/fencing.md.",
@@ -94,11 +77,7 @@ impl State {
         })
     }
 
-    fn of(
-        output: Output,
-        replication: Replication,
-        version: u64,
-    ) -> std::result::Result<Self, InvalidValue> {
+    fn of(output: Output, replication: Replication) -> std::result::Result<Self, InvalidValue> {
         let keys = output.keys;
         let heartbeat = keys.parse(Key::Version)?.map(Version);
         let seal = keys.parse(Key::Seal)?.map(Version);
@@ -120,15 +99,15 @@ impl State {
             holder: keys.read(Key::Lease, decode)?,
             renewed: keys.parse(Key::Renewed)?.map(Timestamp),
             replication,
-            version: Version(version),
+            version: Version(output.version),
             heartbeat,
             // A heartbeat after the seal shows that the database was unlocked in between. Trusting
             // that seal would hide the commits since then from the loss.
             seal: seal.filter(|_| seal == heartbeat),
             age: output.age.map(Duration::from_millis),
             last_write: keys.parse(Key::Heartbeat)?.map(Timestamp),
-            time: output.time,
-            replication_id: Some(output.replication_id).filter(|id| !id.is_empty()),
+            time: Timestamp(output.time),
+            replication_id: output.replication_id,
             copies: output.copies,
             guarded: keys.entries(&GUARDED_KEYS)?,
         })
@@ -136,13 +115,13 @@ impl State {
 
     /// Returns the number of standbys and backups for which it keeps all mutations.
     pub(crate) fn copies(&self) -> usize {
-        self.copies.lines().count()
+        self.copies.len()
     }
 
     /// Whether it keeps all mutations for a standby.
     pub(crate) fn feeds(&self, standby: &Self) -> bool {
         let id = standby.replication_id.as_ref();
-        id.is_some_and(|id| self.copies.lines().any(|key| key.ends_with(id)))
+        id.is_some_and(|id| self.copies.iter().any(|key| key.ends_with(id)))
     }
 }
 

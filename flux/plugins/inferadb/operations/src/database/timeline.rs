@@ -1,6 +1,5 @@
 //! Converts between times and commit versions. A backup only knows versions, and FoundationDB's own
-//! table of times is lost with its database. So `flux/database/scripts/backup.sh` stores points in
-//! the backup.
+//! table of times is lost with its database. So the agent stores points in the backup.
 
 use std::fmt;
 use std::time::Duration;

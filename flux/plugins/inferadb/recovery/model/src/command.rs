@@ -48,7 +48,7 @@ struct Pending {
     seen: u64,
 }
 
-/// What `guarded.sh` compares.
+/// What `fdb-agent step` compares.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Guard {
     site: usize,

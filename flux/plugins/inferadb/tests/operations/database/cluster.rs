@@ -63,7 +63,7 @@ impl Cluster {
             );
         }
         for (namespace, name, containers) in [
-            ("inferadb", "fdb-status", &["foundationdb", "heartbeat"][..]),
+            ("inferadb", "fdb-status", &["foundationdb"][..]),
             ("inferadb", "fdb-backup-agent", &["foundationdb"]),
             ("fdb-dr", "dr-agent", &["agent", "reverse-agent"]),
         ] {
@@ -281,7 +281,7 @@ impl FakeApi for Cluster {
             .exec(&self.name, pod, container, command);
         let text = command[2..].join(" ");
         let changes = [
-            "guarded.sh",
+            "fdb-agent step",
             "fdbbackup start",
             " recover ",
             "minRequired",

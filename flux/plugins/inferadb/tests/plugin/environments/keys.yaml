@@ -1,5 +1,6 @@
 # For each key: a new value, a kind, and a text that an object of that kind only has with this value.
 account: ["999999999999", ServiceAccount, "::999999999999:role/qa-fra1-"]
+agent_repository: [quay.io/other/agent, CronJob, "quay.io/other/agent:"]
 allowed_client_cidrs: [[198.51.100.0/24], SecurityPolicy, 198.51.100.0/24]
 alerts.email.from: [from@example.org, HelmRelease, from@example.org]
 alerts.email.smtp_host: [smtp.example.org, HelmRelease, "smtp.example.org:"]

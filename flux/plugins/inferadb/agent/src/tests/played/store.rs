@@ -44,7 +44,7 @@ pub(crate) struct Store {
     pub(crate) hangs: bool,
     /// A transaction that reads a longer range is too old.
     pub(crate) max_range: Option<usize>,
-    /// The keys that somebody else sets just before the next commit.
+    /// The keys that someone else sets just before the next commit.
     pub(crate) meanwhile: String,
     pub(crate) before_transaction: Option<Hook>,
 }

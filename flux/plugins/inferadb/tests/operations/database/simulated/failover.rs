@@ -246,7 +246,7 @@ fn a_decided_failover_can_only_be_finished() {
 #[test]
 fn a_database_that_commits_nothing_needs_no_lock() {
     let world = World::replicating(2);
-    *world.failing.lock().unwrap() = Some("prod-nyc1 bash /scripts/guarded.sh");
+    *world.failing.lock().unwrap() = Some("prod-nyc1 /agent/fdb-agent step");
     world
         .run(&format!("{PROMOTE} --no-lock"))
         .exits(0)

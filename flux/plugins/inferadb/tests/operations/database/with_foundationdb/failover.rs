@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering::SeqCst;
 
+use inferadb_recovery::pods::Availability;
 use serde_json::{Value, json};
 use test_support::{program, repository};
 use time::OffsetDateTime;
@@ -44,15 +45,12 @@ fn a_planned_failover_and_the_way_back_lose_nothing() {
     );
     assert!(world.lost_in(sfo1).is_empty());
     assert_refuses_writes(nyc1);
-    world
-        .run("failback production --yes")
-        .exits(2)
-        .says("git pull");
-    world.fork.pull();
+    // It reads the roles from the branch, so the checkout may be old.
     world
         .run("failback production --yes")
         .exits(0)
         .hides(&["deletes all data"]);
+    world.fork.pull();
 
     // `fdbdr switch` dies with both databases locked, where it cannot resume by itself.
     let agents = nyc1.pod("dr-agent").unwrap();
@@ -231,15 +229,16 @@ fn a_lost_region_that_returns_does_not_serve() {
     // It has not fetched the commit, and the public name does not tell it about the promotion.
     world.are_services_down.store(true, SeqCst);
     nyc1.boot(|| {});
-    let status = nyc1.pod("fdb-status").unwrap();
     let gate = nyc1.pod("region-gate").unwrap();
     wait_until("its database answers", || {
-        status.read("public/database") == "unconfirmed"
+        nyc1.availability() == Some(Availability::Unconfirmed)
     });
-    let checks = gate.read("gate.log").lines().count();
-    wait_until("the gate has checked twice", || {
-        gate.read("gate.log").lines().count() > checks + 1 || !nyc1.gate().is_empty()
-    });
+    for _ in 0..2 {
+        let memory = gate.read("memory/gate.json");
+        wait_until("the gate has checked again", || {
+            gate.read("memory/gate.json") != memory
+        });
+    }
     world.are_services_down.store(false, SeqCst);
     println!(
         "RESULT the old gate closed after {:.0?}",

@@ -214,7 +214,7 @@ impl World {
             action();
             None
         });
-        *self.hook.lock().unwrap() = Some((format!("guarded.sh {step} "), hook));
+        *self.hook.lock().unwrap() = Some((format!("fdb-agent step {step} "), hook));
     }
 
     /// Lets the next read of a cluster's database time out, as in a recovery.
@@ -225,7 +225,7 @@ impl World {
                 "Specified timeout reached -- exiting...".to_owned(),
             )))
         });
-        *self.hook.lock().unwrap() = Some((format!("{cluster} bash /scripts/state.sh"), hook));
+        *self.hook.lock().unwrap() = Some((format!("{cluster} /agent/fdb-agent state"), hook));
     }
 
     #[track_caller]
@@ -238,7 +238,7 @@ impl World {
             kill(id);
             Some(Err((137, String::new())))
         });
-        *hook = Some((format!("guarded.sh {step} "), kill));
+        *hook = Some((format!("fdb-agent step {step} "), kill));
         drop(hook);
         let output = child.wait_with_output().unwrap();
         println!("$ {arguments}\n{}", String::from_utf8_lossy(&output.stderr));

@@ -1,6 +1,9 @@
 //! The programs that the plugin runs in pods. Their answers have the formats of the recordings.
 
-use inferadb_agent_protocol::Entry;
+use clap::Parser as _;
+use inferadb_agent_protocol::{
+    BackupRequest, Change, Entry, HAS_CHANGED, Key, PROGRAM, Request, State, Step,
+};
 use serde_json::{Map, Value, json};
 
 use super::database::{Data, Databases, Replication, Restore};
@@ -37,16 +40,8 @@ impl Databases {
         )?;
         let was_watched = site == pod && std::mem::take(&mut self.sites[site].is_watched);
         match words {
-            ["bash", "/scripts/state.sh", ..] => Ok(self.state(site).to_string()),
-            ["bash", "/scripts/guarded.sh", _, _, rest @ ..] => self.guarded(pod, site, rest),
-            ["perl", "/scripts/backup-files.pl", action, url, ..] => {
-                self.read_bucket(site, action, url)
-            }
+            [PROGRAM, ..] => self.answer(pod, site, Request::try_parse_from(words).unwrap()),
             ["test", "-s", _] => require(self.copies_back(pod), ""),
-            ["bash", "/scripts/dr-verify.sh", ..] => require(
-                self.sites[site].data.writes == self.sites[pod].data.writes,
-                "Keys are missing.",
-            ),
             ["date", _] => Ok(self.clock(pod).to_string()),
             ["fdbcli", .., "status json"] => Ok(self.status(site).to_string()),
             ["fdbcli", .., commands] if commands.ends_with("/clock 1") => {
@@ -72,6 +67,18 @@ impl Databases {
         }
     }
 
+    fn answer(&mut self, pod: usize, site: usize, request: Request) -> Answer {
+        match request {
+            Request::State { .. } => Ok(serde_json::to_string(&self.state(site)).unwrap()),
+            Request::Step(step) => self.step(pod, site, &step),
+            Request::Compare { .. } => require(
+                self.sites[site].data.writes == self.sites[pod].data.writes,
+                "Keys are missing.",
+            ),
+            Request::Backups { request, .. } => self.read_bucket(site, &request),
+        }
+    }
+
     fn resolve(&self, pod: usize, file: &str) -> Result<usize, (i32, String)> {
         if file.ends_with("remote.cluster") {
             self.remote(pod).ok_or((124, String::new()))
@@ -80,7 +87,7 @@ impl Databases {
         }
     }
 
-    fn state(&self, site: usize) -> Value {
+    fn state(&self, site: usize) -> State {
         let it = &self.sites[site];
         let replication = match it.replication {
             Replication::Never => "No previous backups found.",
@@ -95,55 +102,60 @@ impl Databases {
                 "The previous DR on tag `default' has been aborted. Last log version is 1."
             }
         };
-        let backup = it.backups.get("default").map(|_| "log-backup\n".to_owned());
-        let standbys = it.feeds.iter().map(|site| format!("log-id{site}\n"));
-        json!({
-            "keys": it.values(),
-            "replicationId": format!("id{site}"),
-            "version": self.version(site).to_string(),
-            "time": self.clock(site),
-            "isEmpty": it.data.writes.is_empty(),
-            "age": it.echo.map(|echo| self.now - echo + it.skew.max(0)),
-            "copies": standbys.chain(backup).collect::<String>(),
-            "replication": replication,
-        })
+        let backup = it.backups.get("default").map(|_| "log-backup".to_owned());
+        let standbys = it.feeds.iter().map(|site| format!("log-id{site}"));
+        let age = it.echo.map(|echo| self.now - echo + it.skew.max(0));
+        State {
+            keys: it.values(),
+            version: self.version(site).unsigned_abs(),
+            time: self.clock(site),
+            is_empty: it.data.writes.is_empty(),
+            age: age.map(i64::unsigned_abs),
+            replication_id: Some(format!("id{site}")),
+            copies: standbys.chain(backup).collect(),
+            replication: replication.to_owned(),
+        }
     }
 
-    fn guarded(&mut self, pod: usize, site: usize, words: &[&str]) -> Answer {
-        let changed = |what: &str| Err((75, format!("The key {what} has changed.")));
-        match words {
-            ["--before", version, ..] if self.version(site) > version.parse().unwrap() => {
-                changed("version")
+    fn step(&mut self, pod: usize, site: usize, step: &Step) -> Answer {
+        let changed = |what: String| Err((HAS_CHANGED.into(), format!("{what} has changed")));
+        let source = step.source.as_ref().map(|file| self.resolve(pod, file));
+        let source = source.transpose()?.map(|it| (it, &step.expect_source));
+        for (site, expected) in source.into_iter().chain([(site, &step.expect)]) {
+            let differs = |entry: &&Entry| self.sites[site].value(entry.0) != entry.1;
+            if let Some(Entry(key, _)) = expected.iter().find(differs) {
+                return changed(format!("the key {key}"));
             }
-            ["--before", _, rest @ ..] => self.guarded(pod, site, rest),
-            ["--run", "bash", ..] => self.run(pod, &words[1..]),
-            ["--run", program @ ..] => self.change(site, program),
-            ["--commit", changes @ ..] => {
-                let it = &mut self.sites[site];
-                for change in changes {
-                    match change.split_once('=').unwrap() {
-                        ("data", "") => {
-                            assert!(
-                                !it.is_replicating()
-                                    && it.feeds.is_empty()
-                                    && !it.backups.contains_key("default")
-                            );
-                            it.data = Data::default();
-                            it.echo = None;
-                        }
-                        ("lock", "1") => it.set("lock", "ours"),
-                        (name, value) => it.set(name, value),
-                    }
-                }
-                Ok(String::new())
-            }
-            _ => match words[0].parse().unwrap() {
-                Entry(key, value) if self.sites[site].value(key) == value => {
-                    self.guarded(pod, site, &words[1..])
-                }
-                Entry(key, _) => changed(&key.to_string()),
-            },
         }
+        if step
+            .before
+            .is_some_and(|last| self.version(site).unsigned_abs() > last)
+        {
+            return changed("the version".to_owned());
+        }
+        if !step.program.is_empty() {
+            let program: Vec<&str> = step.program.iter().map(String::as_str).collect();
+            return self.change(site, &program);
+        }
+        let it = &mut self.sites[site];
+        for change in &step.commit {
+            match change {
+                Change::ClearData => {
+                    assert!(
+                        !it.is_replicating()
+                            && it.feeds.is_empty()
+                            && !it.backups.contains_key("default")
+                    );
+                    it.data = Data::default();
+                    it.echo = None;
+                }
+                Change::Write(Entry(Key::Lock, value)) if !value.is_empty() => {
+                    it.set("lock", "ours");
+                }
+                Change::Write(Entry(key, value)) => it.set(&key.to_string(), value),
+            }
+        }
+        Ok(String::new())
     }
 
     fn change(&mut self, site: usize, words: &[&str]) -> Answer {
@@ -260,18 +272,20 @@ impl Databases {
         lines.collect()
     }
 
-    fn read_bucket(&mut self, site: usize, action: &str, url: &str) -> Answer {
-        let name = backup_name(url);
-        let answer = match action {
-            "list" => self.backups.keys().cloned().collect(),
-            "describe" => json!({ "versions": [1, 2], "bytes": self.backup_bytes, "timeline": [] }),
-            "note-key" => json!({}),
-            "recover" => {
-                let data = self.backups.remove(name).unwrap();
+    fn read_bucket(&mut self, site: usize, request: &BackupRequest) -> Answer {
+        let answer = match request {
+            BackupRequest::List { .. } => self.backups.keys().cloned().collect(),
+            BackupRequest::Describe { .. } => {
+                json!({ "versions": [1, 2], "bytes": self.backup_bytes, "timeline": [] })
+            }
+            BackupRequest::NoteKey { .. } => json!({}),
+            BackupRequest::Recover { url, .. } => {
+                let data = self.backups.remove(backup_name(url)).unwrap();
                 self.backups.insert("recovered".to_owned(), data);
                 json!({ "url": "blobstore://@s3/recovered?bucket=a" })
             }
-            _ => {
+            BackupRequest::Verify { url, .. } => {
+                let name = backup_name(url);
                 let is_lost = self.sites[site].is_bucket_broken && name != "old";
                 require(
                     self.backups.contains_key(name) && !is_lost,

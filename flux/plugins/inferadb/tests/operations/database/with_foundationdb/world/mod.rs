@@ -1,6 +1,6 @@
 //! Up to three regions on one machine.
 //!
-//! Real: FoundationDB with mutual TLS, our scripts with the commands, variables and volumes of
+//! Real: FoundationDB with mutual TLS, our agent with the commands, variables and volumes of
 //! their manifests, a DNS server, an S3 server, the AWS CLI and Git. Played: the Kubernetes API,
 //! the kubelet, Flux, the operator, Cilium, Tailscale, STS, Route 53 and InferaDB's services.
 
@@ -163,7 +163,7 @@ impl World {
                     region.delete("dr-agent");
                 } else if region.pod("dr-agent").is_none() || deployed != source {
                     deployed.clone_from(source);
-                    region.deploy("dr-agent", &["agent", "reverse-agent", "cluster-files"]);
+                    region.deploy("dr-agent", &["agent", "reverse-agent", "link"]);
                 }
             }
 

@@ -8,7 +8,6 @@ use std::process::{Command, Output, Stdio};
 use std::sync::Mutex;
 
 use serde_json::Value;
-use test_support::repository;
 
 /// What runs in the pods of a region.
 #[derive(Clone)]
@@ -137,7 +136,7 @@ impl Pod {
             .unwrap();
         let path = match volume["secret"]["secretName"].as_str() {
             Some(secret) => self.node.folder.join("../secrets").join(secret),
-            None if name == "scripts" => repository().join("flux/database/scripts"),
+            None if name == "agent" => test_support::built("fdb-agent").with_file_name(""),
             None if self.node.folder.join(name).exists() => self.node.folder.join(name),
             None => self.folder.join(name),
         };

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::process::Output;
+use std::process::{Command, Output};
 use std::sync::{Arc, Mutex};
 
+use inferadb_recovery::pods::{Availability, Gate};
 use serde_json::{Value, json};
 use test_support::{program, repository};
 
@@ -21,8 +22,8 @@ const SERVER_KNOBS: &str = "--knob-commit-transaction-batch-interval-min=0.1 \
                             --knob-metric-update-rate=0.5 --knob-run-loop-profiling-interval=0";
 /// One task for each second of the log. With the default of ten, a busy machine never catches up.
 const AGENT_KNOB: &str = "--knob-backup-block-size=1000000";
-/// The time between two heartbeats, and between two checks of a script that waits.
-const PAUSE_SECONDS: &str = "4";
+const GATE_PORT: u16 = 8090;
+const STATUS_PORT: u16 = 8080;
 
 /// The servers of a region. Nodes are spread over three zones.
 #[derive(Clone, Copy)]
@@ -97,13 +98,16 @@ impl Region {
             ("AWS_ACCESS_KEY_ID", "key"),
             ("AWS_SECRET_ACCESS_KEY", "secret"),
             ("AWS_CA_BUNDLE", "/etc/amazon.crt"),
-            ("CHECK_SECONDS", PAUSE_SECONDS),
         ];
         let variables = variables
             .map(|(name, value)| (name, value.to_owned()))
             .into_iter();
         let variables = variables
             .chain([("AWS_ENDPOINT_URL", format!("https://{s3}"))])
+            .chain([(
+                "LD_LIBRARY_PATH",
+                std::env::var("FDB_CLIENT_LIB_PATH").unwrap(),
+            )])
             .collect();
         let node = Node {
             network: name,
@@ -171,6 +175,7 @@ impl Region {
             .iter()
             .fold(text, |text, (key, value)| {
                 text.replace(&format!("${{{key}}}"), value)
+                    .replace(&format!(r#"${{{key}:=""}}"#), value)
             });
         serde_saphyr::from_str(&text).unwrap()
     }
@@ -270,11 +275,22 @@ impl Region {
         for container in spec["containers"].as_array_mut().unwrap() {
             if let Some(command) = container["command"].as_array_mut() {
                 slow_down(command);
+                // The pods of a region share an address.
+                if name == "region-gate" {
+                    command.push(format!("--listen=127.0.0.1:{GATE_PORT}").into());
+                }
             }
         }
         let pod = Pod::new(&self.node, name, spec);
         if name == "dr-agent" {
             printed(&pod.exec("hosts", &pod.entry_point("hosts")));
+        }
+        // What the init container of `fdb-status` does.
+        let libraries = pod.folder.join("fdb-libraries");
+        std::fs::create_dir(&libraries).unwrap();
+        let library = std::env::var("FDB_CLIENT_LIB_PATH").unwrap() + "/libfdb_c.so";
+        if name == "fdb-status" {
+            std::fs::copy(library, libraries.join("libfdb_c_7.3.so")).unwrap();
         }
         for container in containers {
             pod.start(container);
@@ -317,10 +333,7 @@ impl Region {
             .for_each(|pod| pod.start("foundationdb"));
         self.deploy("fdb-status", &[]);
         prepare();
-        self.deploy(
-            "fdb-status",
-            &["foundationdb", "heartbeat", "http", "epoch"],
-        );
+        self.deploy("fdb-status", &["foundationdb", "epoch"]);
         self.deploy("fdb-backup-agent", &["foundationdb"]);
         self.deploy("region-gate", &["gate"]);
         self.cluster.set_reachable(true);
@@ -365,15 +378,45 @@ impl Region {
         printed(&success.unwrap_or_else(|| self.try_fdbcli(commands)))
     }
 
+    /// Returns a page of a pod, or nothing.
+    fn page(&self, port: u16, path: &str) -> String {
+        let output = Command::new("nsenter")
+            .arg(format!("--net=/run/netns/{}", self.node.network))
+            .args([
+                "curl",
+                "--silent",
+                "--fail",
+                "--noproxy",
+                "*",
+                "--max-time",
+                "10",
+            ])
+            .arg(format!("http://127.0.0.1:{port}/{path}"))
+            .output();
+        String::from_utf8_lossy(&output.unwrap().stdout)
+            .trim()
+            .to_owned()
+    }
+
+    /// Returns what the gate has last stored. The tests ask for it too often to send requests.
     pub(crate) fn gate(&self) -> String {
-        self.pod("region-gate")
-            .map(|pod| pod.read("public/state"))
-            .unwrap_or_default()
+        let memory = self
+            .pod("region-gate")
+            .map(|pod| pod.read("memory/gate.json"));
+        let gate = memory.and_then(|text| serde_json::from_str::<Gate>(&text).ok());
+        let state = gate.and_then(|gate| gate.is_open());
+        state
+            .map_or("", |is_open| if is_open { "open" } else { "closed" })
+            .to_owned()
+    }
+
+    pub(crate) fn availability(&self) -> Option<Availability> {
+        serde_json::from_str(&self.page(STATUS_PORT, "database")).ok()
     }
 
     /// Returns what the exporter last published.
     pub(crate) fn metrics(&self) -> BTreeMap<String, f64> {
-        let text = self.pod("fdb-status").unwrap().read("public/metrics");
+        let text = self.page(STATUS_PORT, "metrics");
         let samples = text
             .lines()
             .filter(|line| !line.starts_with('#'))
@@ -390,14 +433,8 @@ impl Region {
 
 /// Makes a container leave more of the CPU to the servers.
 fn slow_down(command: &mut Vec<Value>) {
-    if command.contains(&json!("/scripts/dr-agent.sh")) {
-        command.push(AGENT_KNOB.into());
-    }
-    if let Some(script) = command
-        .iter()
-        .position(|word| word == "/scripts/heartbeat.sh")
-    {
-        command[script - 1] = PAUSE_SECONDS.into();
+    if command.contains(&json!("replicate")) {
+        command.extend(["--", AGENT_KNOB].map(Value::from));
     }
 }
 
