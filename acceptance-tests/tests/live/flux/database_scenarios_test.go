@@ -22,6 +22,8 @@ const (
 	classLabel        = "foundationdb.org/fdb-process-class"
 )
 
+var sampleTime = regexp.MustCompile(`fdb_status_timestamp_seconds=(\d+)`)
+
 // writer stores notes through the gateway, and remembers those that were acknowledged.
 type writer struct {
 	paused sync.RWMutex // each write has a read lock
@@ -121,6 +123,7 @@ func (d databaseScenario) database() object {
 func (d databaseScenario) awaitDatabase() {
 	d.Helper()
 	start := time.Now()
+	lastChange := start
 	d.eventually("the database is healthy", func() (err error) {
 		places := map[string]bool{}
 		servers := d.cluster.servers()
@@ -128,10 +131,13 @@ func (d databaseScenario) awaitDatabase() {
 			err = cmp.Or(err, expect(pod.is("Ready") && !pod.deleted(), "%s is %s, and not ready", pod.id(), pod.text("status", "phase")))
 			places[pod.text("spec", "nodeName")+pod.text("metadata", "labels", classLabel)] = true
 		}
+		if err = cmp.Or(err, expect(len(servers) == 9 && len(places) == 9, "%d servers run in %d places", len(servers), len(places))); err != nil {
+			lastChange = time.Now()
+			return err
+		}
 		notes := d.notes()
 		guard := d.cluster.get("Deployment.apps", databaseNamespace, "fdb-drain-guard")
-		if err := cmp.Or(err, expect(len(servers) == 9 && len(places) == 9, "%d servers run in %d places", len(servers), len(places)),
-			expect(guard.number("status", "readyReplicas") == 1, "no node may go down"),
+		if err := cmp.Or(d.checkSampleSince(lastChange), expect(guard.number("status", "readyReplicas") == 1, "no node may go down"),
 			expect(len(notes) > 0 && notes[len(notes)-1].time.After(start), "%v", d.client.since(start))); err != nil {
 			return err
 		}
@@ -139,6 +145,14 @@ func (d databaseScenario) awaitDatabase() {
 		problems := slices.DeleteFunc(slices.Collect(strings.Lines(d.problems())), func(line string) bool { return strings.HasPrefix(line, "Alert ") })
 		return expect(len(problems) == 0, "%s", problems)
 	})
+}
+
+// checkSampleSince fails unless a newer line of fdb-status allows drains. The guard and `status` can rely on an older one.
+func (d databaseScenario) checkSampleSince(since time.Time) error {
+	line, err := d.tryKubectl(nil, "--namespace", databaseNamespace, "logs", "deployment/fdb-status", "--container=foundationdb", "--tail=1")
+	match := sampleTime.FindStringSubmatch(line)
+	isNew := match != nil && must(strconv.ParseInt(match[1], 10, 64)) > since.Unix()
+	return cmp.Or(err, expect(isNew, "fdb-status has no new sample"), expect(slices.Contains(strings.Fields(line), "fdb_drain_allowed=1"), "%s", line))
 }
 
 func (d databaseScenario) read(key string) (string, error) {
@@ -242,21 +256,7 @@ func (d databaseScenario) testDrains() {
 	}
 }
 
-// awaitHealthySample waits for a new line of fdb-status. The last one, which `status` shows, can be from before the last recovery.
-func (d databaseScenario) awaitHealthySample() {
-	start := time.Now().Unix()
-	timestamp := regexp.MustCompile(`fdb_status_timestamp_seconds=(\d+)`)
-	d.eventually("a new sample is healthy", func() error {
-		line := d.kubectl(nil, "--namespace", databaseNamespace, "logs", "deployment/fdb-status", "--container=foundationdb", "--tail=1")
-		match := timestamp.FindStringSubmatch(line)
-		isNew := match != nil && must(strconv.ParseInt(match[1], 10, 64)) > start
-		metrics := strings.Fields(line)
-		return expect(isNew && slices.Contains(metrics, "fdb_database_available=1") && slices.Contains(metrics, "fdb_data_healthy=1"), "%s", line)
-	})
-}
-
 func (d databaseScenario) testRotation() {
-	d.awaitHealthySample()
 	trusted := func(namespace, name string) string {
 		return d.cluster.fetch(entry{"Secret", namespace, name}).text("data", "ca.crt")
 	}

@@ -20,13 +20,18 @@ import (
 
 func (s scenario) kubectl(input object, args ...string) string {
 	s.Helper()
+	output, err := s.tryKubectl(input, args...)
+	if err != nil {
+		s.Fatal(err)
+	}
+	return output
+}
+
+func (s scenario) tryKubectl(input object, args ...string) (string, error) {
 	cmd := exec.Command(filepath.Join(*build, "bin/kubectl"), append([]string{"--kubeconfig", s.kubeconfig}, args...)...)
 	cmd.Stdin = bytes.NewReader(encode(input))
 	output, err := cmd.CombinedOutput()
-	if err != nil {
-		s.Fatalf("kubectl %v: %v: %s", args, err, output)
-	}
-	return string(output)
+	return string(output), expect(err == nil, "kubectl %v: %v: %s", args, err, output)
 }
 
 // create adds an object until the scenario ends.
