@@ -17,6 +17,18 @@ pub const NUMBERS: u8 = 50;
 /// A sandbox reserves its number by listening on this port.
 const NUMBER_PORT: u16 = 40_017;
 
+/// Refuses a VPC or subnet outside the allowed network, with a message for the user. The provider
+/// would connect to its addresses, where no simulated node answers. `None` allows any.
+pub fn check_network(allowed: Option<Ipv4Net>, requested: Ipv4Net) -> Result<(), String> {
+    match allowed {
+        Some(allowed) if !allowed.contains(&requested) => Err(format!(
+            "The CIDR '{requested}' is invalid in this sandbox: its nodes listen on addresses of \
+             this machine, so a network must lie in {allowed} (SANDBOX_NETWORK)."
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// Error of starting a sandbox.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use ipnet::Ipv4Net;
 use serde_json::Value as Json;
 
 use crate::contract::Contract;
@@ -20,6 +21,8 @@ pub(crate) const TEAM: &str = "5df3e300-4a17-4e24-ab7c-20ca6c9fc25b";
 pub struct Config {
     /// Whether Droplets run Talos nodes.
     pub runs_nodes: bool,
+    /// Network that contains all VPCs. `None` allows any.
+    pub vpc_network: Option<Ipv4Net>,
     /// How long it takes to create, change or delete an object.
     pub change_time: Duration,
     /// Limit of the time that load balancers take to notice a change of a target's health.
@@ -58,6 +61,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             runs_nodes: true,
+            vpc_network: None,
             change_time: Duration::from_millis(100),
             max_check_time: Duration::ZERO,
             listing_delay: Duration::from_millis(30),

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use ipnet::Ipv4Net;
 use sandbox_core::image_factory::disk::Disk;
 use sandbox_core::instance_host::InstanceHost;
 use serde_json::Value as Json;
@@ -17,6 +18,8 @@ use crate::wire::{Outcome, PROJECT, Refusal};
 pub struct Config {
     /// Whether instances run Talos nodes.
     pub runs_nodes: bool,
+    /// Network that contains all subnets. `None` allows any.
+    pub vpc_network: Option<Ipv4Net>,
     /// How long an operation takes.
     pub change_time: Duration,
     /// Limit of the time that load balancers take to notice a change of a target's health.
@@ -63,6 +66,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             runs_nodes: true,
+            vpc_network: None,
             change_time: Duration::from_millis(40),
             max_check_time: Duration::ZERO,
             draining_time: Duration::ZERO,

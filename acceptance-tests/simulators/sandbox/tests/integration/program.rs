@@ -96,6 +96,32 @@ fn configures_terraform_to_use_the_provider_that_was_built() {
 }
 
 #[test]
+#[ignore = "needs aws"]
+fn refuses_networks_in_which_no_node_answers() {
+    const REQUESTS: &str = r#"
+        . ./env.sh
+        post() { curl --silent --noproxy '*' --oauth2-bearer "$1" --json "$3" "$2"; }
+        region=${GOOGLE_COMPUTE_CUSTOM_ENDPOINT}projects/$GOOGLE_PROJECT/regions/us-east4
+        post "$GOOGLE_OAUTH_ACCESS_TOKEN" "$region/subnetworks" \
+          '{"name": "a", "ipCidrRange": "10.60.0.0/16"}'
+        post "$DIGITALOCEAN_TOKEN" "$DIGITALOCEAN_API_URL/v2/vpcs" \
+          '{"name": "a", "region": "nyc1", "ip_range": "10.61.0.0/16"}'"#;
+    let state = tempfile::tempdir().expect("a folder");
+    let mut sandbox = start(state.path(), &[]);
+    let answers = Command::new("sh")
+        .args(["-c", REQUESTS])
+        .current_dir(state.path())
+        .output();
+    sandbox.kill().expect("the sandbox is killed");
+    sandbox.wait().expect("the sandbox ends");
+    let answers = String::from_utf8(answers.expect("sh").stdout).expect("text");
+    for network in ["10.60.0.0/16", "10.61.0.0/16"] {
+        let refusal = format!("'{network}' is invalid in this sandbox");
+        assert!(answers.contains(&refusal), "{answers}");
+    }
+}
+
+#[test]
 fn rejects_invalid_options_before_it_starts() {
     let run = |arguments: &[&str]| {
         let output = Command::new(env!("CARGO_BIN_EXE_sandbox"))

@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use ipnet::Ipv4Net;
 use sandbox_core::random::uuid;
+use sandbox_core::site::check_network;
 use serde_json::{Value as Json, json};
 
 use super::catalog;
@@ -50,6 +51,9 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
         text(&body["description"]).len() <= 255,
         "description is too long",
     )?;
+    if let Some(requested) = range(body) {
+        check_network(state.config.vpc_network, requested).map_err(|it| Refusal::invalid(&it))?;
+    }
     // A block must not overlap with a VPC in any region.
     let is_free = |block: &Ipv4Net| {
         state

@@ -2,6 +2,7 @@
 
 use ipnet::{IpNet, Ipv4Net};
 use sandbox_core::json::{items, number, set_defaults, text};
+use sandbox_core::site::check_network;
 use serde_json::{Value as Json, json};
 
 use super::links::{follow, key_of};
@@ -37,9 +38,10 @@ pub(super) fn subnetwork(state: &State, key: &str, subnet: &mut Json) -> Outcome
         .parse::<Ipv4Net>()
         .ok()
         .filter(|it| *it == it.trunc() && it.prefix_len() <= longest);
-    let range = IpNet::V4(
-        range.ok_or_else(|| Refusal::invalid("Invalid value for field 'resource.ipCidrRange'."))?,
-    );
+    let range =
+        range.ok_or_else(|| Refusal::invalid("Invalid value for field 'resource.ipCidrRange'."))?;
+    check_network(state.config.vpc_network, range).map_err(Refusal::invalid)?;
+    let range = IpNet::V4(range);
     require(
         subnet["network"].is_string(),
         "Required field 'resource.network' not specified",
