@@ -79,12 +79,12 @@ impl Change {
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Free => f.write_str("freely"),
-            Self::AtMerge => f.write_str("at the merge"),
-            Self::Upwards(_) => f.write_str("only upwards"),
-            Self::Ordered(order) => write!(f, "in steps: {}", order.as_str()),
-            Self::Never(_) => f.write_str("never"),
-            Self::NeverIn(scope, _) => write!(f, "never {scope}"),
+            Self::Free => f.write_str("changes freely"),
+            Self::AtMerge => f.write_str("changes at the merge"),
+            Self::Upwards(_) => f.write_str("changes only upwards"),
+            Self::Ordered(order) => write!(f, "changes in steps: {}", order.as_str()),
+            Self::Never(_) => f.write_str("never changes"),
+            Self::NeverIn(scope, _) => write!(f, "never changes {scope}"),
         }
     }
 }

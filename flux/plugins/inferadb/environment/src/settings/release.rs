@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use inferadb_terminal::PAGES;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -72,11 +73,11 @@ impl Release {
     /// Returns the URL of one of its pages, such as `docs/runbooks`. The user's repository does not
     /// have them.
     pub fn page(&self, path: &str) -> String {
-        let (repository, revision) = match self {
-            Self::Local => ("https://github.com/inferadb/deploy", "main"),
-            Self::Pinned(pin) => (pin.git.trim_end_matches(".git"), pin.commit.as_str()),
+        let Some(pin) = self.pinned() else {
+            return format!("{PAGES}/{path}");
         };
-        format!("{repository}/blob/{revision}/{path}")
+        let repository = pin.git.trim_end_matches(".git");
+        format!("{repository}/blob/{}/{path}", pin.commit)
     }
 
     /// Returns the pin, unless the release is `local`.

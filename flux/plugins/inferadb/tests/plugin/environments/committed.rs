@@ -71,7 +71,8 @@ fn describe(key: &str, schema: &Value) -> String {
         write!(text, " Only {}.", scopes.join(", ")).unwrap();
     }
     if let Some(change) = Change::in_schema(schema).filter(|it| !matches!(it, Change::Free)) {
-        let rule = format!("Changes {change}").replace("Changes never", "Never changes");
+        let mut rule = change.to_string();
+        rule[..1].make_ascii_uppercase();
         write!(text, " *{rule}.*").unwrap();
     }
     text
