@@ -113,7 +113,7 @@ async fn a_saved_plan_has_the_steps(kind: Kind) {
         .says(&["lost its etcd quorum"]);
 }
 
-#[acceptance(digitalocean, needs = "jq")]
+#[acceptance(digitalocean, slow, needs = "jq")]
 async fn a_plan_without_the_secrets_is_only_assumed(kind: Kind) {
     let world = World::start().await;
     let with = |team: &str, generation: u32| {

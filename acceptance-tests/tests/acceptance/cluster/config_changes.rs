@@ -104,7 +104,7 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn an_unknown_api_server_flag_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });
     stops_at_the_first_node(
@@ -356,7 +356,7 @@ async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
     let world = World::start().await;
     let with = |pool: &str, workers| {

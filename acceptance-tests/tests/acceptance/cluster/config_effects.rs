@@ -91,7 +91,7 @@ async fn an_apply_removes_only_what_its_plan_has_named(kind: Kind) {
     );
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_new_registry_password_interrupts_nothing_and_can_differ_in_the_apply(kind: Kind) {
     let world = World::start().await;
     let with = |patches: &str| {

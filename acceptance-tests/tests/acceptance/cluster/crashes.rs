@@ -66,7 +66,7 @@ async fn fails_to_create(kind: Kind, patch: Json, words: &[&str]) {
     recovers_without_the_patch(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn an_api_server_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(
         kind,

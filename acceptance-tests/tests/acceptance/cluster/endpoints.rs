@@ -8,7 +8,7 @@ use crate::harness::assertions::{cluster, credentials, valid_configs};
 use crate::harness::imports::assert_state_is_a_configuration;
 use crate::harness::world::World;
 
-#[acceptance]
+#[acceptance(slow)]
 async fn clients_get_the_dns_name(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
@@ -83,7 +83,7 @@ async fn replace_load_balancer(kind: Kind, talos: &str, has_integration: bool) {
     }
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn tokens_survive_a_new_load_balancer(kind: Kind) {
     Box::pin(replace_load_balancer(kind, TALOS, false)).await;
 }

@@ -8,7 +8,7 @@ use crate::harness::assertions;
 use crate::harness::running::Running;
 use crate::harness::world::World;
 
-#[acceptance]
+#[acceptance(slow)]
 async fn plans_say_when_a_reset_or_a_restore_brings_them_back(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;

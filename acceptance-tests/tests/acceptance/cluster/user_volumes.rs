@@ -41,7 +41,7 @@ fn is_untouched(cluster: &Running, node: &str) -> bool {
     cluster.world.ledger().count(&configured) == 0
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_volume_that_fails_stops_the_apply_at_the_first_node(kind: Kind) {
     let data = &volume("data", "system_disk", "first");
     let cluster = create(kind, &[FREE_SPACE, data]).await;

@@ -56,7 +56,7 @@ async fn resumes_with_a_higher_quota(kind: Kind, lifecycle: &str) {
     world.assert_empty().await;
 }
 
-#[acceptance(every_cloud)]
+#[acceptance(every_cloud, slow)]
 async fn resumes_after_a_quota_error(kind: Kind) {
     resumes_with_a_higher_quota(kind, "").await;
 }

@@ -150,7 +150,7 @@ async fn a_rotation_resumes_with_a_key_that_came_later(kind: Kind) {
     assert!(new_ca.is_some() && new_ca != old_ca);
 }
 
-#[acceptance(every_cloud)]
+#[acceptance(every_cloud, slow)]
 async fn a_cluster_without_control_plane_is_imported_and_destroyed(kind: Kind) {
     let world = World::start().await;
     let protected = |value: bool| world.two_nodes(&format!("deletion_protection = {value}"));

@@ -76,7 +76,7 @@ async fn write_only_patches_are_guarded_in_each_block(kind: Kind) {
     assert_each_block_is_guarded(&world, &second).await;
 }
 
-#[acceptance(digitalocean)]
+#[acceptance(digitalocean, slow)]
 async fn what_an_import_leaves_out_is_guarded_in_each_block(kind: Kind) {
     let world = World::start().await;
     let configuration = with_secrets(&world, ["config_patches"; 3], 1);

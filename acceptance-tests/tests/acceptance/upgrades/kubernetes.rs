@@ -228,7 +228,7 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) 
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
     let world = World::start().await;
     let configuration = at(&world.cluster(), "1.35.4").with_cluster(|it| {

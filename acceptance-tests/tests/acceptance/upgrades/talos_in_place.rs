@@ -274,7 +274,7 @@ async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();

@@ -15,7 +15,7 @@ const IMPATIENT: &str = "drain_timeout = \"2s\"\n";
 const UNCHECKED: &str = "unchecked_disruption_budgets = [\"default/app-web\"]\n";
 const BLOCKED: &[&str] = &["Disruption budgets block", "`default/app-web`"];
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_blocked_drain_delays_no_repair_and_no_new_worker(kind: Kind) {
     let cluster = Running::create(kind, |it| {
         it.control_plane = 3;

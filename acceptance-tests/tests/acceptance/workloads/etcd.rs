@@ -17,7 +17,7 @@ async fn three_members(kind: Kind) -> Running {
     .await
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_full_etcd_can_get_a_larger_quota(kind: Kind) {
     let cluster = three_members(kind).await;
     let last = cluster.instance("control-plane-2");

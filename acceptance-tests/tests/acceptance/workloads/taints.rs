@@ -21,7 +21,7 @@ async fn nodes_with(cluster: &Running, taint: &str) -> usize {
     taints.iter().filter(|other| *other == taint).count()
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_no_execute_taint_follows_a_drain(kind: Kind) {
     let cluster = Running::create(kind, |it| {
         it.workers = 0;
@@ -59,7 +59,7 @@ async fn a_no_execute_taint_follows_a_drain(kind: Kind) {
     cluster.plan().await.is_empty_plan();
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn all_workers_that_go_repel_pods_before_the_first_eviction(kind: Kind) {
     let cluster = Running::create(kind, |it| {
         it.workers = 1;

@@ -11,7 +11,7 @@ use stand_in::Fault;
 use production::Production;
 
 #[test]
-#[ignore = "needs kustomize"]
+#[ignore = "slow, needs kustomize"]
 fn a_broken_standby_protects_the_active_region_in_every_later_run() {
     let production = Production::new();
     let workspace = &production.workspace;
@@ -64,7 +64,7 @@ fn a_failing_smoke_test_stops_it_until_a_person_accepts_that() {
 }
 
 #[test]
-#[ignore = "needs kustomize"]
+#[ignore = "slow, needs kustomize"]
 fn while_the_public_name_fails_it_fails_and_leaves_the_active_region_to_a_person() {
     let production = Production::new();
     production.services.inject(Fault::WrongAudience);

@@ -101,7 +101,7 @@ fn a_default_and_the_deployed_value_are_always_accepted() {
 }
 
 #[test]
-#[ignore = "needs kustomize"]
+#[ignore = "slow, needs kustomize"]
 fn force_only_concerns_the_regions_with_a_refusal() {
     let user = running();
     user.repo

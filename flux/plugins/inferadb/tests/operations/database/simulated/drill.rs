@@ -4,7 +4,7 @@ use super::world::{NYC1, SFO1, World};
 use crate::database::staging;
 
 #[test]
-#[ignore = "needs terraform"]
+#[ignore = "slow, needs terraform"]
 fn a_killed_drill_starts_again_and_leaves_nothing() {
     let world = World::of("staging", 2);
     staging::create(&world.fork.workspace);
@@ -21,7 +21,7 @@ fn a_killed_drill_starts_again_and_leaves_nothing() {
 }
 
 #[test]
-#[ignore = "needs terraform"]
+#[ignore = "slow, needs terraform"]
 fn a_silent_region_stays_once_it_can_have_been_promoted() {
     let world = World::of("staging", 2);
     staging::create(&world.fork.workspace);
@@ -40,7 +40,7 @@ fn a_silent_region_stays_once_it_can_have_been_promoted() {
 }
 
 #[test]
-#[ignore = "needs terraform"]
+#[ignore = "slow, needs terraform"]
 fn the_clean_up_ends_a_drill_whose_region_was_given_up() {
     let world = World::of("staging", 2);
     let workspace = &world.fork.workspace;

@@ -85,7 +85,7 @@ fn a_region_with_invalid_settings_is_never_left_out() {
 }
 
 #[test]
-#[ignore = "needs terraform"]
+#[ignore = "slow, needs terraform"]
 fn no_edit_stops_a_drill() {
     let world = World::of("staging", 2);
     staging::create(&world.fork.workspace);

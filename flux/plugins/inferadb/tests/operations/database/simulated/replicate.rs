@@ -137,6 +137,7 @@ fn nothing_is_deleted_until_the_bucket_has_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_standbys_stay_intact_and_are_copied_one_at_a_time() {
     let world = World::replicating(3);
     world.run(&format!("{PROMOTE} --promote")).exits(0);

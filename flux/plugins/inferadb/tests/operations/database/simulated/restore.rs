@@ -67,6 +67,7 @@ fn checks_before_it_deletes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn can_be_undone_even_if_the_continuous_backup_is_gone() {
     for is_gone in [false, true] {
         let world = World::replicating(2);
