@@ -1,13 +1,12 @@
 //! Progress on standard error: one live line on a terminal, and a line for each change elsewhere.
 
-use std::io::Write as _;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use backon::{BackoffBuilder as _, ExponentialBuilder};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{SCREEN, escape_line, print_message};
+use inferadb_terminal::output::{SCREEN, escape_line, print_escaped, print_message};
 use inferadb_terminal::progress::LiveLine;
 use tokio::task::JoinHandle;
 
@@ -79,11 +78,6 @@ impl Step {
         }
     }
 
-    /// Prints a line that stays on the screen.
-    pub fn print(&self, message: &str) {
-        self.line.live.print(message);
-    }
-
     /// Ends the step with its result, such as `Installed Flux in prod-nyc1`. To end it without a
     /// line, drop it.
     pub fn finish(self, summary: impl AsRef<str>) {
@@ -101,7 +95,7 @@ impl Step {
         } else {
             "✓"
         };
-        let _ = writeln!(std::io::stderr().lock(), "{mark} {}", escape_line(summary));
+        print_escaped(&format!("{mark} {}", escape_line(summary)));
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use inferadb_terminal::error::Result;
+use inferadb_terminal::output::print_message;
 
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
@@ -106,7 +107,7 @@ pub(crate) async fn wait(
         };
         next = first_in_order(&wait_until(&step, expected.timeout, list).await?, &done);
         if let Some(excuse) = excuse {
-            step.print(&format!("! {name} {excuse}"));
+            print_message(&format!("! {name} {excuse}"));
         } else {
             step.finish(format!("{name} is ready"));
         }

@@ -1,7 +1,10 @@
 //! Writes results to standard output, and messages to standard error.
 
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+
+use indicatif::MultiProgress;
 
 pub use crate::escape::{escape_line, escape_lines};
 
@@ -9,6 +12,9 @@ pub use crate::escape::{escape_line, escape_lines};
 pub const SCREEN: &str = "inferadb_screen";
 
 static IS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
+
+/// The lines that show progress. They stay below all messages.
+pub(crate) static LIVE_LINES: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
 
 /// Prints a result. If the reader has closed the pipe, it does not need the rest.
 pub fn print(text: &str) {
@@ -46,7 +52,12 @@ pub fn print_note(message: &str) {
 /// Prints to standard error, with control characters escaped.
 pub fn print_message(message: &str) {
     tracing::info!(target: SCREEN, "{message}");
-    let _ = writeln!(std::io::stderr().lock(), "{}", escape_lines(message));
+    print_escaped(&escape_lines(message));
+}
+
+/// Prints a message that can have colors, and does not log it. The caller escapes its text.
+pub fn print_escaped(message: &str) {
+    let _ = LIVE_LINES.suspend(|| writeln!(std::io::stderr().lock(), "{message}"));
 }
 
 /// Returns a number with its noun, such as `1 node` or `3 nodes`.

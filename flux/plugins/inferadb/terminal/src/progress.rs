@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-use crate::output::{escape_line, print_message};
+use crate::output::{LIVE_LINES, escape_line};
 
 const DELAY: Duration = Duration::from_secs(1);
 
@@ -14,7 +14,7 @@ pub struct LiveLine(ProgressBar);
 
 impl Default for LiveLine {
     fn default() -> Self {
-        let bar = ProgressBar::no_length();
+        let bar = LIVE_LINES.add(ProgressBar::no_length());
         if let Ok(style) = ProgressStyle::with_template("{wide_msg}") {
             bar.set_style(style);
         }
@@ -31,11 +31,6 @@ impl LiveLine {
     /// Replaces the text. It is cut at the width of the terminal.
     pub fn show(&self, text: &str) {
         self.0.set_message(escape_line(text));
-    }
-
-    /// Prints a message that stays on the screen.
-    pub fn print(&self, message: &str) {
-        self.0.suspend(|| print_message(message));
     }
 
     /// Removes the line for good.
@@ -79,6 +74,40 @@ impl Progress {
             let total = self.total.load(Ordering::Relaxed);
             self.line
                 .show(&format!("Rendered {done} of {total} {}", self.items));
+        }
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+    use crate::output::print_message;
+
+    const ERASE_LINE: &str = "\x1b[2K";
+
+    /// Runs itself again, on a terminal.
+    #[test]
+    fn a_message_leaves_no_live_line_behind() {
+        if std::env::var_os("ON_TERMINAL").is_some() {
+            let line = LiveLine::default();
+            line.show("working");
+            print_message("a result");
+            return;
+        }
+        let program = std::env::current_exe().unwrap();
+        let test = format!("'{}' leaves_no_live_line", program.display());
+        let output = Command::new("script")
+            .args(["-qec", &test, "/dev/null"])
+            .envs([("ON_TERMINAL", "1"), ("TERM", "xterm")])
+            .output()
+            .unwrap();
+        let screen = String::from_utf8(output.stdout).unwrap();
+        let (before, after) = screen.split_once("a result").unwrap();
+        for part in [before, after] {
+            let (_, rest) = part.rsplit_once("working").unwrap();
+            assert!(rest.contains(ERASE_LINE), "{screen:?}");
         }
     }
 }

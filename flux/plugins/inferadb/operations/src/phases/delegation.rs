@@ -6,6 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 use provider_requests::account::Zone;
 use simple_dns::rdata::RData;
 use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, TYPE};
@@ -30,7 +31,7 @@ pub(super) async fn check(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()
 /// Waits until the user has delegated the domain to a new zone.
 pub(super) async fn wait(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()> {
     let step = Step::start(format!("Waiting for the delegation of {domain}"));
-    step.print(&instruction(domain, zone));
+    print_message(&instruction(domain, zone));
     let waited = wait_until(&step, run.options.timeout, async || {
         compare(run, domain, zone).await
     })

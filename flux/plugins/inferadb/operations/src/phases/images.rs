@@ -3,7 +3,7 @@
 use inferadb_environment::Image;
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print_warning;
+use inferadb_terminal::output::{print_message, print_warning};
 
 use super::run::Run;
 use crate::deployment::Deployment;
@@ -40,7 +40,7 @@ pub(super) async fn check(run: &Run<'_>, credentials: Option<Properties>) -> Res
 async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Result<()> {
     let step = Step::start("Checking the images");
     if deployment.settings().runs_stand_in() {
-        step.print(&format!("! {STAND_IN_CAUTION}"));
+        print_message(&format!("! {STAND_IN_CAUTION}"));
     }
     let needs_signature = deployment.settings().requires_signatures();
     for image in deployment.environment.images() {
@@ -55,7 +55,7 @@ async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Re
             || architectures.is_empty()
             || architectures.iter().any(|it| it == "amd64"))
         {
-            step.print(&format!(
+            print_message(&format!(
                 "! {reference} is only built for {}. The default machine types need `docker \
                  build --platform linux/amd64`.",
                 architectures.join(" and ")

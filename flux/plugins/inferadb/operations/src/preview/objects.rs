@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 
 use super::report::{Format, ObjectChanges};
 use crate::process::{Line, Program};
@@ -20,7 +21,7 @@ pub(super) async fn compare(
     format: Format,
     downloads: bool,
 ) -> Result<ObjectChanges> {
-    let step = Step::start("Comparing Flux' objects");
+    let _step = Step::start("Comparing Flux' objects");
     let plugin = std::env::current_exe()
         .map_err(|error| Error::new(format!("cannot find this program: {error}")))?;
     let diff = |output: &str| {
@@ -37,7 +38,7 @@ pub(super) async fn compare(
         .map_err(|error| Error::new(format!("`diff` printed an invalid report: {error}")))?;
     // The report says why a change fails.
     if let Some(failure) = failure.filter(|_| !changes.fails) {
-        step.print(&format!("! {failure}"));
+        print_message(&format!("! {failure}"));
     }
     if changes.changed || changes.fails {
         changes.rendered = match format {

@@ -6,6 +6,7 @@ mod deploy_key;
 mod expiry;
 
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 
 use super::run::{Phase, Run};
 use crate::deployment::Deployment;
@@ -63,7 +64,7 @@ pub(crate) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git>
     let unpushed = match compare(run, url, commit.as_deref()).await {
         // A dry run can preview a pull request.
         Err(error) if run.options.dry_run => {
-            step.print(&format!("! {error}"));
+            print_message(&format!("! {error}"));
             None
         }
         result => result?,

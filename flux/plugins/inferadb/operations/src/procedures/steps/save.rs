@@ -2,6 +2,7 @@
 
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::Result;
+use inferadb_terminal::output::print_message;
 
 use super::context::Context;
 use crate::database::{BackupStatus, Bucket, Changes, Details, Key};
@@ -21,7 +22,7 @@ impl Context<'_> {
             self.continuous_backup(&bucket)
                 .await
                 .unwrap_or_else(|error| {
-                    self.progress.print(&format!(
+                    print_message(&format!(
                         "! The continuous backup cannot undo this: {}.",
                         error.problem()
                     ));
