@@ -91,6 +91,15 @@ async fn adopts_the_operator(laptop: &Laptop, cluster: &LiveCluster) {
     let id = operator(".metadata.uid").await;
     laptop.run(INSTALL).await.succeeds();
     assert_eq!((installations(), operator(".metadata.uid").await), (3, id));
+
+    laptop.run("mv ~/chart ~/moved").await.succeeds();
+    let failed = laptop.run(INSTALL).await;
+    assert!(
+        failed.code == Some(2) && failed.output.contains("Run the command again to resume."),
+        "{}",
+        failed.output
+    );
+    laptop.run("mv ~/moved ~/chart").await.succeeds();
 }
 
 /// Flux cannot fetch the commit that would repair these.

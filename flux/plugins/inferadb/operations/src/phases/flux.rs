@@ -255,7 +255,6 @@ async fn install_operator(
         .output()
         .await
         .map(drop)
-        .map_err(|error| error.next("Remove the cause, and run the command again to resume."))
 }
 
 fn secret(name: &str, values: &[(&str, &str)]) -> Object {

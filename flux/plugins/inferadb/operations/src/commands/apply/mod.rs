@@ -27,7 +27,7 @@ use crate::inventory::Cluster;
 use crate::output::Report;
 use crate::phases::{Checked, Options, Run, checks, keys};
 use crate::preview::{self, Format, Preview, Request};
-use crate::procedures::{Retirement, check_role};
+use crate::procedures::{Retirement, check_role, resumable};
 use crate::{duration, prompt};
 pub(crate) use args::ApplyArgs;
 use health::Health;
@@ -146,7 +146,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     let mut applied = Vec::new();
     let mut stopped_at = None;
     for step in &steps {
-        match Box::pin(progression.take(step)).await? {
+        match Box::pin(progression.take(step)).await.map_err(resumable)? {
             Verdict::Passed(cluster) if !applied.contains(&cluster.name) => {
                 applied.push(cluster.name.clone());
             }

@@ -17,12 +17,13 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message, print_note};
 
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, Plans};
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
+use crate::phases::checks::Checked;
 use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys, prerequisites};
-use crate::procedures::check_creation;
+use crate::procedures::{check_creation, resumable};
 use crate::progress::Step;
 use crate::secret_store::export_record;
 use crate::smoke::{self, Target, TargetArgs};
@@ -143,7 +144,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         let checked = Box::pin(checks::run(&run)).await?;
         (checked.has_images || !stand_in::offer(&run).await?).then_some(checked)
     };
-    let Some(mut checked) = checked else {
+    let Some(checked) = checked else {
         // Start again with the new files. `deployment` has the old ones, and locks the checkout.
         drop(run);
         drop(deployment);
@@ -162,12 +163,25 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         keys::confirm_viewers(&run).await?;
         approve(&summary, args.yes).await?;
     }
+    Box::pin(create(args, &run, checked, plans, summary))
+        .await
+        .map_err(resumable)
+}
 
-    checked.git.push(&deployment).await?;
+/// Runs the phases of an approved plan.
+async fn create<'a>(
+    args: &BootstrapArgs,
+    run: &Run<'a>,
+    mut checked: Checked,
+    plans: Plans<'a>,
+    summary: Summary,
+) -> Result<Status> {
+    let deployment = run.deployment;
+    checked.git.push(deployment).await?;
     let mut outcome = Outcome::new(summary);
     Box::pin(checked.secrets.change_recipients()).await?;
     Box::pin(infrastructure::apply_account(
-        &deployment,
+        deployment,
         plans.account,
         plans.home,
     ))
@@ -176,18 +190,18 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         Box::pin(checked.secrets.store()).await?;
     }
     if run.includes(Phase::Infrastructure) {
-        Box::pin(infrastructure::apply(&run, plans.regions)).await?;
+        Box::pin(infrastructure::apply(run, plans.regions)).await?;
     }
-    checked.git.include_secrets(&run).await?;
+    checked.git.include_secrets(run).await?;
     for cluster in &run.clusters {
         if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
             let kubernetes = Kubernetes::connect(cluster).await?;
             if run.includes(Phase::Flux) {
                 // Flux starts the database, which can be long after the plan, or in another run.
                 if !cluster.is_standby() && checked.without_flux.contains(&cluster.name) {
-                    Box::pin(check_creation(&deployment, cluster)).await?;
+                    Box::pin(check_creation(deployment, cluster)).await?;
                 }
-                Box::pin(flux::install(&run, cluster, &kubernetes, &checked.git)).await?;
+                Box::pin(flux::install(run, cluster, &kubernetes, &checked.git)).await?;
             }
             if run.includes(Phase::Ready) {
                 let expected = checked.expected(args.timeout);
@@ -198,18 +212,18 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         if run.includes(Phase::Smoke) && !cluster.is_standby() && checked.has_images {
             outcome
                 .smoke
-                .push(Box::pin(smoke_test(args, &deployment, cluster)).await?);
+                .push(Box::pin(smoke_test(args, deployment, cluster)).await?);
         }
     }
     args.output.print(&outcome)?;
-    pending::advise(&deployment);
+    pending::advise(deployment);
     if let Some(cluster) = run.clusters.first().filter(|_| run.includes(Phase::Smoke))
         && let Some(advice) = export_record::advice(&deployment.fleet.root, cluster).await
     {
         print_note(&format!("the secrets are not exported yet. {advice}."));
     }
     for cluster in &run.clusters {
-        Box::pin(backup::prove(&run, cluster)).await?;
+        Box::pin(backup::prove(run, cluster)).await?;
     }
     let Some(failure) = outcome.smoke.iter().find_map(smoke::Outcome::failure) else {
         return Ok(Status::Success);
