@@ -83,10 +83,12 @@ impl Sandbox {
         .await?;
         let runs_nodes = host.is_none();
         config.aws.load_balancer_base = site.load_balancers(Platform::Aws);
-        config.aws.vpc_network = Some(site.network());
+        let vpc_network = Some(site.network());
+        config.aws.vpc_network = vpc_network;
         let aws = Aws::start(config.aws, ledger, host.unwrap_or_else(|| site.host(true))).await?;
         let config = digitalocean::Config {
             runs_nodes,
+            vpc_network,
             ..Default::default()
         };
         let digitalocean = digitalocean::Sandbox::start_at(Arc::clone(&site), config).await?;
@@ -94,6 +96,7 @@ impl Sandbox {
             Arc::clone(&site),
             gcp::Config {
                 runs_nodes,
+                vpc_network,
                 ..Default::default()
             },
         )

@@ -54,13 +54,6 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
         _ = terminate.recv() => return Ok(()),
         started = Sandbox::start(config) => Arc::new(started?),
     };
-    let network = Some(sandbox.vpc_cidr());
-    sandbox
-        .digitalocean()
-        .configure(|config| config.vpc_network = network);
-    sandbox
-        .gcp()
-        .configure(|config| config.vpc_network = network);
     if options.new_account {
         // AWS starts with 5 vCPUs.
         sandbox.set_instance_quota(Some(2));
