@@ -21,7 +21,9 @@ pub mod oracle;
 mod paths;
 pub mod random;
 pub mod resources;
+mod terminal;
 pub mod versions;
 
 pub use cached::cached;
 pub use paths::{built, charts, is_withheld, program, repository, schemas, tool};
+pub use terminal::on_terminal;

@@ -80,7 +80,7 @@ impl Progress {
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
-    use std::process::Command;
+    use test_support::on_terminal;
 
     use super::*;
     use crate::output::print_message;
@@ -97,9 +97,7 @@ mod tests {
             return;
         }
         let program = std::env::current_exe().unwrap();
-        let test = format!("'{}' leaves_no_live_line", program.display());
-        let output = Command::new("script")
-            .args(["-qec", &test, "/dev/null"])
+        let output = on_terminal([program.as_os_str(), "leaves_no_live_line".as_ref()])
             .envs([("ON_TERMINAL", "1"), ("TERM", "xterm")])
             .output()
             .unwrap();

@@ -3,6 +3,8 @@
 use std::io::{Read as _, Write as _};
 use std::process::{Child, Command, Stdio};
 
+use test_support::on_terminal;
+
 use crate::workspace::Run;
 
 /// A command that waits for its approval.
@@ -12,14 +14,7 @@ impl Question {
     /// Runs a command on a terminal, until it asks.
     pub(crate) fn of(plugin: &Command) -> Self {
         let words = [plugin.get_program()].into_iter().chain(plugin.get_args());
-        let line: String = words.map(|word| format!("'{}' ", word.display())).collect();
-        let mut terminal = Command::new("script");
-        if cfg!(target_os = "linux") {
-            terminal.args(["-qec", &line, "/dev/null"]);
-        } else {
-            terminal.args(["-q", "/dev/null", "sh", "-c", &line]);
-        }
-        let mut child = terminal
+        let mut child = on_terminal(words)
             .current_dir(plugin.get_current_dir().unwrap())
             .env_clear()
             .envs(
@@ -39,7 +34,7 @@ impl Question {
             assert!(length > 0, "it has not asked: {shown}");
             shown += &String::from_utf8_lossy(&bytes[..length]);
         }
-        println!("$ {line}\n{shown}");
+        println!("{shown}");
         Self(child)
     }
 
