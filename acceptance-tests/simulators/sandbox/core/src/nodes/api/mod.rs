@@ -23,6 +23,7 @@ mod snapshots;
 mod upgrade;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -61,6 +62,17 @@ struct Client {
     organizations: Arc<Vec<String>>,
     /// Closes the connection.
     close: CancellationToken,
+    /// Closes the connection after its calls have been answered.
+    drain: CancellationToken,
+}
+
+impl Client {
+    /// Lets running calls finish, and closes the connection. Talos waits for five seconds too:
+    /// `shutdownServer` in internal/app/machined/pkg/controllers/runtime/maintenance_service.go.
+    async fn close_gracefully(&self) {
+        self.drain.cancel();
+        let _ = tokio::time::timeout(Duration::from_secs(5), self.close.cancelled()).await;
+    }
 }
 
 /// A call, as the node that answers gets it.
@@ -215,7 +227,6 @@ async fn answer_route(
         } else {
             Roles::of(&client.organizations)
         };
-        let maintenance = client.maintenance;
         async move {
             let (id, boot) = node?;
             let call = Call {
@@ -226,8 +237,8 @@ async fn answer_route(
                 message,
                 roles,
             };
-            if maintenance {
-                maintenance::answer(call).await
+            if client.maintenance {
+                maintenance::answer(call, client).await
             } else {
                 answer(call).await
             }

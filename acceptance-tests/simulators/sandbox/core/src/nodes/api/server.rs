@@ -52,11 +52,13 @@ async fn serve(runtime: Arc<Runtime>, id: String, stream: TcpStream) {
         .and_then(|chain| chain.first())
         .map(pki::organizations)
         .unwrap_or_default();
-    let close = CancellationToken::new();
+    let (close, drain) = (CancellationToken::new(), CancellationToken::new());
+    let _closed = close.clone().drop_guard();
     let client = Client {
         maintenance: api.maintenance,
         organizations: Arc::new(organizations),
         close: close.clone(),
+        drain: drain.clone(),
     };
     let service = service_fn(move |request| {
         let call = super::serve(Arc::clone(&runtime), id.clone(), client.clone(), request);
@@ -67,8 +69,12 @@ async fn serve(runtime: Arc<Runtime>, id: String, stream: TcpStream) {
         .initial_connection_window_size(8 << 20)
         .max_concurrent_streams(1000)
         .serve_connection(TokioIo::new(tls), service);
-    tokio::select! {
-        () = close.cancelled() => {}
-        _ = connection => {}
-    }
+    let serve = async {
+        tokio::pin!(connection);
+        if drain.run_until_cancelled(&mut connection).await.is_none() {
+            connection.as_mut().graceful_shutdown();
+            let _ = connection.await;
+        }
+    };
+    close.run_until_cancelled(serve).await;
 }
