@@ -27,8 +27,11 @@ func (c *cluster) testDatabasePlacement(*source) {
 	c.cordon(lostNodes, true)
 	c.recreate(before, isLost, func(pod object) bool { return pod.condition("PodScheduled").text("status") == "False" })
 	isOnSurvivor := func(pod object) bool { return pod.text("spec", "nodeName") == survivor }
-	// A stateless pod has no volume, so one from the lost zone can take its place.
-	c.recreate(before, isOnSurvivor, func(pod object) bool { return isOnSurvivor(pod) || strings.Contains(pod.name(), "-stateless-") })
+	// A lost pod can take another's place unless its volume is in another zone. Stateless pods have none, and DigitalOcean has one zone.
+	canBeDisplaced := func(pod object) bool {
+		return strings.Contains(pod.name(), "-stateless-") || c.cloud() == "digitalocean"
+	}
+	c.recreate(before, isOnSurvivor, func(pod object) bool { return isOnSurvivor(pod) || canBeDisplaced(pod) })
 	c.awaitServersOn(survivor)
 	c.cordon(lostNodes, false)
 	c.await("all servers run again", func() error { return c.runDatabase(database) })
