@@ -218,7 +218,8 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) 
         .unwrap();
     workspace.apply().await.unwrap().fails().says(&[
         &format!("Cannot pull the images of Kubernetes {missing}"),
-        &format!("kube-apiserver:v{missing}: not found"),
+        // The nodes pull at the same time, so any of the images can be the first to fail.
+        &format!(":v{missing}: not found"),
         "This apply did not upgrade Kubernetes on any node",
     ]);
     assert!(config_changes(&world.ledger().calls_after(before)).is_empty());
