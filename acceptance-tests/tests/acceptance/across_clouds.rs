@@ -185,8 +185,8 @@ async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kin
 #[acceptance(aws)]
 async fn one_primary_shares_its_name_with_several_secondaries(kind: Kind) {
     let world = World::start_on_all_clouds().await;
-    let first = with_dns(region(&world, "digitalocean"), "api", PRIMARY);
-    let workspace = world.workspace(kind, &first);
+    let first = region(&world, "digitalocean").with(|it| it.cidr_block = world.half_cidr(0));
+    let workspace = world.workspace(kind, &with_dns(first, "api", PRIMARY));
     let add = |name: &str, cloud: &str, settings: &str, role: &str| {
         let text = format!(
             r#"resource "inferadb_region" "{name}" {{
@@ -210,7 +210,7 @@ async fn one_primary_shares_its_name_with_several_secondaries(kind: Kind) {
     add(
         "sfo1",
         "digitalocean",
-        "cidr_block = \"10.20.0.0/16\"",
+        &format!("cidr_block = \"{}\"", world.half_cidr(1)),
         "SECONDARY",
     );
     add("lon1", "aws", private, "SECONDARY");

@@ -416,7 +416,7 @@ async fn production_fails_over() {
     TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
     let tree = start(Kind::Terraform, "production").await;
     // The other modules would only add minutes of waiting.
-    let clusters = ["-target=module.cluster"];
+    let clusters = ["-target=module.cluster", "-target=module.backup"];
     for root in [NYC1, SFO1] {
         tree.apply(root, &clusters).await.succeeds();
     }

@@ -97,7 +97,7 @@ cases:
         labels: { for: search }
         # HCL must not evaluate any of this.
         annotations: { note: "${file(\"/etc/passwd\")} $${a} %{ if true }\\ é" }
-        taints: ["team=search:NoSchedule"]
+        taints: ["team=search:PreferNoSchedule"]
         config_patches: ["machine:\n  sysctls:\n    vm.swappiness: '7'\n"]
         max_surge: 3
         max_unavailable: 2

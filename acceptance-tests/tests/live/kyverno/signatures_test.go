@@ -95,6 +95,8 @@ func TestWorkflowSignsForTheRepositoriesOfOurImages(t *testing.T) {
 			}
 		}
 	}
+	// The policy exempts the database's agent, whose image is not signed.
+	delete(names, "inferadb/deploy/fdb-agent")
 	require.NotEmpty(t, names)
 	for name := range names {
 		for _, ref := range []string{"refs/heads/main", "refs/tags/v1.0.0"} {

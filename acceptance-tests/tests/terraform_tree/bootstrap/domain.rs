@@ -79,10 +79,13 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str, region: &str) {
     }
     laptop.init("staging", &options).await;
     laptop
-        .init("staging", "--cloud aws --region us-west-2 --drill")
+        .init(
+            "staging",
+            "--cloud aws --region us-west-2 --drill --with tailscale",
+        )
         .await;
     let mut session = laptop.spawn(&format!(
-        "flux inferadb bootstrap staging --yes --until infrastructure --resolver {}",
+        "flux inferadb bootstrap staging --push --yes --until infrastructure --resolver {}",
         resolver.address
     ));
     session

@@ -10,7 +10,7 @@ use test_support::program;
 use super::domain::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
-use super::outage::{NAME_SERVERS, add_region};
+use super::outage::{NAME_SERVERS, WITHOUT_GATEWAY, add_region};
 
 const RUNBOOK: &str = "runbooks/lost-region.md";
 /// Instead of the runbook's us-east-1, whose loss in the sandbox also ends IAM and Route 53.
@@ -55,8 +55,7 @@ async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     for command in &mut commands {
         *command = command.replace("us-east-1", LOST);
     }
-    let options = "--connect-to 127.0.0.1:1 --accept-problems";
-    laptop.follow(&commands, options).await;
+    laptop.follow(&commands, WITHOUT_GATEWAY).await;
 
     let before = laptop.sandbox.ledger().newest();
     let verify = "flux inferadb plan production --exit-code && ! git ls-files | grep nyc1";

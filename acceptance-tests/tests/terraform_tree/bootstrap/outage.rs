@@ -11,6 +11,8 @@ use super::laptop::Laptop;
 const RUNBOOK: &str = "runbooks/node-replacement.md";
 /// Those of every zone in the sandbox.
 pub(super) const NAME_SERVERS: [&str; 2] = ["ns-2048.awsdns-64.com", "ns-2049.awsdns-65.net"];
+/// The options of `apply` for clusters that serve nothing. The smoke test stays on this machine.
+pub(super) const WITHOUT_GATEWAY: &str = "--connect-to 127.0.0.1:1 --accept-problems";
 
 pub(super) async fn add_region(laptop: &Laptop, index: usize, name: &str, options: &str) {
     let pools = "{general: {count: 1, machine_type: t3.xlarge}, database: {count: 1, \
@@ -24,13 +26,13 @@ pub(super) async fn add_region(laptop: &Laptop, index: usize, name: &str, option
 }
 
 /// Follows a section of the runbook, and checks that exactly that node is new.
-async fn replace_node(laptop: &Laptop, generation: u32, heading: &str) {
+async fn replace_node(laptop: &Laptop, generation: u32, heading: &str, options: &str) {
     let before = laptop.instances().await;
     let setting = format!("regions.sfo1.node_generations={{general-0: {generation}}}");
     laptop.edit("production", &setting).await;
     let mut commands = section(RUNBOOK, heading);
     commands.retain(|command| !command.starts_with("kubectl drain"));
-    laptop.follow(&commands, "--connect-to 127.0.0.1:1").await;
+    laptop.follow(&commands, options).await;
     laptop.sandbox.ledger().clear();
     let after = laptop.instances().await;
     let changed: Vec<_> = before.symmetric_difference(&after).collect();
@@ -71,7 +73,7 @@ async fn a_third_region_and_a_repair_without_us_east_1() {
     );
 
     laptop.hand_to_colleague().await;
-    replace_node(&laptop, 1, "Procedure").await;
+    replace_node(&laptop, 1, "Procedure", WITHOUT_GATEWAY).await;
 
     laptop.run("git clean -qffdx").await.succeeds();
     laptop.sandbox.take_down_aws_region("us-east-1");
@@ -86,7 +88,7 @@ async fn a_third_region_and_a_repair_without_us_east_1() {
             .unwrap()
             .contains("because us-east-1 fails")
     );
-    replace_node(&laptop, 2, "If another region is down").await;
+    replace_node(&laptop, 2, "If another region is down", "").await;
     assert_eq!(
         laptop.sandbox.nodes().unwrap().violations(),
         Vec::<String>::new()
@@ -96,10 +98,11 @@ async fn a_third_region_and_a_repair_without_us_east_1() {
     laptop
         .init("production", "--set deletion_protection=false")
         .await;
-    let remove = "flux inferadb apply production fra1 --yes --connect-to 127.0.0.1:1 &&
-                  flux inferadb destroy production fra1 --confirm production";
+    // It has no Flux yet, which `apply` would install.
+    let remove =
+        format!("{bootstrap} fra1 && flux inferadb destroy production fra1 --confirm production");
     let mut remaining = laptop.instances().await;
     remaining.retain(|(name, _)| !name.contains("fra1"));
-    laptop.run(remove).await.succeeds();
+    laptop.run(&remove).await.succeeds();
     assert_eq!(laptop.instances().await, remaining);
 }

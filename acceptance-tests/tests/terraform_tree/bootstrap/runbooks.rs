@@ -90,8 +90,14 @@ async fn each_command_reaches_the_cloud_from_a_new_clone() {
             .init(environment, &format!("--region us-west-2 {standby}"))
             .await;
     }
+    // It tells the first region about the second, and then stops for lack of a token.
+    let stopped = laptop.run("flux inferadb bootstrap production").await;
+    assert_eq!(stopped.code, Some(2), "{}", stopped.output);
+    laptop.push().await;
     laptop.hand_to_colleague().await;
-    let commands = commands();
+    let mut commands = commands();
+    // This one needs a failover before it, and changes files. `lost_region` runs it to its end.
+    commands.retain(|command| !command.contains("lost_regions="));
     assert!(commands.len() > 20);
     let mut stopped_early = Vec::new();
     for command in commands {

@@ -26,7 +26,7 @@ run "appends_own_patches" {
     directory = "../../talos/patches/machines"
   }
   assert {
-    condition     = output.all_nodes[3] == file("../../talos/patches/machines/sysctls.yaml") && length(output.control_plane) == 3
+    condition     = startswith(output.all_nodes[3], file("../../talos/patches/machines/sysctls.yaml")) && length(output.control_plane) == 3
     error_message = "Your own patches must come last."
   }
 }

@@ -54,7 +54,11 @@ fn deploy(cluster: &Cluster) -> Controllers<'_> {
         kinds::FOUNDATIONDB_CLUSTER,
         kinds::DEPLOYMENT,
     ];
-    for object in MANIFESTS.iter().flat_map(|path| manifests(path)) {
+    for mut object in MANIFESTS.iter().flat_map(|path| manifests(path)) {
+        if let Some(Value::Array(volumes)) = object.0.pointer_mut("/spec/template/spec/volumes") {
+            // In a cluster, the component `fdb-agent` adds it.
+            volumes.push(json!({ "name": "agent", "emptyDir": {} }));
+        }
         if let Some(kind) = known.iter().find(|kind| object.0["kind"] == kind.name) {
             cluster.put(*kind, &object.qualified_name(), object.0);
         }

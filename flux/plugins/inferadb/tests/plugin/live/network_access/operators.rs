@@ -106,16 +106,17 @@ fn rate_limiter(namespace: &str, config_map: &Value) -> Option<Pod> {
     )
 }
 
-/// fluxcd/flagger, pkg/canary/util.go. The release's `selectorLabels` says which label gets the
-/// suffix.
+/// fluxcd/flagger, pkg/canary/deployment_controller.go. The suffix goes to the first label of the
+/// release's `selectorLabels` that the workload selects by.
 fn primary(cluster: &Cluster, namespace: &str, spec: &Value) -> Pod {
-    let label = text(
+    let candidates = text(
         &cluster.object("HelmRelease", "flagger-system", "flagger")["spec"]["values"]["selectorLabels"],
     );
     let target = &spec["targetRef"];
-    let mut pod =
-        from_workload(cluster.object(text(&target["kind"]), namespace, text(&target["name"])))
-            .unwrap();
+    let workload = cluster.object(text(&target["kind"]), namespace, text(&target["name"]));
+    let is_selector = |label: &&str| workload["spec"]["selector"]["matchLabels"][label].is_string();
+    let label = candidates.split(',').find(is_selector).unwrap();
+    let mut pod = from_workload(workload).unwrap();
     pod.name.push_str("-primary");
     pod.labels[label] = format!("{}-primary", pod.labels[label].as_str().unwrap()).into();
     pod
