@@ -83,12 +83,10 @@ impl Sandbox {
         .await?;
         let runs_nodes = host.is_none();
         config.aws.load_balancer_base = site.load_balancers(Platform::Aws);
-        let vpc_network = Some(site.network());
-        config.aws.vpc_network = vpc_network;
+        config.aws.vpc_network = Some(site.network());
         let aws = Aws::start(config.aws, ledger, host.unwrap_or_else(|| site.host(true))).await?;
         let config = digitalocean::Config {
             runs_nodes,
-            vpc_network,
             ..Default::default()
         };
         let digitalocean = digitalocean::Sandbox::start_at(Arc::clone(&site), config).await?;
@@ -96,7 +94,6 @@ impl Sandbox {
             Arc::clone(&site),
             gcp::Config {
                 runs_nodes,
-                vpc_network,
                 ..Default::default()
             },
         )

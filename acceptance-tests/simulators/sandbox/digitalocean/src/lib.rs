@@ -59,7 +59,8 @@ impl Sandbox {
     pub async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
         let host = site.host(config.runs_nodes);
         let load_balancers = site.load_balancers(Platform::DigitalOcean);
-        Self::serve(site, config, host, load_balancers).await
+        let network = config.runs_nodes.then(|| site.network());
+        Self::serve(site, config, network, host, load_balancers).await
     }
 
     /// Starts this cloud alone, with another host for its Droplets, and another base address for
@@ -69,17 +70,24 @@ impl Sandbox {
         load_balancers: Ipv4Addr,
     ) -> Result<Self, Error> {
         let site = Site::with_defaults().await?;
-        Self::serve(site, Config::default(), host, load_balancers).await
+        Self::serve(site, Config::default(), None, host, load_balancers).await
     }
 
     async fn serve(
         site: Arc<Site>,
         config: Config,
+        network: Option<Ipv4Net>,
         host: Arc<dyn InstanceHost>,
         load_balancers: Ipv4Addr,
     ) -> Result<Self, Error> {
         let schematics = site.nodes.schematics();
-        let state = Shared::new(State::new(config, host, schematics, load_balancers));
+        let state = Shared::new(State::new(
+            config,
+            network,
+            host,
+            schematics,
+            load_balancers,
+        ));
         let (address, server) = server::start(state.clone(), site.ledger.clone())
             .await
             .map_err(|error| Error::Server("DigitalOcean", error))?;

@@ -21,8 +21,6 @@ pub(crate) const TEAM: &str = "5df3e300-4a17-4e24-ab7c-20ca6c9fc25b";
 pub struct Config {
     /// Whether Droplets run Talos nodes.
     pub runs_nodes: bool,
-    /// Network that contains all VPCs. `None` allows any.
-    pub vpc_network: Option<Ipv4Net>,
     /// How long it takes to create, change or delete an object.
     pub change_time: Duration,
     /// Limit of the time that load balancers take to notice a change of a target's health.
@@ -61,7 +59,6 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             runs_nodes: true,
-            vpc_network: None,
             change_time: Duration::from_millis(100),
             max_check_time: Duration::ZERO,
             listing_delay: Duration::from_millis(30),
@@ -138,6 +135,8 @@ type Change = Box<dyn FnOnce(&mut State) + Send>;
 
 pub(crate) struct State {
     pub(crate) config: Config,
+    /// Network that contains all VPCs. `None` allows any.
+    pub(crate) vpc_network: Option<Ipv4Net>,
     pub(crate) host: Arc<dyn InstanceHost>,
     pub(crate) schematics: Schematics,
     pub(crate) load_balancer_base: Ipv4Addr,
@@ -162,12 +161,14 @@ pub(crate) struct State {
 impl State {
     pub(crate) fn new(
         config: Config,
+        vpc_network: Option<Ipv4Net>,
         host: Arc<dyn InstanceHost>,
         schematics: Schematics,
         load_balancer_base: Ipv4Addr,
     ) -> Self {
         Self {
             config,
+            vpc_network,
             host,
             schematics,
             load_balancer_base,

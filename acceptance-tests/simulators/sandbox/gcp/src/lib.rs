@@ -63,7 +63,8 @@ impl Sandbox {
     /// Starts this cloud beside others.
     pub async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
         let host = site.host(config.runs_nodes);
-        let state = Shared::new(config, host, site.load_balancers(Platform::Gcp));
+        let network = config.runs_nodes.then(|| site.network());
+        let state = Shared::new(config, network, host, site.load_balancers(Platform::Gcp));
         let (address, server) = server::start(state.clone(), site.ledger.clone())
             .await
             .map_err(|error| Error::Server("Google Cloud", error))?;

@@ -18,8 +18,6 @@ use crate::wire::{Outcome, PROJECT, Refusal};
 pub struct Config {
     /// Whether instances run Talos nodes.
     pub runs_nodes: bool,
-    /// Network that contains all subnets. `None` allows any.
-    pub vpc_network: Option<Ipv4Net>,
     /// How long an operation takes.
     pub change_time: Duration,
     /// Limit of the time that load balancers take to notice a change of a target's health.
@@ -66,7 +64,6 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             runs_nodes: true,
-            vpc_network: None,
             change_time: Duration::from_millis(40),
             max_check_time: Duration::ZERO,
             draining_time: Duration::ZERO,
@@ -133,6 +130,8 @@ pub(crate) struct Hidden {
 
 pub(crate) struct State {
     pub(crate) config: Config,
+    /// Network that contains all subnets. `None` allows any.
+    pub(crate) vpc_network: Option<Ipv4Net>,
     pub(crate) host: Arc<dyn InstanceHost>,
     /// The last external address that was reserved.
     pub(crate) last_address: Ipv4Addr,
@@ -290,10 +289,16 @@ impl State {
 pub(crate) struct Shared(Arc<Mutex<State>>);
 
 impl Shared {
-    pub(crate) fn new(config: Config, host: Arc<dyn InstanceHost>, last_address: Ipv4Addr) -> Self {
+    pub(crate) fn new(
+        config: Config,
+        vpc_network: Option<Ipv4Net>,
+        host: Arc<dyn InstanceHost>,
+        last_address: Ipv4Addr,
+    ) -> Self {
         let (objects, hidden, violations) = Default::default();
         Self(Arc::new(Mutex::new(State {
             config,
+            vpc_network,
             host,
             last_address,
             objects,

@@ -13,6 +13,7 @@
 mod aws;
 mod gcp;
 mod kube_api;
+mod networks;
 mod node_lifecycle;
 mod program;
 mod talos_client;

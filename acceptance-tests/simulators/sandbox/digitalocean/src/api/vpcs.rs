@@ -52,7 +52,7 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
         "description is too long",
     )?;
     if let Some(requested) = range(body) {
-        check_network(state.config.vpc_network, requested).map_err(|it| Refusal::invalid(&it))?;
+        check_network(state.vpc_network, requested).map_err(|it| Refusal::invalid(&it))?;
     }
     // A block must not overlap with a VPC in any region.
     let is_free = |block: &Ipv4Net| {

@@ -40,7 +40,7 @@ pub(super) fn subnetwork(state: &State, key: &str, subnet: &mut Json) -> Outcome
         .filter(|it| *it == it.trunc() && it.prefix_len() <= longest);
     let range =
         range.ok_or_else(|| Refusal::invalid("Invalid value for field 'resource.ipCidrRange'."))?;
-    check_network(state.config.vpc_network, range).map_err(Refusal::invalid)?;
+    check_network(state.vpc_network, range).map_err(Refusal::invalid)?;
     let range = IpNet::V4(range);
     require(
         subnet["network"].is_string(),
