@@ -90,9 +90,16 @@ async fn each_command_reaches_the_cloud_from_a_new_clone() {
             .init(environment, &format!("--region us-west-2 {standby}"))
             .await;
     }
-    // It tells the first region about the second, and then stops for lack of a token.
+    // It tells the first region about the second, and stops until those files are pushed.
     let stopped = laptop.run("flux inferadb bootstrap production").await;
-    assert_eq!(stopped.code, Some(2), "{}", stopped.output);
+    assert!(
+        stopped.code == Some(2)
+            && stopped
+                .output
+                .contains("differ from `main`, which Flux reads"),
+        "{}",
+        stopped.output
+    );
     laptop.push().await;
     laptop.hand_to_colleague().await;
     let mut commands = commands();

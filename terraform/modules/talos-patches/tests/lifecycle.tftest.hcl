@@ -26,7 +26,7 @@ run "appends_own_patches" {
     directory = "../../talos/patches/machines"
   }
   assert {
-    condition     = startswith(output.all_nodes[3], file("../../talos/patches/machines/sysctls.yaml")) && length(output.control_plane) == 3
+    condition     = output.all_nodes[3] == "${file("../../talos/patches/machines/sysctls.yaml")}# Source: talos/patches/machines/sysctls.yaml\n" && length(output.control_plane) == 3
     error_message = "Your own patches must come last."
   }
 }

@@ -23,6 +23,7 @@ const MANIFESTS: &[&str] = &[
     "optional/foundationdb/with-cloud/configs/foundationdb-ca.yaml",
     "optional/foundationdb/configs/foundationdb-operator/certificates.yaml",
 ];
+const VOLUMES: &str = "/spec/template/spec/volumes";
 /// Text that is in every secret.
 const SECRET: [&str; 2] = ["planted", "PRIVATE KEY"];
 
@@ -54,10 +55,12 @@ fn deploy(cluster: &Cluster) -> Controllers<'_> {
         kinds::FOUNDATIONDB_CLUSTER,
         kinds::DEPLOYMENT,
     ];
+    let agent = manifests("components/fdb-agent/deployment.yaml").remove(0);
+    let agent_volumes = agent.0.pointer(VOLUMES).unwrap().as_array().unwrap();
     for mut object in MANIFESTS.iter().flat_map(|path| manifests(path)) {
-        if let Some(Value::Array(volumes)) = object.0.pointer_mut("/spec/template/spec/volumes") {
-            // In a cluster, the component `fdb-agent` adds it.
-            volumes.push(json!({ "name": "agent", "emptyDir": {} }));
+        if let Some(Value::Array(volumes)) = object.0.pointer_mut(VOLUMES) {
+            // In a cluster, the component `fdb-agent` adds them.
+            volumes.extend_from_slice(agent_volumes);
         }
         if let Some(kind) = known.iter().find(|kind| object.0["kind"] == kind.name) {
             cluster.put(*kind, &object.qualified_name(), object.0);

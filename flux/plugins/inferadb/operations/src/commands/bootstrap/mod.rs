@@ -21,8 +21,9 @@ use crate::deployment::{Deployment, Plans};
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
-use crate::phases::checks::Checked;
-use crate::phases::{Options, Phase, Run, checks, flux, infrastructure, keys, prerequisites};
+use crate::phases::{
+    Checked, Options, Phase, Run, checks, flux, infrastructure, keys, prerequisites,
+};
 use crate::procedures::{check_creation, resumable};
 use crate::progress::Step;
 use crate::secret_store::export_record;
