@@ -26,7 +26,7 @@ func TestDigitalOcean(t *testing.T) {
 	equal(t, len(body(client.Firewalls.List(ctx, nil))) > 0, true)
 	equal(t, body(client.Sizes.List(ctx, nil))[0].Vcpus, 2)
 
-	vpc := body(client.VPCs.Create(ctx, &godo.VPCCreateRequest{Name: "godo", RegionSlug: "nyc1", IPRange: "10.77.0.0/16"}))
+	vpc := body(client.VPCs.Create(ctx, &godo.VPCCreateRequest{Name: "godo", RegionSlug: "nyc1"}))
 	must(client.VPCs.Delete(ctx, vpc.ID))
 	_, err = client.VPCs.Delete(ctx, droplet.VPCUUID)
 	equal(t, err.(*godo.ErrorResponse).Response.StatusCode, 403)
