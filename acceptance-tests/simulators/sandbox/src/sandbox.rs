@@ -83,19 +83,22 @@ impl Sandbox {
         .await?;
         let runs_nodes = host.is_none();
         config.aws.load_balancer_base = site.load_balancers(Platform::Aws);
-        config.aws.vpc_network = Some(site.network());
+        let network = Some(site.network());
+        config.aws.vpc_network = network;
         let aws = Aws::start(config.aws, ledger, host.unwrap_or_else(|| site.host(true))).await?;
         let config = digitalocean::Config {
             runs_nodes,
             ..Default::default()
         };
-        let digitalocean = digitalocean::Sandbox::start_at(Arc::clone(&site), config).await?;
+        let digitalocean =
+            digitalocean::Sandbox::start_at(Arc::clone(&site), config, network).await?;
         let gcp = gcp::Sandbox::start_at(
             Arc::clone(&site),
             gcp::Config {
                 runs_nodes,
                 ..Default::default()
             },
+            network,
         )
         .await?;
         Ok(Self {

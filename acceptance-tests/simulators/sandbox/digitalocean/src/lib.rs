@@ -52,14 +52,19 @@ pub struct Sandbox {
 impl Sandbox {
     /// Starts this cloud alone.
     pub async fn start(config: Config) -> Result<Self, Error> {
-        Self::start_at(Site::with_defaults().await?, config).await
+        let site = Site::with_defaults().await?;
+        let network = config.runs_nodes.then(|| site.network());
+        Self::start_at(site, config, network).await
     }
 
-    /// Starts this cloud beside others.
-    pub async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
+    /// Starts this cloud beside others. `network` contains all VPCs, and `None` allows any.
+    pub async fn start_at(
+        site: Arc<Site>,
+        config: Config,
+        network: Option<Ipv4Net>,
+    ) -> Result<Self, Error> {
         let host = site.host(config.runs_nodes);
         let load_balancers = site.load_balancers(Platform::DigitalOcean);
-        let network = config.runs_nodes.then(|| site.network());
         Self::serve(site, config, network, host, load_balancers).await
     }
 

@@ -57,13 +57,18 @@ pub struct Sandbox {
 impl Sandbox {
     /// Starts this cloud alone.
     pub async fn start(config: Config) -> Result<Self, Error> {
-        Self::start_at(Site::with_defaults().await?, config).await
+        let site = Site::with_defaults().await?;
+        let network = config.runs_nodes.then(|| site.network());
+        Self::start_at(site, config, network).await
     }
 
-    /// Starts this cloud beside others.
-    pub async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
+    /// Starts this cloud beside others. `network` contains all subnets, and `None` allows any.
+    pub async fn start_at(
+        site: Arc<Site>,
+        config: Config,
+        network: Option<Ipv4Net>,
+    ) -> Result<Self, Error> {
         let host = site.host(config.runs_nodes);
-        let network = config.runs_nodes.then(|| site.network());
         let state = Shared::new(config, network, host, site.load_balancers(Platform::Gcp));
         let (address, server) = server::start(state.clone(), site.ledger.clone())
             .await
