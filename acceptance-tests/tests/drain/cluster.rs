@@ -115,6 +115,7 @@ impl Cluster {
             deadline: Instant::now() + LIMIT,
             drain_timeout,
             progress,
+            blocked: &|_| {},
         }
     }
 

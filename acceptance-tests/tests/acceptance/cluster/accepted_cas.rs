@@ -40,6 +40,7 @@ fn operation(own: &SecretsBundle, other: &SecretsBundle, api_server: &str) -> Op
         deadline: Instant::now() + Duration::from_mins(1),
         drain_timeout: Duration::from_mins(1),
         progress: &|_| {},
+        blocked: &|_| {},
     }
 }
 

@@ -1,5 +1,5 @@
 //! Components that crash for good: the apply ends early with the reason, and a corrected config
-//! repairs the node.
+//! repairs the node. For a failure that can pass, the apply names the reason and keeps waiting.
 
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Fault, Injection, Matcher};
@@ -178,7 +178,59 @@ async fn names_the_missing_image_that_keeps_nodes_from_being_ready(kind: Kind) {
         .await
         .unwrap()
         .fails()
-        .says(&["ErrImagePull", FLANNEL]);
+        .says(&["cannot pull", FLANNEL, "not found"]);
     world.nodes().unwrap().set_images(FLANNEL, true);
     recovers_without_the_patch(&world, &workspace).await;
+}
+
+/// Applies, and runs each repair after the provider's warning with the words beside it.
+async fn succeeds_after_warnings(workspace: &Workspace, repairs: &[(&[&str], &dyn Fn())]) {
+    let mut run = workspace
+        .start(&["apply", "-json", "-auto-approve"])
+        .unwrap();
+    let mut log = run.log().unwrap();
+    let follow = async {
+        for (words, repair) in repairs {
+            let is_warning = |line: &str| {
+                line.contains(".blocker") && words.iter().all(|word| line.contains(word))
+            };
+            while !is_warning(&log.recv().await.expect("a warning before the end")) {}
+            repair();
+        }
+    };
+    let (outcome, ()) = tokio::join!(run.finish(workspace.limit()), follow);
+    outcome.unwrap().succeeds();
+}
+
+#[acceptance]
+async fn names_a_failed_lookup_and_a_crashing_cni_while_it_waits(kind: Kind) {
+    const LOG: &str = "time=T level=fatal msg=\"WireGuard not supported by the Linux kernel\"\n";
+    const LOOKUP: &[&str] = &[
+        "node `control-plane-0` cannot pull `registry.k8s.io/etcd:",
+        "lookup registry.k8s.io",
+        "its DNS servers",
+    ];
+    const CRASH: &[&str] = &[
+        "pod `kube-system/kube-flannel-",
+        "keeps crashing: `ghcr.io/siderolabs/flannel:",
+        "WireGuard not supported",
+    ];
+    let world = World::start().await;
+    let nodes = world.nodes().unwrap();
+    let repair_dns = || nodes.set_dns(true);
+    let repair_cni = || nodes.set_cni_crash(None);
+    let mut workspace = world.workspace(kind, &patched(&world, &[]));
+    workspace.set("TF_LOG_PROVIDER", "WARN");
+    nodes.set_dns(false);
+    nodes.set_cni_crash(Some(LOG));
+    succeeds_after_warnings(&workspace, &[(LOOKUP, &repair_dns), (CRASH, &repair_cni)]).await;
+
+    // The same holds after a reboot.
+    let patch = json!({ "cluster": { "etcd": { "extraArgs": { "election-timeout": "2000" } } } });
+    workspace
+        .write("main.tf", &patched(&world, &[patch]).hcl())
+        .unwrap();
+    nodes.set_cni_crash(Some(LOG));
+    succeeds_after_warnings(&workspace, &[(CRASH, &repair_cni)]).await;
+    world.assert_valid_nodes();
 }

@@ -37,6 +37,9 @@ pub const ARGUMENTS: [&str; 2] = [COMMAND, VERSION];
 pub const MISMATCH_EXIT_CODE: u8 = 2;
 /// The target of the provider's log lines that the plugin shows during an apply.
 pub const PROGRESS_TARGET: &str = "terraform_provider_inferadb::progress";
+/// The target of the provider's log lines that say what blocks an apply. The plugin shows them as
+/// warnings.
+pub const BLOCKER_TARGET: &str = "terraform_provider_inferadb::blocker";
 
 /// A request with its target. `Debug` shows no secret.
 #[derive(Debug, Deserialize, Serialize)]

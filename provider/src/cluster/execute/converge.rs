@@ -175,6 +175,7 @@ pub(crate) fn connect(run: &Run<'_>, keyring: &Keyring) -> Result<Operation<'sta
         deadline: run.deadline,
         drain_timeout: run.spec.drain_timeout,
         progress: &|_: &str| {},
+        blocked: &|_| {},
     })
 }
 

@@ -7,13 +7,13 @@ use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use planner::{Action, NodeName, Plan, Step, Target, Task, Trust};
-use talos::lifecycle::Operation;
+use talos::lifecycle::{Blocker, Operation};
 use tf_provider::Diagnostics;
 use tokio::time::sleep;
 
 use super::capacity::Capacity;
 use super::errors::health_check_error;
-use super::progress::Position;
+use super::progress::{Position, Warnings};
 use super::run::{Context, ObservedNode};
 use super::steps::bootstrap::bootstrap_etcd;
 use super::steps::change_disk::change_disk;
@@ -48,9 +48,12 @@ pub(crate) async fn run_step(
 ) -> Result<(), Diagnostics> {
     let subject = subject(cx, step);
     let progress = |line: &str| position.report(&subject, line);
+    let warnings = Warnings::new(position.names, cx.run.is_on_docker());
+    let blocked = |blocker: &Blocker| warnings.report(blocker);
     let cx = &Context {
         operation: Operation {
             progress: &progress,
+            blocked: &blocked,
             ..cx.operation.clone()
         },
         ..*cx

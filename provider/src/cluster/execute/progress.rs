@@ -1,7 +1,9 @@
-//! Progress lines, and the names of nodes in messages.
+//! Progress lines, warnings about what blocks a step, and the names of nodes in messages.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, PoisonError};
 
+use talos::lifecycle::Blocker;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::run::Observed;
@@ -83,6 +85,35 @@ impl Position<'_> {
             |(activity, status)| format!("{activity} ({status})"),
         );
         format!("step {} of {}: {subject}: {text}", self.step, self.total)
+    }
+}
+
+/// Logs each failure that blocks a step once, with the next step for the user.
+pub(crate) struct Warnings<'a> {
+    names: &'a Names,
+    is_on_docker: bool,
+    reported: Mutex<BTreeSet<String>>,
+}
+
+impl<'a> Warnings<'a> {
+    pub(crate) fn new(names: &'a Names, is_on_docker: bool) -> Self {
+        Self {
+            names,
+            is_on_docker,
+            reported: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn report(&self, blocker: &Blocker) {
+        let mut reported = self.reported.lock().unwrap_or_else(PoisonError::into_inner);
+        if reported.insert(blocker.key()) {
+            tracing::warn!(
+                target: provider_requests::BLOCKER_TARGET,
+                "{}. {}",
+                self.names.insert_into(&blocker.to_string(), false),
+                blocker.advice(self.is_on_docker)
+            );
+        }
     }
 }
 

@@ -133,6 +133,10 @@ impl Run<'_> {
         })
     }
 
+    pub(crate) fn is_on_docker(&self) -> bool {
+        self.cloud().container_host().is_some()
+    }
+
     /// Waits for nodes. Fails early if the cloud reports that one of their machines has crashed,
     /// instead of waiting for the timeout.
     pub(crate) async fn unless_crashed<T>(
@@ -261,6 +265,9 @@ impl<'a> Context<'a> {
         let next_step = if self.run.spec.lists_machines() {
             "Check the machines' consoles, and that Terraform can reach them. To remove a machine \
              that is gone for good, remove its block and list its node in `accept_unreachable`."
+        } else if self.run.is_on_docker() {
+            "Check the nodes' containers with `docker ps --all` and `docker logs`. An apply \
+             replaces a node that has been unhealthy for ten minutes."
         } else {
             "Check that the nodes run and that Terraform can reach them. An apply replaces a \
              node that has been unhealthy for ten minutes."

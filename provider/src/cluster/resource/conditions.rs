@@ -112,6 +112,7 @@ impl Health {
             deadline: Instant::now() + NODE_TIMEOUT,
             drain_timeout: Duration::ZERO,
             progress: &|_: &str| {},
+            blocked: &|_| {},
         };
         let control_plane = talos_addresses(&cluster.machines, MachineRole::ControlPlane);
         let addresses = cluster.machines.iter().filter_map(talos_address);
@@ -122,7 +123,7 @@ impl Health {
                 kubernetes.ready().await?;
                 kubernetes.version().await
             },
-            kubernetes.nodes(),
+            kubernetes.nodes_with_networks(),
             operation.etcd_health(&control_plane),
             operation
                 .talos
@@ -245,8 +246,9 @@ fn has_missing_nodes(
 }
 
 fn ready_nodes(group: &Group, nodes: &BTreeMap<String, Node>) -> usize {
-    let is_ready =
-        |machine: &&GroupMachine| launched_node(machine, nodes).is_some_and(|node| node.ready);
+    let is_ready = |machine: &&GroupMachine| {
+        launched_node(machine, nodes).is_some_and(|node| node.problem().is_none())
+    };
     group.machines.iter().filter(is_ready).count()
 }
 
@@ -283,10 +285,9 @@ fn nodes_ready(
         .iter()
         .filter_map(|machine| {
             let problem = match kubernetes_node(machine, nodes) {
-                _ if machine.status == MachineStatus::Stopped => "is stopped",
-                None => "is not registered",
-                Some(node) if !node.ready => "is not ready",
-                Some(_) => return None,
+                _ if machine.status == MachineStatus::Stopped => "is stopped".to_owned(),
+                None => "is not registered".to_owned(),
+                Some(node) => node.problem()?,
             };
             Some(format!("`{}` {problem}", machine.name()))
         })

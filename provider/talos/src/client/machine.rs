@@ -31,6 +31,10 @@ pub struct Service {
     pub exits: Vec<Timestamp>,
 }
 
+/// The IDs of the services that run from an image.
+pub(crate) const ETCD: &str = "etcd";
+pub(crate) const KUBELET: &str = "kubelet";
+
 /// Talos' name of the volume with the data of etcd.
 const ETCD_VOLUME: &str = "ETCD";
 

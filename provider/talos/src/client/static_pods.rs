@@ -160,6 +160,18 @@ impl Client {
         }
     }
 
+    /// Returns the static pods of the control plane that are not ready, with their names.
+    pub(crate) async fn unready_static_pods(&self) -> Result<Vec<(String, PodStatus)>, Error> {
+        let name = self.nodename().await?;
+        let mut pods = Vec::new();
+        for component in self.component_config_versions().await?.into_keys() {
+            let pod = format!("{component}-{name}");
+            let status = self.static_pod_status(&pod).await?;
+            pods.extend(status.filter(|it| !it.ready).map(|status| (pod, status)));
+        }
+        Ok(pods)
+    }
+
     /// Returns whether the node's API server accepts connections. Its pod only has probes with a
     /// config of Talos v1.14. Without them, the kubelet already reports it as ready when the
     /// container starts, even if that exits at once.

@@ -15,7 +15,7 @@ use kube::{
 use rustls::crypto::aws_lc_rs;
 use serde_json::json;
 
-use super::Error;
+use super::{Error, host_pods::network_problem};
 use crate::client::Identity;
 
 /// The name under which Kubernetes records the fields that we set (`metadata.managedFields`).
@@ -52,6 +52,9 @@ pub struct Node {
     pub ready: bool,
     /// Since when it is ready, or not ready.
     pub ready_changed_at: Option<SystemTime>,
+    /// Why pods on the node get no network, even if the node is ready. See
+    /// [`KubernetesClient::nodes_with_networks`].
+    pub network_problem: Option<String>,
     /// Whether the node is cordoned.
     pub unschedulable: bool,
     /// Whether a drain has cordoned it, and not someone else. Stays true after `kubectl uncordon`:
@@ -71,6 +74,17 @@ pub struct Node {
     pub taints: Vec<String>,
     /// The labels.
     pub labels: BTreeMap<String, String>,
+}
+
+impl Node {
+    /// Returns why no pod can start on the node, like `is not ready`.
+    pub fn problem(&self) -> Option<String> {
+        match &self.network_problem {
+            Some(problem) if self.ready => Some(format!("has no network: {problem}")),
+            Some(problem) => Some(format!("is not ready: {problem}")),
+            None => (!self.ready).then(|| "is not ready".to_owned()),
+        }
+    }
 }
 
 impl KubernetesClient {
@@ -335,6 +349,7 @@ impl KubernetesClient {
 
 impl From<corev1::Node> for Node {
     fn from(node: corev1::Node) -> Self {
+        let network_problem = network_problem(&node);
         let status = node.status.unwrap_or_default();
         let condition = status
             .conditions
@@ -397,6 +412,7 @@ impl From<corev1::Node> for Node {
             uid: node.metadata.uid.unwrap_or_default(),
             ready,
             ready_changed_at,
+            network_problem,
             unschedulable: spec.unschedulable.unwrap_or_default(),
         }
     }

@@ -4,7 +4,9 @@
 mod budgets;
 mod client;
 mod error;
+mod failure;
 mod health_checks;
+mod host_pods;
 mod manifests;
 mod node_watch;
 mod pod_status;
@@ -21,6 +23,7 @@ mod workloads;
 pub(crate) use client::UNINITIALIZED_TAINT;
 pub use client::{KubernetesClient, Node};
 pub use error::Error;
+pub use failure::Failure;
 pub use health_checks::{Expectation, HealthCheck};
 pub use manifests::Applied;
 pub use node_watch::NodeWatch;

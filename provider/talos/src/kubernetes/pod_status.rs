@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1 as corev1;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::api::ListParams;
 
-use super::{Error, KubernetesClient, pods::is_static};
+use super::{Error, Failure, KubernetesClient, pods::is_static};
 
 const SYSTEM_NAMESPACE: &str = "kube-system";
 
@@ -42,6 +42,8 @@ pub struct PodStatus {
     /// What the first waiting container waits for, like
     /// `CrashLoopBackOff: back-off 40s restarting failed container`.
     pub waiting: Option<String>,
+    /// The first failure of a container.
+    pub failure: Option<Failure>,
     /// Since when it is ready, or not ready.
     pub since: Option<Time>,
     /// How long the kubelet waits before it starts a crashed container again, or the longest of
@@ -81,26 +83,6 @@ impl KubernetesClient {
         Ok(pods
             .filter_map(|mut pod| Some((pod.metadata.name.take()?, static_pod(pod))))
             .collect())
-    }
-
-    /// Returns what the pending pods in `kube-system` wait for, like the images of a CNI.
-    pub async fn waiting_system_pods(&self) -> Result<Vec<String>, Error> {
-        let api = self.api::<corev1::Pod>(SYSTEM_NAMESPACE);
-        let pods = self
-            .list(
-                || "list pending pods".to_owned(),
-                &api,
-                ListParams::default().fields("status.phase=Pending"),
-            )
-            .await?;
-        let describe = |pod: corev1::Pod| {
-            let waiting = PodStatus::from(pod.status?).waiting?;
-            Some(format!("pod `{}`: {waiting}", pod.metadata.name?))
-        };
-        let mut reasons: Vec<String> = pods.into_iter().filter_map(describe).collect();
-        // The other pods usually wait for these.
-        reasons.sort_by_key(|reason| !reason.contains("ImagePull"));
-        Ok(reasons)
     }
 }
 
@@ -149,6 +131,7 @@ impl From<corev1::PodStatus> for PodStatus {
             ready: condition.is_some_and(|condition| condition.status == "True"),
             since: condition.and_then(|condition| condition.last_transition_time.clone()),
             waiting: containers().find_map(waiting),
+            failure: containers().find_map(Failure::of),
             back_off: containers().filter_map(back_off).max(),
             crashed_at: containers().filter_map(crashed_at).max(),
         }

@@ -9,10 +9,10 @@ use tokio::{
 
 use super::{
     Error, Operation,
-    crashes::{ETCD, Watch},
+    crashes::Watch,
     wait::{CALL_TIMEOUT, Check, RetryPolicy, first_few},
 };
-use crate::client::{self, ErrorKind};
+use crate::client::{self, ETCD, ErrorKind};
 use crate::snapshot::SnapshotFormat;
 
 const STEP: &str = "Bootstrapping etcd";

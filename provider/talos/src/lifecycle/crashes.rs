@@ -9,10 +9,7 @@ use futures_util::{StreamExt, stream::FuturesUnordered};
 use tokio::time::{Instant, sleep};
 
 use super::{Error, Operation, wait::CALL_TIMEOUT};
-use crate::client::{self, API_SERVER, Client, Containers, Service, Timestamp};
-
-pub(super) const ETCD: &str = "etcd";
-pub(super) const KUBELET: &str = "kubelet";
+use crate::client::{self, API_SERVER, Client, Containers, ETCD, KUBELET, Service, Timestamp};
 
 /// The services without which a node cannot become ready.
 const SERVICES: [&str; 4] = ["cri", ETCD, KUBELET, "trustd"];
@@ -69,7 +66,7 @@ struct History {
 
 impl Operation<'_> {
     /// Runs `wait`, which must have a deadline. Fails early if what it depends on keeps crashing on
-    /// one of the nodes.
+    /// one of the nodes, and reports what else blocks them.
     pub(super) async fn unless_crashing<T>(
         &self,
         nodes: &[String],
@@ -82,7 +79,7 @@ impl Operation<'_> {
             .collect();
         tokio::select! {
             biased;
-            result = wait => result,
+            result = self.with_blockers(|| self.node_blockers(nodes), Box::pin(wait)) => result,
             Some(crash) = crashes.next() => Err(crash),
         }
     }

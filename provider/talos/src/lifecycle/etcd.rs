@@ -6,10 +6,10 @@ use tokio::sync::Mutex;
 
 use super::{
     Error, Operation,
-    crashes::{ETCD, Watch},
+    crashes::Watch,
     wait::{CALL_TIMEOUT, Check, Recheck, RetryPolicy, first_few},
 };
-use crate::client::{self, EtcdMember, EtcdStatus};
+use crate::client::{self, ETCD, EtcdMember, EtcdStatus};
 
 /// The member list of each control-plane node, by address.
 pub(super) type MemberLists = BTreeMap<String, Result<Vec<EtcdMember>, client::Error>>;

@@ -17,7 +17,7 @@ impl Operation<'_> {
             let (_, names) =
                 tokio::try_join!(self.wait_for_kubernetes_api(), self.node_names(&nodes))?;
             let names: Vec<String> = names.into_values().collect();
-            self.wait_for_kubernetes_nodes(&names, readiness).await
+            self.poll_kubernetes_nodes(&names, readiness).await
         };
         let wait = Box::pin(async {
             tokio::try_join!(
@@ -27,7 +27,8 @@ impl Operation<'_> {
                 kubernetes,
             )
         });
-        let result = self.unless_crashing(&nodes, Watch::Node, wait).await;
-        self.explain_unready_nodes(result.map(drop)).await
+        self.unless_crashing(&nodes, Watch::Node, wait)
+            .await
+            .map(drop)
     }
 }

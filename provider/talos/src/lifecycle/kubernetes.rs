@@ -15,7 +15,7 @@ use crate::kubernetes::{self, Node, NodeWatch};
 pub enum NodeReadiness {
     /// The node exists. Without a CNI it never becomes ready.
     Registered,
-    /// The node is ready.
+    /// The node is ready, and its pods get a network.
     Ready,
 }
 
@@ -51,25 +51,25 @@ impl Operation<'_> {
         names: &[String],
         readiness: NodeReadiness,
     ) -> Result<BTreeMap<String, Node>, Error> {
+        let wait = Box::pin(self.poll_kubernetes_nodes(names, readiness));
+        self.with_blockers(|| self.pod_blockers(names), wait).await
+    }
+
+    pub(super) async fn poll_kubernetes_nodes(
+        &self,
+        names: &[String],
+        readiness: NodeReadiness,
+    ) -> Result<BTreeMap<String, Node>, Error> {
         self.poll_kubernetes(
             "Waiting for Kubernetes nodes",
             REJECTION_GRACE_PERIOD,
             || async move {
-                let mut nodes = self.kubernetes.nodes().await?;
+                let mut nodes = match readiness {
+                    NodeReadiness::Registered => self.kubernetes.nodes().await?,
+                    NodeReadiness::Ready => self.kubernetes.nodes_with_networks().await?,
+                };
                 nodes.retain(|name, _| names.contains(name));
-                Ok(match check_nodes(names, nodes, readiness) {
-                    Check::Pending(reason) if readiness == NodeReadiness::Ready => {
-                        // Nodes become ready after the CNI's images are pulled.
-                        let pods = self
-                            .kubernetes
-                            .waiting_system_pods()
-                            .await
-                            .unwrap_or_default();
-                        let reasons: Vec<String> = std::iter::once(reason).chain(pods).collect();
-                        Check::Pending(first_few(&reasons))
-                    }
-                    check => check,
-                })
+                Ok(check_nodes(names, nodes, readiness))
             },
         )
         .await
@@ -225,8 +225,8 @@ fn check_nodes(
         .iter()
         .filter_map(|name| match nodes.get(name) {
             None => Some(format!("`{name}` is not registered")),
-            Some(node) if readiness == NodeReadiness::Ready && !node.ready => {
-                Some(format!("`{name}` is not ready"))
+            Some(node) if readiness == NodeReadiness::Ready => {
+                Some(format!("`{name}` {}", node.problem()?))
             }
             Some(_) => None,
         })

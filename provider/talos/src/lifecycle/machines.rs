@@ -6,7 +6,7 @@ use super::{
     Error, NodeReadiness, Operation,
     crashes::Watch,
     services::explain_and_restart_services,
-    wait::{CALL_TIMEOUT, Check, Recheck, first_few},
+    wait::{Check, Recheck},
 };
 use crate::client::{ErrorKind, MachineStatus, Stage};
 
@@ -60,27 +60,8 @@ impl Operation<'_> {
         nodes: &[String],
         readiness: NodeReadiness,
     ) -> Result<(), Error> {
-        let result = self
-            .unless_crashing(nodes, Watch::Node, self.poll_machines(nodes, readiness))
-            .await;
-        self.explain_unready_nodes(result).await
-    }
-
-    /// Adds what the system's pods wait for to a timeout of [`Operation::poll_machines`]. Talos
-    /// does not know why a node is not ready.
-    pub(super) async fn explain_unready_nodes(
-        &self,
-        mut result: Result<(), Error>,
-    ) -> Result<(), Error> {
-        if let Err(Error::Timeout { status, .. }) = &mut result
-            && status.contains("nodeReady")
-            && let Ok(Ok(pods)) =
-                tokio::time::timeout(CALL_TIMEOUT, self.kubernetes.waiting_system_pods()).await
-            && !pods.is_empty()
-        {
-            *status = format!("{status}; {}", first_few(&pods));
-        }
-        result
+        self.unless_crashing(nodes, Watch::Node, self.poll_machines(nodes, readiness))
+            .await
     }
 
     pub(super) async fn poll_machines(

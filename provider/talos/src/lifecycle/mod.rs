@@ -5,6 +5,7 @@
 //! interrupted, run it again: it continues where it stopped. The exception is
 //! [`Operation::reboot_node`], which cannot know why it is called.
 
+mod blockers;
 mod bootstrap;
 mod cloud_controller;
 mod components;
@@ -35,8 +36,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 pub use self::{
-    bootstrap::Bootstrap, drain::Drained, error::Error, etcd_health::EtcdHealth, images::Images,
-    kubernetes::NodeReadiness, learners::is_stranded_learner, network::Trial,
+    blockers::Blocker, bootstrap::Bootstrap, drain::Drained, error::Error, etcd_health::EtcdHealth,
+    images::Images, kubernetes::NodeReadiness, learners::is_stranded_learner, network::Trial,
     upgrade::Installation, upgrade::InstallerRuns,
 };
 use crate::{client::Clients, kubernetes::KubernetesClient};
@@ -61,6 +62,8 @@ pub struct Operation<'a> {
     pub drain_timeout: Duration,
     /// Receives progress lines.
     pub progress: &'a Progress<'a>,
+    /// Receives each failure that blocks a wait, every few seconds while the failure lasts.
+    pub blocked: &'a (dyn Fn(&Blocker) + Send + Sync + 'a),
 }
 
 impl Operation<'_> {

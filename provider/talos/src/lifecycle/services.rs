@@ -6,12 +6,8 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
-use super::{
-    Operation,
-    crashes::{KUBELET, Watch},
-    wait::Check,
-};
-use crate::client::{Client, Error, MachineStatus, Service, Stage};
+use super::{Operation, crashes::Watch, wait::Check};
+use crate::client::{Client, Error, KUBELET, MachineStatus, Service, Stage};
 use crate::kubernetes::PodStatus;
 
 /// How long the kubelet may take to become healthy, including the pull of a new image.
@@ -96,7 +92,9 @@ pub(super) async fn explain_and_restart_services(
         reasons.extend(restart_failed_services(node).await.unwrap_or_default());
     }
     if is_unmet("staticPods") {
-        reasons.extend(waiting_pods(node).await.unwrap_or_default());
+        let pods = node.unready_static_pods().await.unwrap_or_default();
+        let waiting = pods.iter().filter(|(_, status)| status.waiting.is_some());
+        reasons.extend(waiting.map(|(pod, status)| describe_pod(pod, status)));
     }
     reasons
 }
@@ -150,22 +148,6 @@ fn message(service: &Service) -> String {
         .split_whitespace()
         .collect::<Vec<_>>()
         .join(" ")
-}
-
-async fn waiting_pods(node: &Client) -> Result<Vec<String>, Error> {
-    let name = node.nodename().await?;
-    let mut reasons = Vec::new();
-    for component in node.component_config_versions().await?.into_keys() {
-        let pod = format!("{component}-{name}");
-        if let Some(status) = node
-            .static_pod_status(&pod)
-            .await?
-            .filter(|status| status.waiting.is_some())
-        {
-            reasons.push(describe_pod(&pod, &status));
-        }
-    }
-    Ok(reasons)
 }
 
 /// Returns what a static pod waits for.

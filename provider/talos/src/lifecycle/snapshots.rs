@@ -6,10 +6,13 @@ use tokio::time::Instant;
 
 use super::{
     Bootstrap, Error, Operation,
-    crashes::{ETCD, Watch},
+    crashes::Watch,
     wait::{CALL_TIMEOUT, Check, first_few},
 };
-use crate::{client::EtcdSnapshot, snapshot::SnapshotFormat};
+use crate::{
+    client::{ETCD, EtcdSnapshot},
+    snapshot::SnapshotFormat,
+};
 
 const STEP: &str = "Taking an etcd snapshot";
 const RESTORE: &str = "Restoring the etcd snapshot";

@@ -303,6 +303,7 @@ mod tests {
             deadline: Instant::now() + Duration::from_secs(20),
             drain_timeout: Duration::ZERO,
             progress: &|_| {},
+            blocked: &|_| {},
         };
         let rejection = || client::Error {
             node: NODE.to_owned(),

@@ -190,6 +190,9 @@ impl State {
                 self.changes.push("deleted".to_owned());
                 (200, self.node())
             }
+            ("GET", ["api", "v1", "pods"]) if query.contains("spec.hostNetwork") => {
+                (200, json!({ "metadata": {}, "items": self.system_pods }))
+            }
             ("GET", ["api", "v1", "pods"]) => {
                 assert!(query.contains("spec.nodeName%3Dworker"), "{query}");
                 (200, self.list())

@@ -18,6 +18,7 @@ mod images;
 mod kubelet;
 mod kubernetes_api;
 mod logs;
+mod networks;
 mod node;
 mod progress;
 mod removed_apis;
@@ -67,6 +68,7 @@ fn operation<'a>(
         deadline,
         drain_timeout: Duration::from_mins(1),
         progress,
+        blocked: &|_| {},
     }
 }
 

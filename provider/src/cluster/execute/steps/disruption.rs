@@ -116,7 +116,12 @@ async fn return_to_service(
     if let Some(membership) = membership {
         membership.rejoin(cx).await?;
     }
-    for name in names.values() {
+    // A node is ready even if its CNI crashes after the reboot. The next node must stay up then.
+    let names: Vec<String> = names.into_values().collect();
+    Box::pin(operation.wait_for_kubernetes_nodes(&names, readiness))
+        .await
+        .map_err(|error| cx.wait_error(error))?;
+    for name in &names {
         operation
             .uncordon(name)
             .await

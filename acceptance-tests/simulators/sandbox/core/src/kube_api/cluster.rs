@@ -180,8 +180,9 @@ impl KubeCluster {
         });
     }
 
-    /// Reports the pod of the CNI plugin on a node. It is pending while its image is missing.
-    pub(crate) fn report_cni_pod(&self, node: &str, missing_image: Option<&str>) {
+    /// Reports the pod of the CNI plugin on a node. With the status of a failing container, the pod
+    /// is not ready.
+    pub(crate) fn report_cni_pod(&self, node: &str, failing: Option<Json>) {
         let name = format!("kube-flannel-{}", node.replace('-', ""));
         let mut pod = objects::pod(
             "kube-system",
@@ -191,10 +192,13 @@ impl KubeCluster {
             PodKind::DaemonSet,
             BTreeMap::new(),
         );
-        if let Some(image) = missing_image {
-            let waiting = json!({ "reason": "ErrImagePull", "message": format!("failed to pull image {image:?}: not found") });
-            let container = json!({ "name": "install-config", "image": image, "state": { "waiting": waiting } });
-            pod["status"] = json!({ "phase": "Pending", "initContainerStatuses": [container] });
+        pod["spec"]["hostNetwork"] = json!(true);
+        pod["spec"]["volumes"] =
+            json!([{ "name": "cni", "hostPath": { "path": "/etc/cni/net.d" } }]);
+        if let Some(container) = failing {
+            let has_run = container["lastState"].is_object();
+            let phase = if has_run { "Running" } else { "Pending" };
+            pod["status"] = json!({ "phase": phase, "containerStatuses": [container] });
         }
         self.change(|store| store.put(Key::new(Resource::Pods, "kube-system", &name), pod));
     }

@@ -130,6 +130,7 @@ fn field_rule(resource: Resource, rule: &str) -> Result<FieldRule, StatusError> 
         (_, "metadata.name") => &["metadata", "name"],
         (Resource::Pods | Resource::Budgets, "metadata.namespace") => &["metadata", "namespace"],
         (Resource::Nodes, "spec.unschedulable") => &["spec", "unschedulable"],
+        (Resource::Pods, "spec.hostNetwork") => &["spec", "hostNetwork"],
         (Resource::Pods, "spec.nodeName") => &["spec", "nodeName"],
         (Resource::Pods | Resource::Namespaces, "status.phase") => &["status", "phase"],
         _ => {

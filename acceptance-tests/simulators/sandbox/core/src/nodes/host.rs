@@ -284,6 +284,23 @@ impl NodeHost {
         }
     }
 
+    /// Sets whether nodes can resolve the names of registries. The test fails if no node tries.
+    #[track_caller]
+    pub fn set_dns(&self, works: bool) {
+        let Runtime { ledger, state, .. } = &**self.runtime();
+        let fault = (!works).then(|| ledger.expect_fault("no DNS server".to_owned()));
+        state.update(|state| state.dns_outage = fault);
+    }
+
+    /// Lets the CNI plugin crash with this termination message on the nodes that boot from now on.
+    /// `None` repairs the plugin on all nodes.
+    #[track_caller]
+    pub fn set_cni_crash(&self, log: Option<&'static str>) {
+        let Runtime { ledger, state, .. } = &**self.runtime();
+        let crash = log.map(|log| (log, ledger.expect_fault("a crashing CNI".to_owned())));
+        state.update(|state| state.cni_crash = crash);
+    }
+
     /// Installs another version of Talos for the next boot.
     pub fn install(&self, instance_id: &str, talos: &str) {
         let schematics = self.schematics();

@@ -122,12 +122,19 @@ impl PoolGroups<'_> {
         group: &Group,
         nodes: &BTreeMap<String, Node>,
     ) -> Result<Vec<String>, Diagnostics> {
+        // An outdated node would be detached below, although its pods may still serve.
+        let lacks_network = |machine: &GroupMachine, node: &Node| {
+            node.network_problem.is_some()
+                && self.readiness == NodeReadiness::Ready
+                && !is_outdated(machine, &spec.revision, &spec.machine_types)
+        };
         let problem = |machine: &GroupMachine| match launched_node(machine, nodes) {
             _ if !machine.is_in_service => Some("is starting"),
             None => Some("is not registered"),
             Some(node) if !node.ready && self.readiness == NodeReadiness::Ready => {
                 Some("is not ready")
             }
+            Some(node) if lacks_network(machine, node) => Some("has no network"),
             Some(node) if node.uninitialized => Some("waits for the cloud controller manager"),
             Some(_) => None,
         };

@@ -6,6 +6,7 @@ use tokio::time::sleep;
 
 use super::{crash_loop, kube_apiserver, recovery, static_pods};
 use crate::ledger::Ledger;
+use crate::nodes::registry;
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{EtcdCluster, EtcdData, Health, Member, Node, State};
 
@@ -52,6 +53,12 @@ pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
     // Talos reads the arguments when the service starts: at boot, and for a bootstrap.
     let current_error = || state.read().nodes.get(&id)?.config.as_ref()?.etcd_error();
     let mut error = current_error();
+    registry::wait_for_dns(&runtime, &id, boot, registry::ETCD).await;
+    state.update(|state| {
+        if let Some(node) = state.in_boot(&id, boot) {
+            node.disk.images.insert(registry::ETCD.to_owned());
+        }
+    });
     loop {
         match state.wait_for(|state| next_action(state, &id)).await {
             Action::Start(data) => match &error {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::time::sleep;
 
 use super::registration::with_kubernetes;
-use super::{cloud_controller, crash_loop, ingress, registration};
+use super::{cloud_controller, cni, crash_loop, ingress, registration};
 use crate::nodes::config::MachineConfig;
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Health, Node, State};
@@ -27,6 +27,7 @@ pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
     tokio::join!(
         restart_on_changes(&runtime, &id, boot, settings),
         register(&runtime, &id),
+        cni::crash(&runtime, &id),
         stop_deleted_pods(&runtime, &id),
         cloud_controller::run(&runtime, &id)
     );
@@ -221,7 +222,7 @@ async fn register(runtime: &Arc<Runtime>, id: &str) {
                     .then_some(())
             })
             .await;
-        pull_cni_image(runtime, id).await;
+        cni::pull_image(runtime, id).await;
         sleep(timing.ready).await;
         let is_ready = state.update(|state| {
             let network = state
@@ -259,26 +260,6 @@ async fn register(runtime: &Arc<Runtime>, id: &str) {
     }
 }
 
-/// Waits until registries have the image of the CNI plugin. Meanwhile, only the status of its pod
-/// says why the node is not ready.
-async fn pull_cni_image(runtime: &Runtime, id: &str) {
-    const IMAGE: &str = "ghcr.io/siderolabs/flannel:0.28.9";
-    let is_missing = |state: &State| registry::is_lost(runtime, state, IMAGE);
-    if !is_missing(&runtime.state.read()) {
-        return;
-    }
-    let (kubernetes, name) = runtime
-        .state
-        .wait_for(|state| state.kubernetes_of(id))
-        .await;
-    kubernetes.report_cni_pod(&name, Some(IMAGE));
-    runtime
-        .state
-        .wait_for(|state| (!is_missing(state)).then_some(()))
-        .await;
-    kubernetes.report_cni_pod(&name, None);
-}
-
 /// Stops the containers of deleted pods, and then confirms that, so that the pods disappear from
 /// the API.
 async fn stop_deleted_pods(runtime: &Runtime, id: &str) {
@@ -309,6 +290,8 @@ async fn pull_image(runtime: &Runtime, id: &str, boot: u64) {
         registry::is_lost(runtime, state, registry::KUBELET)
             || !(image.is_empty() || registry::exists(&image))
     };
+    let first_image = image(&state.read());
+    registry::wait_for_dns(runtime, id, boot, &first_image).await;
     while lacks_image(&state.read()) {
         sleep(runtime.timing.image_pull).await;
         state.update(|state| {

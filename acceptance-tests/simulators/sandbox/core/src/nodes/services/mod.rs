@@ -1,6 +1,7 @@
 //! Services on a node. `boot.rs` starts them.
 
 pub(crate) mod cloud_controller;
+mod cni;
 mod crash_loop;
 pub(crate) mod etcd;
 mod ingress;

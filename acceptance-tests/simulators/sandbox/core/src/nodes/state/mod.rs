@@ -69,6 +69,10 @@ pub(crate) struct State {
     pub(crate) configs: Vec<String>,
     /// Prefixes of the images that registries have lost.
     pub(crate) missing_images: BTreeMap<&'static str, InjectionId>,
+    /// The fault with which nodes have no DNS server.
+    pub(crate) dns_outage: Option<InjectionId>,
+    /// The termination message of the CNI plugin on nodes that boot, and its fault.
+    pub(crate) cni_crash: Option<(&'static str, InjectionId)>,
     /// Whether nodes ignore connections from this computer's own address.
     pub(crate) isolated: bool,
     pub(crate) availability: Recorder,

@@ -4,7 +4,7 @@ mod lifecycle;
 mod services;
 
 use prost::Message;
-use proto::talos::common::Data;
+use proto::talos::common::{ContainerdNamespace, Data};
 use proto::talos::inspect::{ControllerRuntimeDependenciesResponse, ControllerRuntimeDependency};
 use proto::talos::machine as wire;
 use proto::talos::storage::{Disk, Disks, DisksResponse};
@@ -112,7 +112,7 @@ pub(super) async fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
         "Containers" => containers(call),
         "Logs" => logs(call),
         "ImagePull" => image_pull(call).await,
-        "ImageList" => Ok(image_list(call.decode()?)),
+        "ImageList" => image_list(call),
         "PacketCapture" => {
             // The interface is field 1, like the service in this message.
             let request: wire::ServiceRestartRequest = call.decode()?;
@@ -416,8 +416,24 @@ async fn image_pull(call: &Call) -> Result<Reply, Status> {
     }))
 }
 
-fn image_list(request: wire::ImageListRequest) -> Reply {
-    let error = (request.namespace == 0)
-        .then(|| Status::new(Code::InvalidArgument, "invalid namespace NS_UNKNOWN"));
-    Reply::all::<wire::ImageListResponse>(&[], error)
+fn image_list(call: &Call) -> Result<Reply, Status> {
+    let namespace = call.decode::<wire::ImageListRequest>()?.namespace();
+    if namespace == ContainerdNamespace::NsUnknown {
+        let error = Status::new(Code::InvalidArgument, "invalid namespace NS_UNKNOWN");
+        return Ok(Reply::all::<wire::ImageListResponse>(&[], Some(error)));
+    }
+    let is_listed = |name: &String| {
+        let is_of_service = name == registry::ETCD || name.starts_with(registry::KUBELET);
+        is_of_service == (namespace == ContainerdNamespace::NsSystem)
+    };
+    let names = call.read(|node| node.disk.images.clone())?;
+    let image = |name| wire::ImageListResponse {
+        metadata: None,
+        name,
+        digest: format!("sha256:{}", "0".repeat(64)),
+        size: 1,
+        created_at: Some(std::time::SystemTime::now().into()),
+    };
+    let images: Vec<_> = names.into_iter().filter(is_listed).map(image).collect();
+    Ok(Reply::all(&images, None))
 }
