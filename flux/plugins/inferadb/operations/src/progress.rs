@@ -11,8 +11,11 @@ use inferadb_terminal::progress::LiveLine;
 use tokio::task::JoinHandle;
 
 use crate::duration::short;
+use crate::output::one_line;
 
 const REDRAW: Duration = Duration::from_millis(250);
+/// Five rows of a terminal with 80 columns.
+const MAX_LIVE_LENGTH: usize = 400;
 /// CI systems end a job that prints nothing for long.
 const REMINDER: Duration = Duration::from_mins(1);
 /// The pauses between the checks of [`wait_until`].
@@ -117,7 +120,7 @@ impl Line {
 
     fn show(&self) {
         if self.is_live {
-            self.live.show(&self.text());
+            self.live.show(&one_line(&self.text(), MAX_LIVE_LENGTH));
         } else {
             print_message(&self.text());
         }

@@ -10,6 +10,7 @@ use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::one_line;
 use crate::progress::{Poll, Step, wait_until};
+use crate::status::PodWatch;
 
 /// The name of the source, and of the Kustomization that creates the others.
 const ROOT: &str = "flux-system";
@@ -54,6 +55,8 @@ pub(crate) async fn wait(
         "Waiting for Flux in {} to fetch the repository",
         cluster.name
     ));
+    let excused = expected.excused.keys().map(String::as_str).collect();
+    let mut pods = PodWatch::new(cluster, kubernetes).except(excused);
     let mut request = None;
     let fetch = async || {
         let Some(object) = kubernetes.get(source, Some(NAMESPACE), ROOT).await? else {
@@ -77,12 +80,12 @@ pub(crate) async fn wait(
             request = Some(kubernetes.reconcile(source, NAMESPACE, ROOT).await?);
         }
         Ok(Poll::Pending(if object.is_ready() {
-            "a newer revision exists".to_owned()
+            "checking for a new revision".to_owned()
         } else {
             message(&object)
         }))
     };
-    wait_until(&step, expected.timeout, fetch)
+    pods.wait_until(&step, expected.timeout, fetch)
         .await
         .map_err(|error| explain(source.name, error))?;
     drop(step);
@@ -94,7 +97,7 @@ pub(crate) async fn wait(
         let excuse = expected.excused.get(&name);
         if excuse.is_none() {
             let check = async || state(kubernetes, &name).await;
-            wait_until(&step, expected.timeout, check)
+            pods.wait_until(&step, expected.timeout, check)
                 .await
                 .map_err(|error| explain(&name, error))?;
         }

@@ -15,7 +15,7 @@ pub struct LiveLine(ProgressBar);
 impl Default for LiveLine {
     fn default() -> Self {
         let bar = LIVE_LINES.add(ProgressBar::no_length());
-        if let Ok(style) = ProgressStyle::with_template("{wide_msg}") {
+        if let Ok(style) = ProgressStyle::with_template("{msg}") {
             bar.set_style(style);
         }
         Self(bar)
@@ -28,7 +28,7 @@ impl LiveLine {
         !ProgressDrawTarget::stderr().is_hidden()
     }
 
-    /// Replaces the text. It is cut at the width of the terminal.
+    /// Replaces the text. It wraps, because the reason for a wait is at its end.
     pub fn show(&self, text: &str) {
         self.0.set_message(escape_line(text));
     }
@@ -89,10 +89,10 @@ mod tests {
 
     /// Runs itself again, on a terminal.
     #[test]
-    fn a_message_leaves_no_live_line_behind() {
+    fn a_long_live_line_is_complete_and_a_message_leaves_no_live_line_behind() {
         if std::env::var_os("ON_TERMINAL").is_some() {
             let line = LiveLine::default();
-            line.show("working");
+            line.show(&format!("{} working", "x".repeat(200)));
             print_message("a result");
             return;
         }

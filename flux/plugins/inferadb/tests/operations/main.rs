@@ -12,6 +12,7 @@ mod bootstrap;
 mod connection;
 mod credentials;
 mod database;
+mod failing_pods;
 mod fake_api;
 mod help;
 mod live;

@@ -76,6 +76,20 @@ fn a_cluster_that_does_not_answer_is_a_row() {
 }
 
 #[test]
+fn a_stopped_cluster_on_docker_has_no_tailnet() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("dev-local", &[("PROVIDER_TYPE", "docker")]);
+    workspace.add_credentials("dev-local", "http://127.0.0.1:1", "");
+    workspace
+        .run("status dev")
+        .says(
+            "The cluster's containers are stopped. Start them with `docker start $(docker ps \
+             --quiet --all --filter network=inferadb.dev.local)`.",
+        )
+        .hides(&["tailnet", "address"]);
+}
+
+#[test]
 fn a_watch_follows_changes_until_nobody_reads_it() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);

@@ -335,6 +335,12 @@ impl Cluster {
         self.provider_type == ProviderType::Docker
     }
 
+    /// Returns the name of the network with the containers of a cluster on Docker.
+    pub(crate) fn docker_network(&self) -> Option<String> {
+        self.is_on_docker()
+            .then(|| format!("inferadb.{}.{}", self.environment, self.region))
+    }
+
     /// Whether Git gives the cluster a locked copy of the database, which serves no requests.
     pub fn is_standby(&self) -> bool {
         self.role == Role::Standby

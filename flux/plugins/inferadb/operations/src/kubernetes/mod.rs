@@ -40,6 +40,8 @@ pub struct Kubernetes {
     session: Arc<Session>,
     /// What the log calls the cluster.
     name: String,
+    /// See [`Cluster::docker_network`].
+    docker_network: Option<String>,
 }
 
 /// An answer with any status.
@@ -56,9 +58,9 @@ impl Kubernetes {
     pub async fn connect(cluster: &Cluster) -> Result<Self> {
         let Some(context) = &cluster.kubeconfig else {
             let source = Source::Cloud(Provider::locate()?, Box::new(cluster.clone()));
-            return Self::open(source, &cluster.name).await;
+            return Self::open(source, Some(cluster)).await;
         };
-        let api = Self::open(Source::File(context.clone()), &cluster.name).await?;
+        let api = Self::open(Source::File(context.clone()), Some(cluster)).await?;
         // If the user has swapped two kubeconfigs, a command would empty the wrong database.
         let settings = api
             .get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings")
@@ -81,13 +83,14 @@ impl Kubernetes {
 
     /// Uses the context of a kubeconfig that the provider has issued.
     pub async fn from_kubeconfig(kubeconfig: &Secret) -> Result<Self> {
-        Self::open(Source::Text(kubeconfig.clone()), "cluster").await
+        Self::open(Source::Text(kubeconfig.clone()), None).await
     }
 
-    async fn open(source: Source, name: &str) -> Result<Self> {
+    async fn open(source: Source, cluster: Option<&Cluster>) -> Result<Self> {
         Ok(Self {
             session: Arc::new(Session::open(source).await?),
-            name: name.to_owned(),
+            name: cluster.map_or("cluster", |it| &it.name).to_owned(),
+            docker_network: cluster.and_then(Cluster::docker_network),
         })
     }
 
@@ -324,13 +327,32 @@ impl Kubernetes {
                 short(REQUEST_TIMEOUT)
             ),
         };
-        Err(Error::unreachable(problem).next(UNREACHABLE_ADVICE))
+        let advice = unreachable_advice(self.docker_network.as_deref(), &problem);
+        Err(Error::unreachable(problem).next(advice))
     }
 }
 
-/// The next step if the API does not answer.
-pub const UNREACHABLE_ADVICE: &str =
-    "Check that this machine is in the cluster's tailnet, or that its address may reach the API.";
+/// Returns the next step if the API does not answer.
+pub(crate) fn unreachable_advice(docker_network: Option<&str>, problem: &str) -> String {
+    let Some(network) = docker_network else {
+        return "Check that this machine is in the cluster's tailnet, or that its address may reach \
+                the API."
+            .to_owned();
+    };
+    let filter = format!("--all --filter network={network}");
+    // Docker listens on the port while the container of the load balancer runs.
+    if problem.contains("Connection refused") {
+        format!(
+            "The cluster's containers are stopped. Start them with `docker start $(docker ps \
+             --quiet {filter})`."
+        )
+    } else {
+        format!(
+            "List the cluster's containers with `docker ps {filter}`. Start the stopped ones, or \
+             read the log of a control-plane node with `docker logs`."
+        )
+    }
+}
 
 fn check(method: &Method, path: &str, response: Response) -> Result<Zeroizing<String>> {
     let Response { status, body } = response;

@@ -21,7 +21,7 @@ use crate::progress::{Poll, Step, wait_until};
 use crate::readiness::next_step;
 use crate::secret::Secret;
 use crate::secret_store::GitStore;
-use crate::status::EXPIRES;
+use crate::status::{EXPIRES, PodWatch};
 
 pub(crate) const NAMESPACE: &str = "flux-system";
 const OPERATOR: &str = "flux-operator";
@@ -166,7 +166,8 @@ pub(crate) async fn install(
             },
         )
     };
-    wait_until(&step, TIMEOUT, is_ready)
+    PodWatch::new(cluster, kubernetes)
+        .wait_until(&step, TIMEOUT, is_ready)
         .await
         .map_err(|error| error.next(next_step(cluster)))?;
     step.finish(format!(

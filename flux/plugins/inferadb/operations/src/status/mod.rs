@@ -1,5 +1,5 @@
 //! Finds out how a cluster is doing: `snapshot` reads it, `diagnosis`, `revision` and `pending`
-//! judge it, and `text` shows the result.
+//! judge it, and `text` shows the result. `pod_watch` shows failing pods during a wait.
 //!
 //! Nothing here fails or outlasts its timeout. What cannot be found out is a problem of its own.
 
@@ -9,6 +9,7 @@ mod diagnosis;
 mod model;
 mod monitoring;
 mod pending;
+mod pod_watch;
 mod recovery;
 mod revision;
 mod snapshot;
@@ -22,12 +23,13 @@ use tokio::time::Instant;
 
 use crate::duration::before;
 use crate::inventory::Cluster;
-use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
+use crate::kubernetes::{Kubernetes, Object, unreachable_advice};
 use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
 pub(crate) use copies::compare_copies;
 pub(crate) use credentials::{EXPIRES, diagnose_router_keys};
 pub(crate) use model::{ClusterStatus, FleetStatus, Problem, Severity, State};
+pub(crate) use pod_watch::PodWatch;
 pub(crate) use recovery::recovery_gaps;
 use snapshot::Snapshot;
 
@@ -97,7 +99,9 @@ impl<'a> Monitor<'a> {
             }
             Err(Unobserved::Credentials(error)) => status.error("Credentials", error.to_string()),
             Err(Unobserved::Api(error)) => {
-                status.error("Kubernetes API", error.next(UNREACHABLE_ADVICE).to_string());
+                let advice =
+                    unreachable_advice(cluster.docker_network().as_deref(), error.problem());
+                status.error("Kubernetes API", error.next(advice).to_string());
                 if let Ok(health) = &health {
                     diagnosis::report_machines(health, &mut status);
                 }

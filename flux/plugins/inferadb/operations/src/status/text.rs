@@ -26,7 +26,7 @@ const HEADINGS: &[&str] = &[
 const COPY_HEADINGS: &[&str] = &["CLUSTER", "IDENTITY", "EPOCH", "PATH", "SERVICES"];
 const BUDGET_HEADINGS: &[&str] = &["CLUSTER", "REMAINING ERROR BUDGETS"];
 const MAX_PROBLEMS: usize = 8;
-const MAX_CAUSE: usize = 300;
+pub(super) const MAX_CAUSE: usize = 700;
 
 impl Report for FleetStatus {
     fn text(&self) -> String {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use provider_requests::PROGRESS_TARGET;
+use provider_requests::{BLOCKER_TARGET, PROGRESS_TARGET};
 use serde_json::Value as Json;
 
 /// A line of `-json` output. Other lines have no fields.
@@ -81,7 +81,7 @@ impl Progress {
     }
 
     pub(super) fn record_provider_line(&mut self, line: &str) {
-        if let Some(message) = provider_message(line) {
+        if let Some(message) = provider_message(line, PROGRESS_TARGET) {
             self.waits_for = Some(message.to_owned());
         }
     }
@@ -121,10 +121,15 @@ fn resource_type(address: &str) -> &str {
         .unwrap_or(address)
 }
 
-/// Returns the message of a line that the provider logs as progress.
-fn provider_message(line: &str) -> Option<&str> {
+/// Returns the message of a line in which the provider says what blocks it.
+pub(super) fn blocker(line: &str) -> Option<&str> {
+    provider_message(line, BLOCKER_TARGET)
+}
+
+/// Returns the message of a line that the provider logs with this target.
+fn provider_message<'a>(line: &'a str, target: &str) -> Option<&'a str> {
     let entry = line.split_once(" provider.terraform-provider-inferadb")?.1;
-    let module = format!("@module={}", PROGRESS_TARGET.replace("::", "."));
+    let module = format!("@module={}", target.replace("::", "."));
     let message = entry.get(..entry.find(&module)?)?.split_once(": ")?.1;
     // The order of the fields after the message varies.
     Some(

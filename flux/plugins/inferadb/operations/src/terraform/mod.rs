@@ -24,6 +24,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 use serde_json::Value as Json;
 
 use crate::process::Program;
@@ -224,11 +225,12 @@ impl Terraform {
                 errors.extend(event.error());
                 progress.record(&event);
             }
-            provider_log
-                .read()
-                .await
-                .iter()
-                .for_each(|line| progress.record_provider_line(line));
+            for line in provider_log.read().await {
+                progress.record_provider_line(&line);
+                if let Some(blocker) = events::blocker(&line) {
+                    print_warning(blocker);
+                }
+            }
             step.update(progress.describe());
         };
         if self

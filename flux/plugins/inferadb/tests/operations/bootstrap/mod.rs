@@ -16,6 +16,12 @@ use crate::workspace::{Run, Workspace, agent_repository};
 
 /// Returns a repository with the trial, whose cluster exists.
 fn trial() -> Workspace {
+    let agent = agent_repository();
+    trial_with(&format!("--image-repository ghcr.io/example {agent}"))
+}
+
+/// Like [`trial`], with these options of `init` instead of those for InferaDB.
+pub(crate) fn trial_with(options: &str) -> Workspace {
     let workspace = Workspace::with_remote();
     workspace.edit_account(|account| {
         account.zone = None;
@@ -30,12 +36,11 @@ fn trial() -> Workspace {
     workspace.add_local_release();
     workspace.shell("git remote set-url origin git@git.example:fork.git");
     // With the list as errors show it.
-    let values = "--image-repository ghcr.io/example --allowed-client-cidrs [203.0.113.7/32] \
-                  --admin-cidrs 203.0.113.7/32 --email ops@example.com";
-    let agent = agent_repository();
+    let values = "--allowed-client-cidrs [203.0.113.7/32] --admin-cidrs 203.0.113.7/32 \
+                  --email ops@example.com";
     run(
         &workspace,
-        &format!("init trial --region us-east-1 {values} {agent}"),
+        &format!("init trial --region us-east-1 {values} {options}"),
     )
     .exits(0);
     workspace.shell(
@@ -133,6 +138,20 @@ fn plan_rollout(workspace: &Workspace, rollout: &serde_json::Value) {
           apply) printf '%s,' "$INFERADB_MAX_DISRUPTION" >>"$0.limits" ;;
         esac"#;
     workspace.write("home/bin/terraform", script);
+}
+
+#[test]
+fn shows_what_blocks_the_provider_as_a_warning() {
+    let workspace = trial();
+    plan_rollout(&workspace, &Value::Null);
+    let line = "T [WARN]  provider.terraform-provider-inferadb: node `a` cannot pull `b`: EOF: \
+                @module=terraform_provider_inferadb.blocker timestamp=T";
+    let script = workspace.read("home/bin/terraform");
+    let logs = format!("apply) echo '{line}' >>\"$TF_LOG_PATH\";");
+    workspace.install("terraform", &script.replace("apply)", &logs));
+    run(&workspace, "bootstrap trial --only infrastructure --yes")
+        .exits(0)
+        .says("\nwarning: node `a` cannot pull `b`: EOF\n");
 }
 
 #[test]

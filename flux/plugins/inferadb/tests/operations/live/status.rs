@@ -80,7 +80,7 @@ fn faults_of_workloads(cluster: &Cluster) {
     let waiting = json!({ "waiting": { "reason": "ImagePullBackOff", "message": "Back-off pulling image \"engine:v9\"" } });
     pod(
         unready_container(json!({ "state": waiting })),
-        "ImagePullBackOff: Back-off pulling image \"engine:v9\"",
+        "ImagePullBackOff: node `i-0a` cannot pull `engine:v9`",
     );
     let crash = json!({
         "state": { "waiting": { "reason": "CrashLoopBackOff" } }, "restartCount": 7,

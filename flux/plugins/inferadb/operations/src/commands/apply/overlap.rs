@@ -9,7 +9,8 @@ use crate::deployment::Deployment;
 use crate::dns_record::DnsRecord;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
-use crate::progress::{Poll, Step, wait_until};
+use crate::progress::{Poll, Step};
+use crate::status::PodWatch;
 
 /// Creates the record with the name in the file, if the home's record belongs to no root module.
 pub(super) async fn create_record(deployment: &Deployment) -> Result<()> {
@@ -57,7 +58,8 @@ pub(super) async fn wait_for_images(
     };
     let api = Kubernetes::connect(cluster).await?;
     let step = Step::start(format!("Waiting until {} uses no old image", cluster.name));
-    wait_until(&step, timeout, async || {
+    let mut pods = PodWatch::new(cluster, &api);
+    pods.wait_until(&step, timeout, async || {
         for (kind, spec) in [
             (kinds::DEPLOYMENT, "/spec/template/spec"),
             (kinds::STATEFUL_SET, "/spec/template/spec"),

@@ -1,6 +1,8 @@
 //! Objects whose controllers report the condition `Ready`.
 
+use super::pods::pod_problems;
 use super::subject;
+use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object, kinds};
 use crate::status::model::ClusterStatus;
 use crate::status::snapshot::Snapshot;
@@ -19,7 +21,7 @@ const INPUTS: &[Kind] = &[
     kinds::CERTIFICATE,
 ];
 
-pub(super) fn diagnose_inputs(snapshot: &Snapshot, status: &mut ClusterStatus) {
+pub(super) fn diagnose_inputs(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
     for kind in INPUTS {
         // Flux does not reconcile a HelmRepository of the type `oci`, so it has no status.
         for object in snapshot
@@ -34,13 +36,14 @@ pub(super) fn diagnose_inputs(snapshot: &Snapshot, status: &mut ClusterStatus) {
         .list(kinds::KUSTOMIZATION)
         .is_some_and(<[Object]>::is_empty)
     {
-        status.error(
-            "Flux",
-            format!(
-                "it applies nothing. Run `flux inferadb bootstrap {}`",
-                status.environment
-            ),
-        );
+        let problems = pod_problems(cluster, snapshot.objects(kinds::POD));
+        // `bootstrap` would only wait for the same pods.
+        let next_step = if problems.iter().any(|it| it.cause.failure.is_some()) {
+            "First repair the pods that fail".to_owned()
+        } else {
+            format!("Run `flux inferadb bootstrap {}`", status.environment)
+        };
+        status.error("Flux", format!("it applies nothing. {next_step}"));
     }
 }
 

@@ -6,6 +6,7 @@ mod controllers;
 mod database;
 mod gateway;
 mod nodes;
+mod pods;
 mod workloads;
 
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object};
 use crate::preview::PAGES_NOBODY;
 pub(super) use nodes::report_machines;
+pub(super) use pods::{Failure, PodProblem, owner, pod_problems};
 
 pub(super) fn diagnose(
     cluster: &Cluster,
@@ -28,9 +30,9 @@ pub(super) fn diagnose(
 ) {
     nodes::diagnose(snapshot, health, status);
     report_gaps(snapshot, status);
-    controllers::diagnose_inputs(snapshot, status);
+    controllers::diagnose_inputs(cluster, snapshot, status);
     certificates::diagnose(snapshot, status);
-    workloads::diagnose(snapshot, status);
+    workloads::diagnose(cluster, snapshot, status);
     if cluster.has_database() {
         database::diagnose(cluster, snapshot, status);
     }
