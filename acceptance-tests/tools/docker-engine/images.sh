@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Builds the images for the tests and loads them into a Docker engine, without an image registry.
 #   tests/haproxy:1      HAProxy from this machine's release of Debian or Ubuntu
+#   registry:VERSION     CNCF Distribution and BusyBox from there too
 #   tests/versitygw:1    Versity's S3 gateway, from `cargo xtask tools versitygw`
 #   tests/talos:VERSION  a simulated Talos node (../../simulators/sandbox/src/bin/talos-node.rs)
-# Usage: images.sh HOST FOLDER TALOS_VERSION...
+# Usage: images.sh HOST FOLDER REGISTRY_VERSION TALOS_VERSION...
 set -euo pipefail
 
 host=$1
@@ -17,21 +18,21 @@ import() { # NAME ROOT CHANGE...
     tar -C "$root" -c . | docker --host "$host" import "${changes[@]}" - "$name" >/dev/null
 }
 
-haproxy() {
-    local root=$work/haproxy/root packages=$work/haproxy/packages unpacked=$work/haproxy/unpacked
-    local package libraries library
-    rm -rf "$work/haproxy"
-    mkdir -p "$root/usr/sbin" "$root/usr/local/etc/haproxy" "$root/tmp" "$packages"
-    # The names of HAProxy's libraries differ between releases, so apt says which ones this machine lacks.
-    apt-get install --simulate --reinstall --no-install-recommends haproxy | awk '$1 == "Inst" { print $2 }' |
+# Copies a program of a package into $work/IMAGE/root, with its libraries.
+add_program() { # IMAGE PACKAGE PROGRAM
+    local root=$work/$1/root packages=$work/$1/$2/packages unpacked=$work/$1/$2/unpacked
+    local package program folder libraries library
+    mkdir -p "$root/usr/bin" "$root/tmp" "$packages"
+    # The names of the libraries differ between releases, so apt says which ones this machine lacks.
+    apt-get install --simulate --reinstall --no-install-recommends "$2" | awk '$1 == "Inst" { print $2 }' |
         (cd "$packages" && xargs apt-get download -qq)
     for package in "$packages"/*.deb; do dpkg -x "$package" "$unpacked"; done
-    cp "$unpacked/usr/sbin/haproxy" "$root/usr/sbin/"
-    local folder
+    program=$(find "$unpacked" -type f -path "*bin/$3" -print -quit)
+    cp "$program" "$root/usr/bin/"
     folder=lib/$(uname -m)-linux-gnu
-    libraries=$(LD_LIBRARY_PATH=$unpacked/usr/$folder:$unpacked/$folder ldd "$root/usr/sbin/haproxy")
+    libraries=$(LD_LIBRARY_PATH=$unpacked/usr/$folder:$unpacked/$folder ldd "$program")
     if grep 'not found' <<<"$libraries" >&2; then
-        echo "error: HAProxy needs these libraries, and its packages do not contain them" >&2
+        echo "error: $3 needs these libraries, and its packages do not contain them" >&2
         return 1
     fi
     grep -oE '/[^ ]+\.so[^ ]*' <<<"$libraries" | while read -r library; do
@@ -39,7 +40,24 @@ haproxy() {
         mkdir -p "$root$(dirname "$target")"
         cp -L "$library" "$root$target"
     done
-    import tests/haproxy:1 "$root" 'ENV PATH=/usr/sbin'
+}
+
+haproxy() {
+    rm -rf "$work/haproxy"
+    add_program haproxy haproxy haproxy
+    mkdir -p "$work/haproxy/root/usr/local/etc/haproxy"
+    import tests/haproxy:1 "$work/haproxy/root" 'ENV PATH=/usr/bin'
+}
+
+registry() { # VERSION
+    local root=$work/registry/root applet
+    rm -rf "$work/registry"
+    add_program registry docker-registry docker-registry
+    add_program registry busybox busybox
+    for applet in cat grep ip sh; do ln -s busybox "$root/usr/bin/$applet"; done
+    mkdir -p "$root/etc/ssl/certs"
+    echo '{ version: 0.1, storage: { filesystem: { rootdirectory: /var/lib/registry } }, http: { addr: ":5000" } }' >"$root/config.yml"
+    import "registry:$1" "$root" 'ENV PATH=/usr/bin' 'ENTRYPOINT ["docker-registry", "serve", "/config.yml"]'
 }
 
 versitygw() {
@@ -63,5 +81,6 @@ talos() { # VERSION...
 }
 
 haproxy
+registry "$3"
 versitygw
-talos "${@:3}"
+talos "${@:4}"

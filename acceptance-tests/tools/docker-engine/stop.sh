@@ -1,19 +1,21 @@
 #!/usr/bin/env bash
-# Stops the engine that `start.sh FOLDER` started, and removes its containers and networks.
+# Stops the engine that `start.sh FOLDER` started, and removes its containers. Its networks end with its namespace.
 set -euo pipefail
 
 folder=$1
-[ -e "$folder/dockerd.pid" ] || exit 0
-process=$(cat "$folder/dockerd.pid")
 docker() { command docker --host "unix://$folder/docker.sock" "$@"; }
 
 # Removing a container fails while it restarts.
 for _ in $(seq 50); do
-    mapfile -t containers < <(docker ps -aq)
+    mapfile -t containers < <(docker ps -aq 2>/dev/null)
     [ ${#containers[@]} -gt 0 ] || break
     docker rm -fv "${containers[@]}" >/dev/null 2>&1 || sleep 0.1
 done
-# Bridges remain after the engine stops, and would conflict with the networks of the next one.
-docker network prune --force >/dev/null || true
-kill "$process"
-while kill -0 "$process" 2>/dev/null; do sleep 0.1; done
+for program in dockerd containerd; do
+    [ -e "$folder/$program.pid" ] || continue
+    process=$(cat "$folder/$program.pid")
+    kill "$process" 2>/dev/null || true
+    # A zombie has no executable.
+    while [ -e "/proc/$process/exe" ]; do sleep 0.1; done
+    rm -f "$folder/$program.pid"
+done

@@ -133,10 +133,18 @@ pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
             require(sh, &["docker"], "Install Docker's CLI.")?;
         }
         "docker" => {
-            let advice = "On Debian or Ubuntu, run `apt-get install docker.io iptables`.";
+            let advice = "On Debian or Ubuntu, run `apt-get install docker.io iproute2 iptables`.";
             require(
                 sh,
-                &["apt-get", "dockerd", "docker", "runc", "iptables"],
+                &[
+                    "apt-get",
+                    "containerd",
+                    "dockerd",
+                    "docker",
+                    "ip",
+                    "iptables",
+                    "runc",
+                ],
                 advice,
             )?;
             obtain(sh, "root")?;

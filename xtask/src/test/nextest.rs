@@ -16,6 +16,7 @@ use super::programs::Programs;
 
 /// The script that measures each test.
 pub(super) const TIMER: &str = "xtask/scripts/record-cpu-time.sh";
+const IN_NETWORK: &str = "acceptance-tests/tools/docker-engine/run-test.sh";
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Test {
@@ -136,8 +137,11 @@ pub(super) fn run(
             test.program, test.name
         )
     });
-    let timer = serde_json::to_string(&sh.current_dir().join(TIMER))?;
-    let runner = format!("target.'cfg(unix)'.runner=[{timer}]");
+    let scripts = [IN_NETWORK, TIMER].map(|script| sh.current_dir().join(script));
+    let runner = format!(
+        "target.'cfg(unix)'.runner={}",
+        serde_json::to_string(&scripts)?
+    );
     // Programs that a test kills cannot delete their temporary files.
     let temporary = tempfile::tempdir()?;
     let command = cmd!(sh, "cargo-nextest nextest run --cargo-quiet -j {threads}")

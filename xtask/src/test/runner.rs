@@ -220,7 +220,7 @@ impl<'a> Runner<'a> {
         self.report
             .step(&title(&suites.join(", "), tests.len()), || {
                 programs.compile_subjects(sh)?;
-                let services = Services::start(sh, &needs_of_tests(tests))?;
+                let services = Services::start(sh, tests)?;
                 let times = tempfile::NamedTempFile::new()?;
                 let result = nextest::run(sh, programs, tests, &services.env, times.path(), |id| {
                     self.journal.record(id)

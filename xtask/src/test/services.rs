@@ -1,17 +1,17 @@
 //! What runs beside the Rust tests: the sandbox's Python servers, and a Docker engine with
 //! simulated nodes.
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 use tempfile::TempDir;
-use test_support::versions::{PREVIOUS_TALOS, TALOS};
+use test_support::versions::{PREVIOUS_TALOS, REGISTRY, TALOS};
 use toolbox::run_quietly;
 use xshell::{Shell, cmd};
 
+use super::nextest::Test;
 use crate::workspace::built;
 
 const ENGINE: &str = "acceptance-tests/tools/docker-engine";
@@ -26,20 +26,24 @@ pub(super) struct Services<'s> {
 }
 
 impl<'s> Services<'s> {
-    /// Starts what tests with these needs use. `INFERADB_TEST_DOCKER_HOST` can name an engine.
-    pub(super) fn start(sh: &'s Shell, needs: &BTreeSet<&str>) -> Result<Self> {
+    /// Starts what these tests need. `INFERADB_TEST_DOCKER_HOST` can name an engine.
+    pub(super) fn start(sh: &'s Shell, tests: &[&Test]) -> Result<Self> {
         let mut services = Self {
             sh,
             env: Vec::new(),
             processes: Vec::new(),
             engine: None,
         };
-        if needs.contains("aws") {
+        if tests.iter().any(|test| test.needs("aws")) {
             services.start_python()?;
         }
-        if needs.contains("docker") && sh.var_os("INFERADB_TEST_DOCKER_HOST").is_none() {
+        let on_docker = tests.iter().filter(|test| test.needs("docker"));
+        let on_docker: Vec<String> = on_docker
+            .map(|test| format!("{} {}\n", test.file, test.name))
+            .collect();
+        if !on_docker.is_empty() && sh.var_os("INFERADB_TEST_DOCKER_HOST").is_none() {
             services
-                .start_docker()
+                .start_docker(&on_docker.concat())
                 .context("cannot start a Docker engine")?;
         }
         Ok(services)
@@ -67,7 +71,8 @@ impl<'s> Services<'s> {
         Ok(())
     }
 
-    fn start_docker(&mut self) -> Result<()> {
+    /// `tests` lists the tests that `run-test.sh` starts in the engine's network.
+    fn start_docker(&mut self, tests: &str) -> Result<()> {
         let sh = self.sh;
         // A short path: that of a Unix socket is limited to 108 bytes.
         let folder = self
@@ -80,21 +85,24 @@ impl<'s> Services<'s> {
             .path()
             .to_owned();
         run_quietly(cmd!(sh, "{ENGINE}/start.sh {folder}"))?;
+        sh.write_file(folder.join("tests"), tests)?;
         let host = format!("unix://{}/docker.sock", folder.display());
         let world = folder.join("world");
         let log = File::create(folder.join("nodes.log"))?;
         self.processes.push(
-            Command::new(built(sh, "container-nodes"))
+            Command::from(cmd!(sh, "{ENGINE}/enter.sh {folder}"))
+                .arg(built(sh, "container-nodes"))
                 .arg(world.join("nodes.sock"))
                 .stderr(log)
                 .spawn()?,
         );
         run_quietly(cmd!(
             sh,
-            "{ENGINE}/images.sh {host} .build/docker-images {PREVIOUS_TALOS} {TALOS}"
+            "{ENGINE}/images.sh {host} .build/docker-images {REGISTRY} {PREVIOUS_TALOS} {TALOS}"
         ))?;
         let variables = [
             ("DOCKER_HOST", host.as_str()),
+            ("ENGINE", &folder.display().to_string()),
             ("TALOS_WORLD", &world.display().to_string()),
             ("PROXY_IMAGE", "tests/haproxy:1"),
             ("STORE_IMAGE", "tests/versitygw:1"),

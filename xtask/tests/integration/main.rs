@@ -2,6 +2,7 @@
 #![allow(clippy::panic, clippy::unwrap_used, reason = "tests")]
 
 mod checkout;
+mod docker_engine;
 mod flux;
 mod github_settings;
 mod pictures;

@@ -11,6 +11,8 @@ pub const PREVIOUS_TALOS: &str = value("\ntalos:", "\n  previous: ");
 pub const KUBERNETES: &str = value("\nkubernetes:", "\n  preferred: ");
 /// A release of the minor version before [`KUBERNETES`].
 pub const PREVIOUS_KUBERNETES: &str = value("\nkubernetes:", "\n  previous: ");
+/// The version of the registry's image.
+pub const REGISTRY: &str = value("\nregistry:", "\n  preferred: ");
 
 /// Returns `v1.2` for `v1.2.3`.
 pub fn without_patch(version: &str) -> &str {
