@@ -336,7 +336,7 @@ aws_cli:
   preferred: 2.36.7
   source: aws/aws-cli 2.36.7; docker/Dockerfile adds jq to the image (July 2026)
 
-# The registry from which dev reads the working tree.
+# On Docker, the caches of images, and the registry from which Flux reads the working tree.
 registry:
   preferred: 3.1.2
   source: docker-library/official-images, library/registry (November 2026)

@@ -23,6 +23,10 @@ An environment needs an account only on its home:
 
 Dev runs on your own Docker engine:
   - dev_environment::creates_and_destroys_the_environment
+  - a_cache_says_why_it_cannot_pull_and_its_images_outlive_the_region
+
+The tests leave your own Docker engine alone:
+  - works_beside_a_running_docker_and_leaves_its_network_alone
 
 The modules create a cluster without InferaDB:
   - the_guide_creates_a_cluster_with_own_patches

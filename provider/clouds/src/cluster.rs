@@ -167,6 +167,8 @@ pub struct ClusterState {
     /// CIDR block of the private addresses of machines, on clouds where their interfaces also have
     /// other addresses.
     pub node_cidr: Option<Ipv4Net>,
+    /// Memory in MiB of the host, if the machines are containers.
+    pub host_memory_mib: Option<u64>,
     /// Target groups for control-plane nodes: port 6443, then 50000.
     pub api_target_group_ids: Vec<String>,
     /// CIDR blocks allowed to reach the Kubernetes API (port 6443), sorted.

@@ -108,6 +108,10 @@ pub struct ConfigPatchInput<'a> {
     pub node_cidr: &'a str,
     /// CIDR block of the pods.
     pub pod_cidr: &'a str,
+    /// The node's machine type, or an alias.
+    pub machine_type: &'a str,
+    /// [`crate::ClusterState::host_memory_mib`].
+    pub host_memory_mib: Option<u64>,
 }
 
 impl ConfigPatchInput<'_> {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clouds::docker::DockerSettings;
 use tf_provider::{Model, Value};
 
-use super::optional;
+use super::{optional, strings};
 
 /// Settings for Docker.
 #[derive(Model, Clone, Debug, PartialEq)]
@@ -28,6 +28,36 @@ pub(crate) struct Docker {
     /// Image for backup stores. Defaults to the official Versity S3 Gateway image.
     #[attr(optional)]
     pub(crate) backup_image: Value<String>,
+    /// Hosts of registries, such as `ghcr.io`, for which each region runs a pull-through cache.
+    /// Nodes can use `http://inferadb.ENVIRONMENT.REGION_cache.HOST.internal:5000` as a mirror. The
+    /// images stay in the volume `inferadb-image-cache` after a destroy. Defaults to none.
+    #[attr(optional, validate = registry_hosts)]
+    pub(crate) cached_registries: Value<Vec<Value<String>>>,
+    /// Image for the caches. Defaults to the official registry image.
+    #[attr(optional)]
+    pub(crate) cache_image: Value<String>,
+    /// CAs that the caches trust besides the public ones, in PEM format.
+    #[attr(optional)]
+    pub(crate) cache_ca_certificates: Value<String>,
+}
+
+fn registry_hosts(hosts: &[Value<String>]) -> Result<(), String> {
+    let mut known = hosts.iter().filter_map(Value::known);
+    known.try_for_each(|host| registry_host(host))
+}
+
+fn registry_host(text: &str) -> Result<(), String> {
+    let is_allowed = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '.' | '-');
+    if text == "docker.io" {
+        Err("`docker.io` serves no images. Use `registry-1.docker.io`.".to_owned())
+    } else if text.starts_with(|c: char| c.is_ascii_alphanumeric()) && text.chars().all(is_allowed)
+    {
+        Ok(())
+    } else {
+        Err(format!(
+            "`{text}` is not a host name. Remove the scheme, the port and the path."
+        ))
+    }
 }
 
 fn engine_address(text: &str) -> Result<(), String> {
@@ -52,5 +82,8 @@ pub(super) fn settings(block: &Value<Docker>) -> Option<DockerSettings> {
         context: optional(&block.context)?,
         load_balancer_image: optional(&block.load_balancer_image)?,
         backup_image: optional(&block.backup_image)?,
+        cached_registries: strings(&block.cached_registries)?,
+        cache_image: optional(&block.cache_image)?,
+        cache_ca_certificates: optional(&block.cache_ca_certificates)?,
     })
 }

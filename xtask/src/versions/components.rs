@@ -478,8 +478,8 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "registry",
         &[Text(
-            "flux/plugins/inferadb/operations/src/deployment/dev_registry.rs",
-            "REGISTRY_VERSION: &str = \"{version}\"",
+            "provider/clouds/src/docker/images.rs",
+            "library/registry:{version}",
         )],
         &[],
     ),

@@ -91,7 +91,7 @@ fn the_registry_leaves_cosign_alone() {
     assert_eq!(
         update("registry", "3.1.2", "3.1.3"),
         [
-            "deployment/dev_registry.rs const REGISTRY_VERSION: &str = \"3.1.3\";",
+            "docker/images.rs pub const REGISTRY: &str = \"docker.io/library/registry:3.1.3\";",
             "versions.yaml preferred: 3.1.3"
         ]
     );

@@ -58,7 +58,8 @@ impl Facts {
             feature: format!("Kubernetes 1.{minor}"),
             message:
                 "the Docker host uses cgroup v1, with which the kubelet no longer starts. Boot \
-                 the host with the kernel argument `systemd.unified_cgroup_hierarchy=1`"
+                 the host with the kernel argument `systemd.unified_cgroup_hierarchy=1`, or \
+                 set `kubernetes_version` to a release of 1.34"
                     .to_owned(),
         })
     }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use backon::{ExponentialBuilder, Retryable};
 use bollard::query_parameters::CreateImageOptions;
+use clouds::docker::images::TALOS;
 use clouds::{Error, Image, Result};
 use futures_util::StreamExt;
 
@@ -11,8 +12,6 @@ use super::client::Docker;
 use super::failure::{Class, Failure};
 
 const PULL: &str = "docker:ImageCreate";
-/// Repository of the Talos images.
-const TALOS_REPOSITORY: &str = "ghcr.io/siderolabs/talos";
 /// Interval of progress messages during a pull.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 /// Pauses between the four attempts to pull an image.
@@ -30,7 +29,7 @@ pub(crate) async fn talos_image(
     image: Option<&str>,
 ) -> Result<Image> {
     let engine_architecture = &docker.engine().facts().await?.architecture;
-    let id = image.map_or_else(|| format!("{TALOS_REPOSITORY}:{version}"), str::to_owned);
+    let id = image.map_or_else(|| format!("{TALOS}:{version}"), str::to_owned);
     if architecture != engine_architecture {
         return Err(Error::NotFound {
             object: format!("image `{id}` for `{architecture}`"),

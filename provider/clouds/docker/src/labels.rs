@@ -24,6 +24,8 @@ pub(crate) const ADDRESS: &str = "inferadb.com/address";
 pub(crate) const PUBLISHED: &str = "inferadb.com/published";
 /// Purpose of a load balancer: `api` or `ingress`.
 pub(crate) const LOAD_BALANCER: &str = "inferadb.com/load-balancer";
+/// Digest of the settings that an image cache was created with. On image caches.
+pub(crate) const IMAGE_CACHE: &str = "inferadb.com/image-cache";
 /// Name of the container of the machine that a volume belongs to.
 pub(crate) const MACHINE: &str = "inferadb.com/machine";
 /// Random ID of the call that holds a lock. On the volume of the lock.

@@ -1,9 +1,9 @@
 //! Docker as a cloud: clusters of real Talos nodes in containers, for example on a laptop.
 //!
-//! A region is a bridge network and an ingress load balancer. A cluster is an API load balancer and
-//! a container per node. A backup store is an S3 gateway with a volume. Public ports are published
-//! on the loopback address, or on all addresses of a remote host. Containers reach each other at
-//! fixed addresses in the network.
+//! A region is a bridge network, an ingress load balancer and optional image caches. A cluster is
+//! an API load balancer and a container per node. A backup store is an S3 gateway with a volume.
+//! Public ports are published on the loopback address, or on all addresses of a remote host.
+//! Containers reach each other at fixed addresses in the network.
 //!
 //! Start reading in [`region`], [`cluster`] and [`backup`]. They use, from top to bottom:
 //! [`anchors`], [`containers`], [`inventory`] and [`client`].

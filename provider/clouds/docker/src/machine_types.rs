@@ -1,5 +1,6 @@
 //! Machine types: limits for the CPUs and the memory of a container.
 
+use clouds::docker::parse_machine_type;
 use clouds::{Error, MachineType, Result};
 
 use super::ZONE;
@@ -8,7 +9,7 @@ use super::client::Docker;
 /// Returns the machine type with this name, for example `2cpu-4gib`. Any numbers that the Docker
 /// host can provide are valid.
 pub(crate) async fn machine_type(docker: &Docker, name: &str) -> Result<Option<MachineType>> {
-    let Some((vcpus, gib)) = parse(name) else {
+    let Some((vcpus, gib)) = parse_machine_type(name) else {
         return Ok(None);
     };
     let facts = docker.engine().facts().await?;
@@ -32,42 +33,4 @@ pub(crate) async fn machine_type(docker: &Docker, name: &str) -> Result<Option<M
         memory_mib,
         zones: vec![ZONE.to_owned()],
     }))
-}
-
-/// Returns CPUs and GiB of a machine type.
-pub(crate) fn parse(name: &str) -> Option<(u32, u32)> {
-    let (cpus, memory) = name.split_once('-')?;
-    let number = |text: &str| {
-        text.parse::<u32>()
-            .ok()
-            .filter(|number| (1..=4096).contains(number) && !text.starts_with(['0', '+']))
-    };
-    Some((
-        number(cpus.strip_suffix("cpu")?)?,
-        number(memory.strip_suffix("gib")?)?,
-    ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn parses_machine_types() {
-        assert_eq!(parse("2cpu-4gib"), Some((2, 4)));
-        assert_eq!(parse("16cpu-64gib"), Some((16, 64)));
-        for wrong in [
-            "",
-            "2cpu",
-            "2cpu-4",
-            "0cpu-4gib",
-            "2cpu-04gib",
-            "-1cpu-4gib",
-            "2cpu-4gib-x",
-            "t3.medium",
-            "+2cpu-4gib",
-        ] {
-            assert_eq!(parse(wrong), None, "{wrong}");
-        }
-    }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::machine_types::memory_reservation;
 use crate::capabilities::{Capabilities, Support};
 use crate::descriptor::{AccountIdFormat, Descriptor, TagRules};
 use crate::{Alias, ProviderType};
@@ -94,7 +95,10 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         rebuilds_machines: true,
         reattaches_machines: false,
     },
-    config_patches: |_| Vec::new(),
+    config_patches: |input| {
+        let machine_type = DESCRIPTOR.machine_type(input.machine_type);
+        Vec::from_iter(memory_reservation(input, machine_type))
+    },
     needs_own_encryption: false,
     bucket_region: |region| region,
     dual_region: None,

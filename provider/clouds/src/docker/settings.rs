@@ -3,6 +3,8 @@
 
 use std::path::PathBuf;
 
+use super::images;
+
 /// How to connect to a Docker engine. The default uses the environment and the current context of
 /// the Docker CLI.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,22 +21,29 @@ pub struct DockerSettings {
     pub load_balancer_image: Option<String>,
     /// Image of backup stores. Defaults to the official Versity S3 Gateway image.
     pub backup_image: Option<String>,
+    /// Hosts of the registries for which each region runs a pull-through cache.
+    pub cached_registries: Vec<String>,
+    /// Image of the caches. Defaults to the official registry image.
+    pub cache_image: Option<String>,
+    /// CAs that the caches trust besides the public ones, in PEM format.
+    pub cache_ca_certificates: Option<String>,
 }
-
-/// HAProxy 3.2 has long-term support until 2030.
-const LOAD_BALANCER_IMAGE: &str = "docker.io/library/haproxy:3.2-alpine";
-const BACKUP_IMAGE: &str = "docker.io/versity/versitygw:v1.8.0";
 
 impl DockerSettings {
     /// Returns the image of load balancers.
     pub fn load_balancer_image(&self) -> &str {
         self.load_balancer_image
             .as_deref()
-            .unwrap_or(LOAD_BALANCER_IMAGE)
+            .unwrap_or(images::LOAD_BALANCER)
     }
 
     /// Returns the image of backup stores.
     pub fn backup_image(&self) -> &str {
-        self.backup_image.as_deref().unwrap_or(BACKUP_IMAGE)
+        self.backup_image.as_deref().unwrap_or(images::BACKUP)
+    }
+
+    /// Returns the image of caches.
+    pub fn cache_image(&self) -> &str {
+        self.cache_image.as_deref().unwrap_or(images::REGISTRY)
     }
 }

@@ -257,6 +257,10 @@ pub(crate) struct ClusterModel {
     /// have only one address on their interfaces.
     #[attr(computed, stable)]
     pub(crate) node_cidr: Value<String>,
+    /// Memory of the Docker host in MiB. Each kubelet reserves what exceeds its machine type, so a
+    /// change updates the nodes. Null on other clouds.
+    #[attr(computed, stable)]
+    pub(crate) host_memory_mib: Value<i64>,
     /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag
     /// `kubernetes.io/cluster/ID`. Null without `cloud_integration`.
     #[attr(computed, stable)]

@@ -64,6 +64,7 @@ pub(crate) fn configured() -> ClusterModel {
         max_disruption: Value::Null,
         rollout: Value::Null,
         node_cidr: Value::Null,
+        host_memory_mib: Value::Null,
         talos_endpoint: Value::Null,
         metal: Value::Null,
         erased_disks: Value::Null,

@@ -30,7 +30,7 @@ pub(crate) fn client_endpoint(model: &ClusterModel) -> Value<String> {
     }
 }
 
-/// Sets the endpoints in the state from the cluster's load balancer.
+/// Sets the endpoints in the state, and what else the machine configs need to know of the cloud.
 pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
     if cluster.api_address.is_empty() {
         return;
@@ -43,6 +43,8 @@ pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
         .into();
     model.internal_endpoint = cluster.internal_api_address.as_deref().map(endpoint).into();
     model.node_cidr = cluster.node_cidr.map(|cidr| cidr.to_string()).into();
+    let host_memory_mib = cluster.host_memory_mib;
+    model.host_memory_mib = host_memory_mib.and_then(|it| it.try_into().ok()).into();
     // The original endpoint is kept for the tokens of pods. An unfinished cluster has no such
     // tokens, so it takes the current one.
     if !model.original_endpoint.is_known() || model.status.as_str() == Some(UNFINISHED) {

@@ -59,6 +59,8 @@ pub(crate) struct ConfigInput {
     cloud: Option<ProviderType>,
     provider_region: String,
     node_cidr: String,
+    /// `None` unless the machines are containers, and while it is unknown.
+    host_memory_mib: Option<u64>,
     controller: Option<Controller>,
     encrypts_disks: bool,
     /// `None` if the cloud creates the machines.
@@ -147,6 +149,10 @@ impl ConfigInput {
                 .as_str()
                 .unwrap_or(PLACEHOLDER_CIDR)
                 .to_owned(),
+            host_memory_mib: model
+                .host_memory_mib
+                .known()
+                .and_then(|mib| u64::try_from(*mib).ok()),
             provider_region: model.provider_region.as_str()?.to_owned(),
         })
     }
@@ -158,6 +164,7 @@ impl ConfigInput {
             cloud: Some(ProviderType::Metal),
             provider_region: String::new(),
             node_cidr,
+            host_memory_mib: None,
             controller: None,
             encrypts_disks: false,
             listed: Some(listed),
@@ -263,11 +270,13 @@ impl<'a> ConfigGenerator<'a> {
     }
 
     /// Returns the patches for the cloud, its controller, the disks, the admins and the workers' join token.
-    fn own_patches(&self, node: &DesiredNode) -> Vec<Zeroizing<String>> {
+    fn own_patches(&self, node: &DesiredNode, machine_type: &str) -> Vec<Zeroizing<String>> {
         let input = ConfigPatchInput {
             is_control_plane: node.is_control_plane(),
             contract_minor: self.contract().minor(),
             node_cidr: &self.input.node_cidr,
+            machine_type,
+            host_memory_mib: self.input.host_memory_mib,
             pod_cidr: &self
                 .input
                 .cluster
@@ -321,7 +330,7 @@ impl<'a> ConfigGenerator<'a> {
         zone: &str,
         machine_type: &str,
     ) -> Result<MachineConfig, Diagnostics> {
-        let own = self.own_patches(node);
+        let own = self.own_patches(node, machine_type);
         let mut patches = Vec::new();
         for text in &own {
             patches.push(

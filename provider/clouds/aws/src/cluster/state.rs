@@ -91,6 +91,7 @@ pub(crate) async fn describe(
         internal_api_address: None,
         talos_api_address: None,
         node_cidr: None,
+        host_memory_mib: None,
         api_target_group_ids: existing
             .iter()
             .filter_map(|group| group.target_group_arn())

@@ -7,8 +7,10 @@ use std::collections::HashMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bollard::models::{
-    ContainerCreateBody, HostConfig, Mount, MountType, MountVolumeOptions, RestartPolicyNameEnum,
+    ContainerCreateBody, HostConfig, HostConfigCgroupnsModeEnum, Mount, MountType,
+    MountVolumeOptions, RestartPolicyNameEnum,
 };
+use clouds::docker::parse_machine_type;
 use clouds::tags::{self, Tags};
 use clouds::{ClusterRef, Error, MachineSpec, Result, UserDataTooLarge};
 
@@ -16,9 +18,9 @@ use crate::client::Docker;
 use crate::containers::ContainerSpec;
 use crate::inventory::Volume;
 use crate::labels::{self, MACHINE, MACHINE_TYPE};
+use crate::naming;
 use crate::network_bindings::Port;
 use crate::region::network;
-use crate::{machine_types, naming};
 
 /// Port of the Talos API.
 pub(crate) const TALOS_API_PORT: u16 = 50000;
@@ -70,7 +72,7 @@ pub(crate) async fn container_spec(
         message: error.to_string(),
     };
     check_user_data(&spec.user_data).map_err(too_large)?;
-    let (cpus, gib) = machine_types::parse(&spec.machine_type).ok_or_else(|| Error::NotFound {
+    let (cpus, gib) = parse_machine_type(&spec.machine_type).ok_or_else(|| Error::NotFound {
         object: format!("machine type `{}`", spec.machine_type),
         message: "expected a form such as `2cpu-4gib`".to_owned(),
     })?;
@@ -114,6 +116,8 @@ pub(crate) async fn container_spec(
             privileged: Some(true),
             // With user namespace remapping, privileged containers need the host's user namespace.
             userns_mode: Some("host".to_owned()),
+            // In the host's namespace, Cilium would attach its programs to all of the host's sockets.
+            cgroupns_mode: Some(HostConfigCgroupnsModeEnum::PRIVATE),
             readonly_rootfs: Some(true),
             security_opt: Some(vec!["seccomp=unconfined".to_owned()]),
             nano_cpus: Some(cpus * 1_000_000_000),

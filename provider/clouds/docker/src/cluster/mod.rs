@@ -140,6 +140,7 @@ async fn describe(
             .map(|address| address.to_string()),
         talos_api_address: api.and_then(|container| host_port(container, TALOS_API_PORT)),
         node_cidr: None,
+        host_memory_mib: Some(docker.engine().facts().await?.memory_mib),
         api_target_group_ids: api
             .map(|container| container.name.clone())
             .into_iter()

@@ -19,7 +19,7 @@ use clouds::{Error, Result};
 use self::files::ensure_files;
 pub(crate) use self::spec::{ContainerSpec, Files};
 use self::start::{START, Start, port_in_use_error, ports_in_use, start, unpause};
-pub(crate) use self::start::{crash_error, restart, restart_count};
+pub(crate) use self::start::{crash_error, last_log_lines, restart, restart_count};
 use self::stop::DELETE_TIMEOUT;
 pub(crate) use self::stop::{remove, rename, stop, stop_and_remove};
 use super::client::Docker;

@@ -226,7 +226,8 @@ pub(crate) async fn crash_error(docker: &Docker, object: &str, name: &str, id: &
     }
 }
 
-async fn last_log_lines(docker: &Docker, id: &str) -> String {
+/// Returns the end of a container's log, or nothing if it cannot be read.
+pub(crate) async fn last_log_lines(docker: &Docker, id: &str) -> String {
     let read = docker
         .engine()
         .call("docker:ContainerLogs", "a container", |client| {

@@ -3,6 +3,7 @@
 //! The ports of the ingress load balancer are published on the host. There is no firewall and no
 //! DNS.
 
+mod image_caches;
 pub(crate) mod network;
 
 use std::collections::BTreeMap;
@@ -61,9 +62,10 @@ pub(crate) async fn apply(
     cx.observer.observe(&state);
 
     let network = network::require(docker, &spec.scope).await?;
-    let ingress = ensure_ingress(docker, spec, network).await?;
+    let ingress = ensure_ingress(docker, spec, network.clone()).await?;
     state.ingress = Some(ingress_state(docker, &ingress));
     cx.observer.observe(&state);
+    image_caches::ensure(docker, &spec.scope, &network).await?;
     update_tags(docker, &anchor, &object, &spec.tags).await?;
     // Another apply may have adopted the region in the meantime.
     let Some((anchor, _)) = owned(docker, ResourceKind::Region, &id, cx.ownership_id).await? else {
@@ -172,6 +174,7 @@ async fn describe(
         }
         Some(_) => {}
     }
+    drift.extend(image_caches::drift(docker, &anchor.scope, &containers));
     Ok(RegionState {
         anchor_id: anchor.id.clone(),
         network_id: anchor.id.clone(),
@@ -197,6 +200,7 @@ pub(crate) async fn delete(docker: &Docker, id: &str, ownership_id: &OwnershipId
     // Check before anything is deleted.
     check_no_unmanaged_containers(docker, &anchor.scope, &object.name).await?;
     load_balancer::delete(docker, &name, Some(&name)).await?;
+    image_caches::delete(docker, &anchor.scope).await?;
     tag_volumes::delete_tags(docker, &object).await?;
     if !network::delete(docker, id).await? {
         check_no_unmanaged_containers(docker, &anchor.scope, &object.name).await?;

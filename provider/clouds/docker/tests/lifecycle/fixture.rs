@@ -18,6 +18,10 @@ fn variable(name: &str) -> String {
 }
 
 pub(crate) async fn cloud() -> Arc<dyn Cloud> {
+    cloud_with(DockerSettings::default()).await
+}
+
+pub(crate) async fn cloud_with(settings: DockerSettings) -> Arc<dyn Cloud> {
     let filter = tracing_subscriber::EnvFilter::from_default_env();
     let _ = tracing_subscriber::fmt()
         .with_env_filter(filter)
@@ -27,7 +31,7 @@ pub(crate) async fn cloud() -> Arc<dyn Cloud> {
         host: Some(variable("INFERADB_TEST_DOCKER_HOST")),
         load_balancer_image: Some(variable("INFERADB_TEST_PROXY_IMAGE")),
         backup_image: Some(variable("INFERADB_TEST_STORE_IMAGE")),
-        ..DockerSettings::default()
+        ..settings
     })
     .await
     .expect("settings")

@@ -17,4 +17,5 @@ mod backup;
 mod cluster;
 mod connection;
 mod fixture;
+mod image_cache;
 mod region;

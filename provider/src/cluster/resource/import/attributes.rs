@@ -93,6 +93,7 @@ pub(super) fn of_cloud(
         rollout: Rollout::empty(&Value::Null).into(),
         internal_endpoint: Value::Null,
         node_cidr: Value::Null,
+        host_memory_mib: Value::Null,
         talos_endpoint: Value::Null,
         metal: Value::Null,
         erased_disks: Value::Null,
