@@ -8,6 +8,19 @@ socketLB:
 k8sServiceHost: localhost # KubePrism, Talos' local load balancer for the Kubernetes API
 k8sServicePort: 7445
 
+# The published chart has digests, and the chart in Cilium's source has none. Flux would restart the agents to add them.
+image:
+  useDigest: false
+operator:
+  image:
+    useDigest: false
+
+# Instead of a DaemonSet, an agent starts its own Envoy once a policy has rules for HTTP. None of ours has.
+envoy:
+  enabled: false
+  prometheus:
+    enabled: false
+
 # Talos mounts cgroup v2 itself. It forbids pods to load kernel modules, so SYS_MODULE is missing below.
 cgroup:
   autoMount:

@@ -97,7 +97,7 @@ fn words(sh: &Shell) -> Result<()> {
     let mut patterns = vec![
         "*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml",
     ];
-    patterns.push(":!terraform/talos/patches/common/cilium.yaml");
+    patterns.push(":!terraform/talos/patches/*/cilium*.yaml");
     patterns.push(":!*/src/generated/*");
     let vale = cmd!(sh, "vale --output line").args(files(sh, &patterns)?);
     vale.quiet().run().ok().context("Vale failed")

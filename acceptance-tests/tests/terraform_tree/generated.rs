@@ -56,10 +56,15 @@ fn each_module_readme_is_up_to_date() {
 #[test]
 #[ignore = "needs cilium"]
 fn cilium_patch_is_up_to_date() {
-    assert_up_to_date(
-        "terraform/talos/patches/common/cilium.yaml",
-        &fs::read_to_string(tool("cilium", "cilium.yaml")).unwrap(),
-    );
+    for (folder, file) in [
+        ("common", "cilium.yaml"),
+        ("dev", "cilium-unencrypted.yaml"),
+    ] {
+        assert_up_to_date(
+            &format!("terraform/talos/patches/{folder}/{file}"),
+            &fs::read_to_string(tool("cilium", "cilium").join(file)).unwrap(),
+        );
+    }
 }
 
 #[test]

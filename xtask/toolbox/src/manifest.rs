@@ -103,7 +103,7 @@ pub(crate) struct GoPackage {
 pub(crate) enum Recipe {
     /// The Helm charts that Go modules contain.
     Charts,
-    /// Cilium's chart as a machine config patch.
+    /// Cilium's chart as machine config patches, with and without encryption.
     Cilium,
     /// Google's discovery documents.
     GoogleDiscovery,

@@ -23,12 +23,6 @@ cluster:
         apiVersion: v1
         kind: ServiceAccount
         metadata:
-          name: "cilium-envoy"
-          namespace: kube-system
-        ---
-        apiVersion: v1
-        kind: ServiceAccount
-        metadata:
           name: "cilium-operator"
           namespace: kube-system
         ---
@@ -186,7 +180,7 @@ cluster:
           http-retry-count: "3"
           http-stream-idle-timeout: "300"
           envoy-node-locality-enabled: "false"
-          external-envoy-proxy: "true"
+          external-envoy-proxy: "false"
           envoy-base-id: "0"
           envoy-access-log-enabled: "true"
           envoy-access-log-buffer-size: "4096"
@@ -207,15 +201,6 @@ cluster:
           enable-drift-checker: "true"
           enable-datapath-plugins: "false"
           datapath-plugins-state-dir: "/var/run/cilium/plugins"
-        ---
-        apiVersion: v1
-        kind: ConfigMap
-        metadata:
-          name: cilium-envoy-config
-          namespace: kube-system
-        data:
-          bootstrap-config.json: |
-            {"admin":{"address":{"pipe":{"mode":432,"path":"/var/run/cilium/envoy/sockets/admin.sock"}}},"applicationLogConfig":{"logFormat":{"textFormat":"[%Y-%m-%d %T.%e][%t][%l][%n] [%g:%#] %v"}},"bootstrapExtensions":[{"name":"envoy.bootstrap.internal_listener","typedConfig":{"@type":"type.googleapis.com/envoy.extensions.bootstrap.internal_listener.v3.InternalListener"}}],"dynamicResources":{"cdsConfig":{"apiConfigSource":{"apiType":"GRPC","grpcServices":[{"envoyGrpc":{"clusterName":"xds-grpc-cilium"}}],"setNodeOnFirstMessageOnly":true,"transportApiVersion":"V3"},"initialFetchTimeout":"30s","resourceApiVersion":"V3"},"ldsConfig":{"apiConfigSource":{"apiType":"GRPC","grpcServices":[{"envoyGrpc":{"clusterName":"xds-grpc-cilium"}}],"setNodeOnFirstMessageOnly":true,"transportApiVersion":"V3"},"initialFetchTimeout":"30s","resourceApiVersion":"V3"}},"node":{"cluster":"ingress-cluster","id":"host~127.0.0.1~no-id~localdomain"},"overloadManager":{"resourceMonitors":[{"name":"envoy.resource_monitors.global_downstream_max_connections","typedConfig":{"@type":"type.googleapis.com/envoy.extensions.resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig","max_active_downstream_connections":"50000"}}]},"staticResources":{"clusters":[{"circuitBreakers":{"thresholds":[{"maxConnections":1024,"maxRequests":1024,"maxRetries":128}]},"cleanupInterval":"2.500s","connectTimeout":"2s","lbPolicy":"CLUSTER_PROVIDED","name":"ingress-cluster","type":"ORIGINAL_DST","typedExtensionProtocolOptions":{"envoy.extensions.upstreams.http.v3.HttpProtocolOptions":{"@type":"type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions","commonHttpProtocolOptions":{"idleTimeout":"60s","maxConnectionDuration":"0s","maxRequestsPerConnection":0},"useDownstreamProtocolConfig":{}}}},{"circuitBreakers":{"thresholds":[{"maxConnections":1024,"maxRequests":1024,"maxRetries":128}]},"cleanupInterval":"2.500s","connectTimeout":"2s","lbPolicy":"CLUSTER_PROVIDED","name":"egress-cluster-tls","transportSocket":{"name":"cilium.tls_wrapper","typedConfig":{"@type":"type.googleapis.com/cilium.UpstreamTlsWrapperContext"}},"type":"ORIGINAL_DST","typedExtensionProtocolOptions":{"envoy.extensions.upstreams.http.v3.HttpProtocolOptions":{"@type":"type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions","commonHttpProtocolOptions":{"idleTimeout":"60s","maxConnectionDuration":"0s","maxRequestsPerConnection":0},"upstreamHttpProtocolOptions":{},"useDownstreamProtocolConfig":{}}}},{"circuitBreakers":{"thresholds":[{"maxConnections":1024,"maxRequests":1024,"maxRetries":128}]},"cleanupInterval":"2.500s","connectTimeout":"2s","lbPolicy":"CLUSTER_PROVIDED","name":"egress-cluster","type":"ORIGINAL_DST","typedExtensionProtocolOptions":{"envoy.extensions.upstreams.http.v3.HttpProtocolOptions":{"@type":"type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions","commonHttpProtocolOptions":{"idleTimeout":"60s","maxConnectionDuration":"0s","maxRequestsPerConnection":0},"useDownstreamProtocolConfig":{}}}},{"circuitBreakers":{"thresholds":[{"maxConnections":1024,"maxRequests":1024,"maxRetries":128}]},"cleanupInterval":"2.500s","connectTimeout":"2s","lbPolicy":"CLUSTER_PROVIDED","name":"ingress-cluster-tls","transportSocket":{"name":"cilium.tls_wrapper","typedConfig":{"@type":"type.googleapis.com/cilium.UpstreamTlsWrapperContext"}},"type":"ORIGINAL_DST","typedExtensionProtocolOptions":{"envoy.extensions.upstreams.http.v3.HttpProtocolOptions":{"@type":"type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions","commonHttpProtocolOptions":{"idleTimeout":"60s","maxConnectionDuration":"0s","maxRequestsPerConnection":0},"upstreamHttpProtocolOptions":{},"useDownstreamProtocolConfig":{}}}},{"circuitBreakers":{"thresholds":[{"maxConnections":1024,"maxRequests":1024,"maxRetries":128}]},"connectTimeout":"2s","loadAssignment":{"clusterName":"xds-grpc-cilium","endpoints":[{"lbEndpoints":[{"endpoint":{"address":{"pipe":{"path":"/var/run/cilium/envoy/sockets/xds.sock"}}}}]}]},"name":"xds-grpc-cilium","type":"STATIC","typedExtensionProtocolOptions":{"envoy.extensions.upstreams.http.v3.HttpProtocolOptions":{"@type":"type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions","explicitHttpConfig":{"http2ProtocolOptions":{}}}}},{"connectTimeout":"2s","loadAssignment":{"clusterName":"/envoy-admin","endpoints":[{"lbEndpoints":[{"endpoint":{"address":{"pipe":{"path":"/var/run/cilium/envoy/sockets/admin.sock"}}}}]}]},"name":"/envoy-admin","type":"STATIC"}],"listeners":[{"address":{"socketAddress":{"address":"0.0.0.0","portValue":9964}},"filterChains":[{"filters":[{"name":"envoy.filters.network.http_connection_manager","typedConfig":{"@type":"type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager","httpFilters":[{"name":"envoy.filters.http.router","typedConfig":{"@type":"type.googleapis.com/envoy.extensions.filters.http.router.v3.Router"}}],"internalAddressConfig":{"cidrRanges":[{"addressPrefix":"10.0.0.0","prefixLen":8},{"addressPrefix":"172.16.0.0","prefixLen":12},{"addressPrefix":"192.168.0.0","prefixLen":16},{"addressPrefix":"127.0.0.1","prefixLen":32}]},"routeConfig":{"virtualHosts":[{"domains":["*"],"name":"prometheus_metrics_route","routes":[{"match":{"prefix":"/metrics"},"name":"prometheus_metrics_route","route":{"cluster":"/envoy-admin","prefixRewrite":"/stats/prometheus"}}]}]},"statPrefix":"envoy-prometheus-metrics-listener","streamIdleTimeout":"300s"}}]}],"name":"envoy-prometheus-metrics-listener"},{"address":{"socketAddress":{"address":"127.0.0.1","portValue":9878}},"filterChains":[{"filters":[{"name":"envoy.filters.network.http_connection_manager","typedConfig":{"@type":"type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager","httpFilters":[{"name":"envoy.filters.http.router","typedConfig":{"@type":"type.googleapis.com/envoy.extensions.filters.http.router.v3.Router"}}],"internalAddressConfig":{"cidrRanges":[{"addressPrefix":"10.0.0.0","prefixLen":8},{"addressPrefix":"172.16.0.0","prefixLen":12},{"addressPrefix":"192.168.0.0","prefixLen":16},{"addressPrefix":"127.0.0.1","prefixLen":32}]},"routeConfig":{"virtual_hosts":[{"domains":["*"],"name":"health","routes":[{"match":{"prefix":"/healthz"},"name":"health","route":{"cluster":"/envoy-admin","prefixRewrite":"/ready"}}]}]},"statPrefix":"envoy-health-listener","streamIdleTimeout":"300s"}}]}],"name":"envoy-health-listener"}]}}
         ---
         apiVersion: rbac.authorization.k8s.io/v1
         kind: ClusterRole
@@ -737,30 +722,6 @@ cluster:
         apiVersion: v1
         kind: Service
         metadata:
-          name: cilium-envoy
-          namespace: kube-system
-          annotations:
-            prometheus.io/scrape: "true"
-            prometheus.io/port: "9964"
-          labels:
-            k8s-app: cilium-envoy
-            app.kubernetes.io/name: cilium-envoy
-            app.kubernetes.io/part-of: cilium
-            io.cilium/app: proxy
-        spec:
-          clusterIP: None
-          type: ClusterIP
-          selector:
-            k8s-app: cilium-envoy
-          ports:
-          - name: envoy-metrics
-            port: 9964
-            protocol: TCP
-            targetPort: 9964
-        ---
-        apiVersion: v1
-        kind: Service
-        metadata:
           name: hubble-metrics
           namespace: kube-system
           labels:
@@ -820,7 +781,7 @@ cluster:
           template:
             metadata:
               annotations:
-                cilium.io/cilium-configmap-checksum: "b4bfe84b324894cbc944ce18430802a7a011f6803fd81741563221f04f957c50"
+                cilium.io/cilium-configmap-checksum: "27ff1e154e50f700e68f4f17d5eabdcdfa6a416ea0dbb3049f77a50cd729504d"
                 kubectl.kubernetes.io/default-container: cilium-agent
               labels:
                 k8s-app: cilium
@@ -946,9 +907,6 @@ cluster:
                       - ALL
                 terminationMessagePolicy: FallbackToLogsOnError
                 volumeMounts:
-                - name: envoy-sockets
-                  mountPath: /var/run/cilium/envoy/sockets
-                  readOnly: false
                 - mountPath: /host/proc/sys/net
                   name: host-proc-sys-net
                 - mountPath: /host/proc/sys/kernel
@@ -1183,10 +1141,6 @@ cluster:
                 hostPath:
                   path: /run/xtables.lock
                   type: FileOrCreate
-              - name: envoy-sockets
-                hostPath:
-                  path: "/var/run/cilium/envoy/sockets"
-                  type: DirectoryOrCreate
               - name: clustermesh-secrets
                 projected:
                   defaultMode: 0400
@@ -1236,177 +1190,6 @@ cluster:
                         path: server.key
                       - key: ca.crt
                         path: client-ca.crt
-        ---
-        apiVersion: apps/v1
-        kind: DaemonSet
-        metadata:
-          name: cilium-envoy
-          namespace: kube-system
-          labels:
-            k8s-app: cilium-envoy
-            app.kubernetes.io/part-of: cilium
-            app.kubernetes.io/name: cilium-envoy
-            name: cilium-envoy
-        spec:
-          selector:
-            matchLabels:
-              k8s-app: cilium-envoy
-          updateStrategy:
-            rollingUpdate:
-              maxUnavailable: 2
-            type: RollingUpdate
-          template:
-            metadata:
-              annotations:
-              labels:
-                k8s-app: cilium-envoy
-                name: cilium-envoy
-                app.kubernetes.io/name: cilium-envoy
-                app.kubernetes.io/part-of: cilium
-            spec:
-              securityContext:
-                appArmorProfile:
-                  type: Unconfined
-              containers:
-              - name: cilium-envoy
-                image: "quay.io/cilium/cilium-envoy:v1.39.6-1794557904-dee711ff0e84b106edd0abcdd71961af1b870359@sha256:bdef13043ebaa7b9dcd8e3a86be41080bb5369e017cd759a12daf89e2b8fafe7"
-                imagePullPolicy: IfNotPresent
-                command:
-                - /usr/bin/cilium-envoy-starter
-                args:
-                - '--'
-                - '-c /var/run/cilium/envoy/bootstrap-config.json'
-                - '--base-id 0'
-                - '--log-level info'
-                startupProbe:
-                  httpGet:
-                    host: "127.0.0.1"
-                    path: /healthz
-                    port: 9878
-                    scheme: HTTP
-                  failureThreshold: 105
-                  periodSeconds: 2
-                  successThreshold: 1
-                  initialDelaySeconds: 5
-                  timeoutSeconds: 5
-                livenessProbe:
-                  httpGet:
-                    host: "127.0.0.1"
-                    path: /healthz
-                    port: 9878
-                    scheme: HTTP
-                  periodSeconds: 30
-                  successThreshold: 1
-                  failureThreshold: 10
-                  initialDelaySeconds: 0
-                  timeoutSeconds: 5
-                readinessProbe:
-                  httpGet:
-                    host: "127.0.0.1"
-                    path: /healthz
-                    port: 9878
-                    scheme: HTTP
-                  periodSeconds: 30
-                  successThreshold: 1
-                  failureThreshold: 3
-                  initialDelaySeconds: 0
-                  timeoutSeconds: 5
-                env:
-                - name: K8S_NODE_NAME
-                  valueFrom:
-                    fieldRef:
-                      apiVersion: v1
-                      fieldPath: spec.nodeName
-                - name: CILIUM_K8S_NAMESPACE
-                  valueFrom:
-                    fieldRef:
-                      apiVersion: v1
-                      fieldPath: metadata.namespace
-                - name: KUBERNETES_SERVICE_HOST
-                  value: "localhost"
-                - name: KUBERNETES_SERVICE_PORT
-                  value: "7445"
-                ports:
-                - name: envoy-metrics
-                  containerPort: 9964
-                  hostPort: 9964
-                  protocol: TCP
-                securityContext:
-                  seLinuxOptions:
-                    level: s0
-                    type: spc_t
-                  capabilities:
-                    add:
-                      - NET_ADMIN
-                      - SYS_ADMIN
-                    drop:
-                      - ALL
-                terminationMessagePolicy: FallbackToLogsOnError
-                volumeMounts:
-                - name: envoy-sockets
-                  mountPath: /var/run/cilium/envoy/sockets
-                  readOnly: false
-                - name: envoy-artifacts
-                  mountPath: /var/run/cilium/envoy/artifacts
-                  readOnly: true
-                - name: envoy-config
-                  mountPath: /var/run/cilium/envoy/
-                  readOnly: true
-                - name: bpf-maps
-                  mountPath: /sys/fs/bpf
-                  mountPropagation: HostToContainer
-              restartPolicy: Always
-              priorityClassName: system-node-critical
-              serviceAccountName: "cilium-envoy"
-              automountServiceAccountToken: true
-              terminationGracePeriodSeconds: 1
-              hostNetwork: true
-              hostUsers: true
-              affinity:
-                nodeAffinity:
-                  requiredDuringSchedulingIgnoredDuringExecution:
-                    nodeSelectorTerms:
-                    - matchExpressions:
-                      - key: cilium.io/no-schedule
-                        operator: NotIn
-                        values:
-                        - "true"
-                podAffinity:
-                  requiredDuringSchedulingIgnoredDuringExecution:
-                  - labelSelector:
-                      matchLabels:
-                        k8s-app: cilium
-                    topologyKey: kubernetes.io/hostname
-                podAntiAffinity:
-                  requiredDuringSchedulingIgnoredDuringExecution:
-                  - labelSelector:
-                      matchLabels:
-                        k8s-app: cilium-envoy
-                    topologyKey: kubernetes.io/hostname
-              nodeSelector:
-                kubernetes.io/os: linux
-              tolerations:
-                - operator: Exists
-              volumes:
-              - name: envoy-sockets
-                hostPath:
-                  path: "/var/run/cilium/envoy/sockets"
-                  type: DirectoryOrCreate
-              - name: envoy-artifacts
-                hostPath:
-                  path: "/var/run/cilium/envoy/artifacts"
-                  type: DirectoryOrCreate
-              - name: envoy-config
-                configMap:
-                  name: "cilium-envoy-config"
-                  defaultMode: 0400
-                  items:
-                    - key: bootstrap-config.json
-                      path: bootstrap-config.json
-              - name: bpf-maps
-                hostPath:
-                  path: /sys/fs/bpf
-                  type: DirectoryOrCreate
         ---
         apiVersion: apps/v1
         kind: Deployment

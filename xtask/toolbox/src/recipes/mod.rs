@@ -18,7 +18,7 @@ impl Recipe {
     pub(crate) fn path(self) -> &'static str {
         match self {
             Self::Charts => "charts",
-            Self::Cilium => "cilium.yaml",
+            Self::Cilium => "cilium",
             Self::GoogleDiscovery => "google-discovery",
             Self::Machinery => "machinery",
         }
@@ -43,8 +43,14 @@ impl Recipe {
         match self {
             Self::Charts => charts::copy_all(go, target),
             Self::Cilium => {
-                let patch = charts::cilium_patch(go, helm, &preferred_kubernetes(go.sh)?)?;
-                Ok(go.sh.write_file(target, patch)?)
+                let kubernetes = preferred_kubernetes(go.sh)?;
+                for (file, is_encrypted) in
+                    [("cilium.yaml", true), ("cilium-unencrypted.yaml", false)]
+                {
+                    let patch = charts::cilium_patch(go, helm, &kubernetes, is_encrypted)?;
+                    go.sh.write_file(target.join(file), patch)?;
+                }
+                Ok(())
             }
             Self::GoogleDiscovery => discovery::copy_all(go, target),
             Self::Machinery => compile_machinery(go, target),

@@ -317,3 +317,38 @@ fn cilium_equals_the_manifests_in_the_machine_configuration() {
         assert!(template["metadata"]["labels"]["helm.sh/chart"].is_null());
     }
 }
+
+/// The machine configuration is rendered from the chart in Cilium's source, but Flux applies the
+/// published chart. Cilium's release process sets these values in it (`Makefile.values`).
+#[test]
+#[ignore = "needs helm, charts"]
+fn the_published_chart_of_cilium_renders_the_same_pods() {
+    let digest = format!("sha256:{}", "1".repeat(64));
+    let image = json!({ "useDigest": true, "digest": digest, "genericDigest": digest });
+    let published = json!({ "image": image, "operator": { "image": image } });
+    let folder = tempfile::tempdir().unwrap();
+    let mut charts = test_support::folders::entries(&test_support::charts()).into_iter();
+    let chart = charts.find(|path| path.to_string_lossy().contains("/cilium-"));
+    let chart = chart.unwrap();
+    let render = |defaults: serde_json::Value| {
+        let file = folder.path().join("defaults.json");
+        std::fs::write(&file, defaults.to_string()).unwrap();
+        let output = std::process::Command::new(test_support::program("helm"))
+            .current_dir(test_support::repository())
+            .args(["template", "cilium"])
+            .arg(&chart)
+            .arg("--values")
+            .arg(file)
+            .args(["--values", "terraform/talos/cilium-values.yaml"])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let at_boot = render(json!({}));
+    assert!(
+        render(published) == at_boot,
+        "Flux would restart the agents"
+    );
+    assert_eq!(at_boot.matches("\nkind: DaemonSet").count(), 1);
+}
