@@ -15,6 +15,7 @@ use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Tool, Workspace};
 use test_support::repository;
 
+use crate::roles::of_type;
 use crate::roots::set_all;
 use crate::settings;
 use crate::tree::{TreeCopy, copy};
@@ -82,12 +83,15 @@ fn free_ports() -> [u16; 2] {
     listeners.map(|listener| listener.local_addr().unwrap().port())
 }
 
-/// Returns the keys for simulated nodes behind free ports.
+/// Returns the keys for simulated nodes behind free ports. The engine reaches no registry, and its
+/// kernel need not have WireGuard.
 fn simulated_region() -> Json {
     let [http, https] = free_ports();
     json!({
         "regions.local.image": variable("INFERADB_TEST_TALOS_IMAGE"),
         "regions.local.load_balancer_image": variable("INFERADB_TEST_PROXY_IMAGE"),
+        "regions.local.image_cache": false,
+        "regions.local.pod_encryption": false,
         "regions.local.ports": { "80": http, "443": https },
     })
 }
@@ -102,6 +106,20 @@ fn open_engine() -> DockerEngine {
     .unwrap();
     engine.report_cgroups(2);
     engine
+}
+
+/// The worker has 4 GiB, of which Talos keeps 384 MiB.
+fn assert_offers_its_own_memory(resources: &[Json]) {
+    let cluster = &of_type(resources, "inferadb_cluster").next().unwrap()["values"];
+    let reserved = cluster["host_memory_mib"].as_u64().unwrap() - 4096 + 384;
+    let script = "docker inspect --format '{{range .Config.Env}}{{println .}}{{end}}' \
+                  inferadb.dev.local.dev-local.general-0 | sed -n 's/^USERDATA=//p' | base64 -d";
+    let output = Command::new("sh")
+        .args(["-c", script])
+        .env("DOCKER_HOST", variable("INFERADB_TEST_DOCKER_HOST"))
+        .output();
+    let config = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert!(config.contains(&format!("memory: {reserved}Mi")));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -137,6 +155,7 @@ async fn creates_and_destroys_the_environment() {
         2,
         "a control-plane node and a worker"
     );
+    assert_offers_its_own_memory(&tree.resources(DEV).await);
     settings::assert_describe(&tree.path(), &tree.resources(DEV).await);
     tree.plan(DEV, &[]).await.is_empty_plan();
 

@@ -119,6 +119,9 @@ cases:
     regions.nyc1.ingress_size_unit: [3, inferadb_region/ingress_size_unit]
 
   docker:
+    ca_certificates: ["-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", inferadb_cluster/config_patches, TrustedRootsConfig]
+    registry_mirrors: [{ example.org: mirror.example.com/org }, inferadb_cluster/config_patches, mirror.example.com/v2/org]
+    regions.local.pod_encryption: [false, inferadb_cluster/control_plane/config_patches, but no encryption]
     regions.local.image: ["example.org/talos:own", inferadb_cluster/image]
     regions.local.kubernetes_version: [1.35.1, inferadb_cluster/kubernetes_version]
     regions.local.ports: [{ "80": 9080, "443": 9443 }, inferadb_region/ports]
@@ -145,7 +148,7 @@ elsewhere:
   bootstrap/lost_region.rs: [lost_regions]
   bootstrap/google.rs: [gcp_project_number]
   clouds.rs: [regions.cloud, digitalocean_team]
-  dev_environment.rs: [regions.load_balancer_image]
+  dev_environment.rs: [regions.image_cache, regions.load_balancer_image]
   state_encryption.rs: [state_encryption]
   trial.rs: [allowed_client_cidrs]
   workflows.rs: [ci.runner, ci.tool]

@@ -20,6 +20,9 @@ patches:
     - op: add
       path: /spec/components/2
       value: ../../../optional/foundationdb/sources
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/secret-store/sources
   target:
     kind: Kustomization
     name: sources
@@ -45,6 +48,9 @@ patches:
     - op: add
       path: /spec/components/6
       value: ../../../optional/foundationdb/with-dev/controllers
+    - op: add
+      path: /spec/components/7
+      value: ../../../optional/secret-store/with-dev/controllers
   target:
     kind: Kustomization
     name: controllers
@@ -75,6 +81,9 @@ patches:
       value: ../../../optional/foundationdb/with-dev/configs
     - op: add
       path: /spec/components/8
+      value: ../../../optional/secret-store/with-dev/configs
+    - op: add
+      path: /spec/components/9
       value: ../../../optional/signatures/with-inferadb/configs
   target:
     kind: Kustomization

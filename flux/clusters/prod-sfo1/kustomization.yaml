@@ -20,6 +20,9 @@ patches:
     - op: add
       path: /spec/components/2
       value: ../../../optional/foundationdb/sources
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/secret-store/sources
   target:
     kind: Kustomization
     name: sources
@@ -220,39 +223,42 @@ patches:
       value: ../../../optional/foundationdb/with-dashboards/operations
     - op: add
       path: /spec/components/17
-      value: ../../../optional/inferadb/with-dashboards/operations
+      value: ../../../optional/foundationdb/with-full/operations
     - op: add
       path: /spec/components/18
-      value: ../../../optional/inferadb/with-full/operations
+      value: ../../../optional/inferadb/with-dashboards/operations
     - op: add
       path: /spec/components/19
-      value: ../../../optional/alerts/with-slack/operations
+      value: ../../../optional/inferadb/with-full/operations
     - op: add
       path: /spec/components/20
-      value: ../../../optional/alerts/with-pagerduty/operations
+      value: ../../../optional/alerts/with-slack/operations
     - op: add
       path: /spec/components/21
-      value: ../../../optional/alerts/with-heartbeat/operations
+      value: ../../../optional/alerts/with-pagerduty/operations
     - op: add
       path: /spec/components/22
-      value: ../../../optional/subnet-routers/with-monitoring/operations
+      value: ../../../optional/alerts/with-heartbeat/operations
     - op: add
       path: /spec/components/23
-      value: ../../../optional/dashboards/with-production/with-tailscale/operations
+      value: ../../../optional/subnet-routers/with-monitoring/operations
     - op: add
       path: /spec/components/24
-      value: ../../../homes/aws/with-logs/operations
+      value: ../../../optional/dashboards/with-production/with-tailscale/operations
     - op: add
       path: /spec/components/25
-      value: ../../../homes/aws/with-traces/operations
+      value: ../../../homes/aws/with-logs/operations
     - op: add
       path: /spec/components/26
-      value: ../../../homes/aws/with-long-term-metrics/operations
+      value: ../../../homes/aws/with-traces/operations
     - op: add
       path: /spec/components/27
-      value: ../../../clouds/aws/with-monitoring/operations
+      value: ../../../homes/aws/with-long-term-metrics/operations
     - op: add
       path: /spec/components/28
+      value: ../../../clouds/aws/with-monitoring/operations
+    - op: add
+      path: /spec/components/29
       value: ../../../homes/aws/with-full/with-monitoring/operations
   target:
     kind: Kustomization

@@ -20,6 +20,9 @@ patches:
     - op: add
       path: /spec/components/2
       value: ../../../optional/foundationdb/sources
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/secret-store/sources
   target:
     kind: Kustomization
     name: sources
@@ -199,30 +202,33 @@ patches:
       value: ../../../optional/foundationdb/with-dashboards/operations
     - op: add
       path: /spec/components/16
-      value: ../../../optional/inferadb/with-dashboards/operations
+      value: ../../../optional/foundationdb/with-full/operations
     - op: add
       path: /spec/components/17
-      value: ../../../optional/inferadb/with-staging/operations
+      value: ../../../optional/inferadb/with-dashboards/operations
     - op: add
       path: /spec/components/18
-      value: ../../../optional/inferadb/with-full/operations
+      value: ../../../optional/inferadb/with-staging/operations
     - op: add
       path: /spec/components/19
-      value: ../../../optional/subnet-routers/with-monitoring/operations
+      value: ../../../optional/inferadb/with-full/operations
     - op: add
       path: /spec/components/20
-      value: ../../../homes/aws/with-logs/operations
+      value: ../../../optional/subnet-routers/with-monitoring/operations
     - op: add
       path: /spec/components/21
-      value: ../../../homes/aws/with-traces/operations
+      value: ../../../homes/aws/with-logs/operations
     - op: add
       path: /spec/components/22
-      value: ../../../homes/aws/with-long-term-metrics/operations
+      value: ../../../homes/aws/with-traces/operations
     - op: add
       path: /spec/components/23
-      value: ../../../clouds/aws/with-monitoring/operations
+      value: ../../../homes/aws/with-long-term-metrics/operations
     - op: add
       path: /spec/components/24
+      value: ../../../clouds/aws/with-monitoring/operations
+    - op: add
+      path: /spec/components/25
       value: ../../../homes/aws/with-full/with-monitoring/operations
   target:
     kind: Kustomization

@@ -20,6 +20,9 @@ patches:
     - op: add
       path: /spec/components/2
       value: ../../../optional/foundationdb/sources
+    - op: add
+      path: /spec/components/3
+      value: ../../../optional/secret-store/sources
   target:
     kind: Kustomization
     name: sources

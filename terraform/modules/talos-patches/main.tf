@@ -14,7 +14,7 @@ locals {
   ])
 
   control_plane = compact([
-    "common/cilium.yaml",
+    var.pod_encryption ? "common/cilium.yaml" : "dev/cilium-unencrypted.yaml",
     "${var.variant}/common/no-flannel.yaml",
     local.is_monitored ? "${var.variant}/${var.profile}/audit.yaml" : null,
     local.has_machines ? "${var.variant}/production/pod-security.yaml" : "${var.variant}/dev/single-node.yaml",
@@ -29,6 +29,23 @@ locals {
   own_texts = {
     for name in local.own : name => "${trimsuffix(file("${var.directory}/${name}"), "\n")}\n# Source: ${replace(var.directory, "/^(\\.\\.?/)+/", "")}/${name}\n"
   }
+
+  # Talos has the document since v1.12.
+  mirrors = [for registry, urls in var.registry_mirrors : var.variant == "since-v1.14" ? yamlencode({
+    apiVersion = "v1alpha1"
+    kind       = "RegistryMirrorConfig"
+    name       = registry
+    endpoints  = [for url in urls : { url = url, overridePath = true }]
+    }) : yamlencode({
+    machine = { registries = { mirrors = { (registry) = { endpoints = urls, overridePath = true } } } }
+  })]
+
+  trusted_roots = [for pem in var.ca_certificates[*] : yamlencode({
+    apiVersion   = "v1alpha1"
+    kind         = "TrustedRootsConfig"
+    name         = "ca-certificates"
+    certificates = pem
+  })]
 
   # The document replaces that of Talos, so it repeats Talos' anonymous health checks.
   oidc = [for oidc in var.oidc[*] : yamlencode({

@@ -2,6 +2,8 @@ output "all_nodes" {
   description = "Patches for all nodes, for `config_patches` of the module `talos-cluster`."
   value = concat(
     [for name in local.all_nodes : file("${local.patches}/${name}")],
+    local.mirrors,
+    local.trusted_roots,
     [for name in local.own : local.own_texts[name] if dirname(name) == "."],
   )
 

@@ -53,6 +53,31 @@ variable "oidc" {
   }
 }
 
+variable "pod_encryption" {
+  description = "Whether WireGuard encrypts the traffic between pods on different nodes. Only the profile `dev` can turn it off."
+  type        = bool
+  default     = true
+  nullable    = false
+
+  validation {
+    condition     = var.pod_encryption || var.profile == "dev"
+    error_message = "Only the profile `dev` can run without encryption. Remove `pod_encryption`."
+  }
+}
+
+variable "registry_mirrors" {
+  description = "URLs that nodes try before a registry, by its host. Each has the whole path, such as `https://mirror.example.com/v2/ghcr.io`."
+  type        = map(list(string))
+  default     = {}
+  nullable    = false
+}
+
+variable "ca_certificates" {
+  description = "CAs that nodes trust besides the public ones, in PEM format."
+  type        = string
+  default     = null
+}
+
 variable "directory" {
   description = "Directory with your own patches: `*.yaml` for all nodes, and `control-plane/*.yaml`. They are applied in the order of their names. It need not exist."
   type        = string

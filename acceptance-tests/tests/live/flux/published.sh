@@ -40,4 +40,4 @@ trap clean_up EXIT
 "$plugin" kubeconfig dev-local --file "$work/kubeconfig"
 "$plugin" bootstrap dev --yes
 flux-live "-test.run=TestTraffic/${1:-}" -test.v -test.timeout=100m -patience=5m -repository "$PWD" -build "$build" -plugin "$plugin" \
-  -cluster-kubeconfig "$work/kubeconfig" -registry "127.0.0.1:${DEV_REGISTRY_PORT:-5050}" -record "$results"
+  -cluster-kubeconfig "$work/kubeconfig" -registry "$(docker port inferadb-dev-registry 5000)" -record "$results"

@@ -42,14 +42,18 @@ spec:
           kind: Deployment
           name: helm-controller
         # It installs five charts at a time, and several have megabytes of definitions. The size `small` allows 512Mi.
+        # Without the feature gate, a corrected release waits until the broken one times out.
         patch: |
+          - op: add
+            path: /spec/template/spec/containers/0/args/-
+            value: --feature-gates=CancelHealthCheckOnNewRevision=true
           - op: add
             path: /spec/template/spec/containers/0/resources/limits/memory
             value: 1Gi
       - target:
           kind: Deployment
           name: source-controller
-        # A new pod starts with the last artifacts, if infrastructure/shared/operations/artifact-copy has saved them.
+        # A new pod starts with the last artifacts, if the Deployment artifact-copy has saved them.
         patch: |
           apiVersion: apps/v1
           kind: Deployment

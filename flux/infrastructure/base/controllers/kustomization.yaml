@@ -5,7 +5,6 @@ resources:
   - cert-manager
   - cilium
   - envoy-gateway
-  - external-secrets
   - flux-operator
   - metrics-server
   - network-policies

@@ -4,6 +4,5 @@ resources:
   - cert-manager.yaml
   - cilium.yaml
   - envoy-gateway.yaml
-  - external-secrets.yaml
   - flux-operator.yaml
   - metrics-server.yaml

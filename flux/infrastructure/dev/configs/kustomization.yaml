@@ -2,8 +2,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/configs
-  - ../../../components/secret-store
-  - ../../../components/secret-store/reader
 patches:
   - path: gateway.yaml
   # The port on which Docker publishes HTTPS. Without one, Envoy keeps that of the request.

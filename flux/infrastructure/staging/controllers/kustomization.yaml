@@ -2,6 +2,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/controllers
+  - ../../base/controllers/external-secrets
   - ../../base/controllers/kubelet-serving-cert-approver
 components:
   - ../../shared/controllers

@@ -11,7 +11,9 @@ terraform {
 provider "inferadb" {
   environment = "dev"
 
-  docker {}
+  docker {
+    cached_registries = ["ghcr.io", "quay.io", "registry-1.docker.io", "registry.k8s.io"]
+  }
 }
 
 # tflint-ignore: terraform_unused_declarations
@@ -31,7 +33,13 @@ variable "keep_backups" {
 module "patches" {
   source = "../../../modules/talos-patches"
 
-  profile   = "dev"
+  profile = "dev"
+  registry_mirrors = {
+    "docker.io"       = ["http://inferadb.dev.local_cache.registry-1.docker.io.internal:5000/v2"]
+    "ghcr.io"         = ["http://inferadb.dev.local_cache.ghcr.io.internal:5000/v2"]
+    "quay.io"         = ["http://inferadb.dev.local_cache.quay.io.internal:5000/v2"]
+    "registry.k8s.io" = ["http://inferadb.dev.local_cache.registry.k8s.io.internal:5000/v2"]
+  }
   directory = "../../../../patches/dev/talos"
 }
 

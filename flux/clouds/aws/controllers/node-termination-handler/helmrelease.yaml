@@ -15,7 +15,7 @@ spec:
     disableWait: true # no workload needs it, so its failure must not block the next Kustomizations
     strategy:
       name: RetryOnFailure
-      retryInterval: 2m
+      retryInterval: 20s
   upgrade:
     disableWait: true
     strategy:

@@ -19,7 +19,7 @@ spec:
     crds: CreateReplace
     strategy:
       name: RetryOnFailure
-      retryInterval: 2m
+      retryInterval: 20s
   upgrade:
     crds: CreateReplace
     strategy:

@@ -21,7 +21,7 @@ spec:
     disableWait: true # `database` waits for the result, and missing backup credentials must not block it
     strategy:
       name: RetryOnFailure
-      retryInterval: 2m
+      retryInterval: 20s
   upgrade:
     crds: CreateReplace
     disableWait: true

@@ -15,7 +15,7 @@ spec:
   install:
     strategy:
       name: RetryOnFailure
-      retryInterval: 2m
+      retryInterval: 20s
   upgrade:
     strategy:
       name: RetryOnFailure

@@ -17,7 +17,7 @@ spec:
     disableWait: true # a scanner that is down must not block deployments
     strategy:
       name: RetryOnFailure
-      retryInterval: 2m
+      retryInterval: 20s
   upgrade:
     crds: CreateReplace
     disableWait: true

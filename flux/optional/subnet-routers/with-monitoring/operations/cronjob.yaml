@@ -28,8 +28,8 @@ spec:
             seccompProfile:
               type: RuntimeDefault
           containers:
-            - name: check # every node has this image, with Bash, curl and jq
-              image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
+            - name: check
+              image: public.ecr.aws/aws-cli/aws-cli:2.36.7 # for its Bash, curl and jq
               command: [bash, /scripts/check.sh, /oauth, "${ENVIRONMENT}", "${REGION}"]
               resources:
                 requests:

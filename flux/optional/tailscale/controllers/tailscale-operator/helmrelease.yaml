@@ -20,7 +20,7 @@ spec:
     disableWait: true # the pod waits for the Secret `operator-oauth` from `operations`; `database` only needs the definitions
     strategy:
       name: RetryOnFailure
-      retryInterval: 2m
+      retryInterval: 20s
   upgrade:
     crds: CreateReplace
     disableWait: true

@@ -16,6 +16,14 @@ pub(crate) fn parse(file: &str, text: &str) -> Result<Node> {
     })?)
 }
 
+/// Like [`parse`] for a file with any number of documents.
+pub(crate) fn parse_all(file: &str, text: &str) -> Result<Vec<Node>> {
+    Ok(yaml::parse(text).map_err(|source| Error::Yaml {
+        path: file.to_owned(),
+        source,
+    })?)
+}
+
 /// Returns a value on one line.
 pub(crate) fn inline(value: &Json) -> String {
     match value {

@@ -100,6 +100,11 @@ impl Draft {
         } else {
             "[]"
         };
+        let when = if *self.get("profile") == "dev" {
+            format!("when you run `flux inferadb bootstrap {}`", self.name)
+        } else {
+            "at the merge".to_owned()
+        };
         let for_database = |lines: &str| if new.database { lines } else { "" }.to_owned();
         let values = [
             ("@DATABASE_LABEL@\n", for_database(DATABASE_LABEL)),
@@ -110,6 +115,7 @@ impl Draft {
             ("@HEALTH@", new.health.clone()),
             ("@USER@", new.user.to_string()),
             ("@PULL_SECRETS@", pull_secrets.to_owned()),
+            ("@WHEN@", when),
         ];
         let fill = |template: &str| {
             let replace = |text: String, (key, value): &(&str, String)| text.replace(key, value);

@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::parts::Parts;
 use super::sources::kind_of;
-use super::{apps, public_names};
+use super::{apps, mirrors, public_names};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::settings::{Component, Profile, Region, Settings};
@@ -57,21 +57,27 @@ pub(super) fn files(
     } else {
         "../../components/cluster"
     };
+    let mut object_patches = object_patches(environment, region)?;
     for layer in layers_of(settings) {
         let mut folders = parts.folders(release, layer);
+        if PLATFORM.contains(&layer) {
+            for patch in mirrors::patches(settings, region, release, layer, &folders)? {
+                object_patches.entry(layer).or_default().insert(0, patch);
+            }
+        }
         if layer == "apps" && settings.runs_stand_in() {
             folders.push("components/stand-in".to_owned());
         }
         if !folders.is_empty() {
             patches.push(patch(layer, &add_components(layer, &folders)));
-        } else if layer == "operations" && !settings.profile.is_full() {
+        } else if layer == "operations" {
             // It stays, so that Flux deletes the objects of the last component that has left.
             let path = "/metadata/annotations/waive.inferadb.com~1kustomization";
             let waiver = add(path, &json!("No component adds to this layer"));
             patches.push(patch(layer, &json!([waiver])));
         }
     }
-    for (layer, own) in object_patches(environment, region)? {
+    for (layer, own) in object_patches {
         patches.push(patch(layer, &json!([add("/spec/patches", &json!(own))])));
     }
     let mut text = "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n".to_owned();

@@ -7,6 +7,7 @@
 mod apps;
 mod cluster_settings;
 mod layers;
+mod mirrors;
 mod parts;
 mod public_names;
 mod secrets;

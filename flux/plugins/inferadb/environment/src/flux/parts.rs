@@ -31,6 +31,8 @@ impl Parts {
             (profile.as_str(), true),
             ("cloud", profile.is_on_cloud()),
             ("full", profile.is_full()),
+            ("secret-store", needs_secret_store(environment)),
+            ("unencrypted", !region.pod_encryption),
             ("domain", settings.domain.is_some()),
             (settings.issuer_of_inferadb(), has_inferadb),
             (settings.issuer_of_apps(), has_hosts),
@@ -124,4 +126,19 @@ impl Parts {
         }
         children
     }
+}
+
+/// On Docker, the smallest platform has no secrets, so external-secrets waits for its first use.
+fn needs_secret_store(environment: &Environment) -> bool {
+    let settings = environment.settings();
+    let is_used_by = |app: &String| {
+        let store = format!("apps-{app}");
+        let folder = format!("apps/{}/{app}", environment.name());
+        let files = environment.tree.files_below(&folder).into_iter();
+        let mut texts = files.filter_map(|file| environment.tree.text(file).ok());
+        texts.any(|text| text.contains(&store) || text.contains("external-secrets.io"))
+    };
+    settings.profile.is_on_cloud()
+        || !settings.components.is_empty()
+        || settings.apps.keys().any(is_used_by)
 }

@@ -42,6 +42,35 @@ const ON_CONTROL_PLANE: &str = r#"      - target:
                   - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
 "#;
 
+const WITH_PRIVATE_CA: &str = r#"      - target:
+          kind: Deployment
+          name: source-controller
+        # In an annotation, because Flux can need the CA to read the repository that would have the ConfigMap.
+        patch: |
+          apiVersion: apps/v1
+          kind: Deployment
+          metadata:
+            name: source-controller
+          spec:
+            template:
+              metadata:
+                annotations:
+                  inferadb.com/ca-certificates: CERTIFICATES
+              spec:
+                containers:
+                  - name: manager
+                    env:
+                      - { name: SSL_CERT_DIR, value: /ca-certificates }
+                    volumeMounts:
+                      - { name: ca-certificates, mountPath: /ca-certificates, readOnly: true }
+                volumes:
+                  - name: ca-certificates
+                    downwardAPI:
+                      items:
+                        - path: private.pem
+                          fieldRef: { fieldPath: "metadata.annotations['inferadb.com/ca-certificates']" }
+"#;
+
 /// Returns the address of the registry that `bootstrap` starts on Docker. Nodes take addresses from
 /// the start of the network.
 pub(super) fn registry_address(region: &Region) -> Option<Ipv4Addr> {
@@ -55,9 +84,18 @@ pub(super) fn instance(
     region: &Region,
     release: &Tree,
 ) -> Result<String> {
+    let settings = environment.settings();
     let mut text = release.text(INSTANCE_TEMPLATE)?;
-    if environment.settings().profile.is_full() {
+    // Only Slack gets Flux' events.
+    if settings.alerts.as_ref().is_some_and(|alerts| alerts.slack) {
+        let last = "    - helm-controller\n";
+        text = text.replacen(last, &format!("{last}    - notification-controller\n"), 1);
+    }
+    if settings.profile.is_full() {
         text += ON_CONTROL_PLANE;
+    }
+    if let Some(certificates) = &settings.ca_certificates {
+        text += &WITH_PRIVATE_CA.replace("CERTIFICATES", &json!(certificates).to_string());
     }
     let path = environment.cluster_folder(region);
     let sync = if let Some(address) = registry_address(region) {
@@ -71,7 +109,7 @@ pub(super) fn instance(
     } else {
         json!({
             "kind": "GitRepository",
-            "url": environment.settings().git_url,
+            "url": settings.git_url,
             "ref": "refs/heads/main",
             "path": path,
             "pullSecret": "flux-system",

@@ -207,6 +207,18 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
     #[change(Ordered(Order::Secrets))]
     pub private_registry: bool,
+    /// Mirrors by the host that they replace in the names of images and the URLs of charts. Each is
+    /// a host with an optional path, and serves HTTPS on port 443. Defaults to none.
+    #[serde(default)]
+    #[schemars(extend("propertyNames" = {"pattern": formats::DOMAIN}))]
+    #[schemars(extend("additionalProperties" = {"type": "string", "pattern": formats::MIRROR}))]
+    #[schemars(example = serde_json::json!({"ghcr.io": "mirror.example.com/ghcr.io"}))]
+    #[change(Free)]
+    pub registry_mirrors: BTreeMap<String, String>,
+    /// CAs that the nodes and Flux trust besides the public ones, in PEM format. Defaults to none.
+    #[schemars(pattern(formats::CERTIFICATES))]
+    #[change(Free)]
+    pub ca_certificates: Option<String>,
     /// Public repository with the image of the database's agent. Defaults to that of the release.
     #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example/fdb-agent")]
     #[schemars(extend("x-scope" = [Scope::FoundationDb]))]
@@ -256,7 +268,7 @@ pub struct Settings {
     #[change(Free)]
     pub apps: BTreeMap<String, App>,
     /// Who is told about alerts. Defaults to nobody.
-    #[schemars(extend("x-scope" = [Scope::Cloud, Scope::Monitoring]))]
+    #[schemars(extend("x-scope" = [Scope::Monitoring]))]
     #[change(Ordered(Order::Secrets))]
     pub alerts: Option<Alerts>,
     /// Prefix of bucket names. Defaults to `idb-` and the ID of the account, or its start.
@@ -365,6 +377,15 @@ impl Settings {
             let records = app.hosts.iter().map(String::as_str).filter_map(record);
             records.map(|record| (record, health_path(name)))
         })
+    }
+
+    /// Returns an image or a URL with the mirror instead of its host, if that host has one.
+    pub fn mirrored(&self, reference: &str) -> Option<String> {
+        let start = reference.find("://").map_or(0, |end| end + "://".len());
+        let (scheme, name) = reference.split_at(start);
+        let (host, path) = name.split_at(name.find('/').unwrap_or(name.len()));
+        let mirror = self.registry_mirrors.get(host)?;
+        Some(format!("{scheme}{mirror}{path}"))
     }
 
     /// Returns the registries of all apps.

@@ -30,6 +30,13 @@ pub(crate) const SIGNER: &str =
 pub(crate) const IMAGE_REPOSITORY: &str =
     r"^[a-z0-9-]+((\.[a-z0-9-]+)+(:[0-9]+)?|:[0-9]+)(/[a-z0-9]+([._-]+[a-z0-9]+)*)+$";
 
+/// Without a port, because Flux' network policy only allows 443.
+pub(crate) const MIRROR: &str = r"^[a-z0-9-]+(\.[a-z0-9-]+)+(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$";
+
+/// Only certificates, so that no private key is committed.
+pub(crate) const CERTIFICATES: &str =
+    r"^(-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\r\n]+-----END CERTIFICATE-----[\r\n]*)+$";
+
 /// Flux sends the token with each request, so only loopback may be without TLS. Its network policy
 /// allows SSH on two ports.
 pub(crate) const GIT_URL: &str = concat!(

@@ -13,6 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value as Json};
 
 use super::change::{Change, Way};
+use super::cloud::enabled;
 use super::formats;
 use super::nodes::{ControlPlane, WorkerPool};
 use super::options::RegionOptions;
@@ -113,6 +114,17 @@ pub struct Region {
     #[schemars(extend("x-scope" = [Scope::Docker]))]
     #[change(Free)]
     pub load_balancer_image: Option<String>,
+    /// Whether the nodes share a cache of images, which outlives `destroy`. Defaults to `true`.
+    #[serde(default = "enabled")]
+    #[schemars(extend("x-scope" = [Scope::Docker]))]
+    #[change(Free)]
+    pub image_cache: bool,
+    /// Whether WireGuard encrypts the traffic between pods on different nodes. The host's kernel
+    /// must support WireGuard. Defaults to `true`.
+    #[serde(default = "enabled")]
+    #[schemars(extend("x-scope" = [Scope::Docker]))]
+    #[change(Free)]
+    pub pod_encryption: bool,
     /// Control-plane nodes.
     #[change(Free)]
     pub control_plane: ControlPlane,

@@ -7,6 +7,7 @@ mod account;
 mod backend;
 mod providers;
 mod region;
+mod registries;
 mod resources;
 
 use std::collections::BTreeMap;

@@ -3,6 +3,7 @@
 use clouds::ProviderType;
 use serde_json::{Value as Json, json};
 
+use super::registries;
 use crate::environment::Environment;
 use crate::hcl::Body;
 use crate::settings::{Region, Release};
@@ -67,7 +68,7 @@ pub(super) fn inferadb(environment: &Environment, region: &Region) -> Provider {
             .values(&in_accounts(settings.gcp_project.as_ref()))
             .block("gcp", Body::of(&json!({ "project": settings.gcp_project }))),
         ProviderType::Docker | ProviderType::Metal => {
-            let docker = json!({ "load_balancer_image": region.load_balancer_image });
+            let docker = registries::docker_settings(settings, region);
             base.block("docker", Body::of(&docker))
         }
     };

@@ -3,7 +3,7 @@
 use clouds::ProviderType;
 use serde_json::{Value as Json, json};
 
-use super::{providers, resources};
+use super::{providers, registries, resources};
 use crate::environment::Environment;
 use crate::hcl::Body;
 use crate::settings::{PrivateNetwork, Region};
@@ -108,6 +108,9 @@ fn patches(environment: &Environment, region: &Region) -> Body {
         "profile": environment.profile(),
         "variant": region.talos_patches,
         "oidc": environment.settings().oidc,
+        "pod_encryption": (!region.pod_encryption).then_some(false),
+        "registry_mirrors": registries::mirror_urls(environment, region),
+        "ca_certificates": environment.settings().ca_certificates,
         "directory": format!("../../../../patches/{}/talos", environment.name()),
     }))
 }

@@ -5,6 +5,7 @@ use clouds::ProviderType;
 use ipnet::Ipv4Net;
 use serde_json::{Value as Json, json};
 
+use super::registries;
 use crate::environment::Environment;
 use crate::hcl::Body;
 use crate::homes::Dns;
@@ -196,7 +197,10 @@ fn cluster_options(environment: &Environment, region: &Region) -> Body {
                 "var.digitalocean_controller_token",
             );
         }
-        ProviderType::Docker | ProviderType::Gcp | ProviderType::Metal => {}
+        ProviderType::Docker => {
+            options["image"] = json!(registries::talos_image(environment, region));
+        }
+        ProviderType::Gcp | ProviderType::Metal => {}
     }
     let without_network = |mut options: Json| {
         if let Some(options) = options.as_object_mut() {

@@ -377,7 +377,7 @@ pub(crate) fn is_within(path: &str, folder: &str) -> bool {
 }
 
 /// Joins a folder and a relative path. Returns `None` if the path leaves the tree.
-pub(crate) fn join(folder: &str, path: &str) -> Option<String> {
+pub fn join(folder: &str, path: &str) -> Option<String> {
     let mut parts: Vec<&str> = folder.split('/').filter(|part| !part.is_empty()).collect();
     for part in path.split('/') {
         match part {

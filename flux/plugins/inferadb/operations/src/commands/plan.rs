@@ -10,7 +10,7 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print, print_error};
 
 use crate::deployment::{Deployment, Plans, Purpose, open_generated};
-use crate::git::{BRANCH, Branch, Checkout};
+use crate::git::{BRANCH, Branch, Checkout, Draft};
 use crate::inventory::RepositoryArgs;
 use crate::preview::{self, Format, Request};
 use crate::process::blocking;
@@ -142,7 +142,7 @@ pub(super) async fn show(
 async fn base(root: &Path, environment: &Environment, args: &ReportArgs) -> Result<String> {
     match &args.base {
         Some(base) => Ok(base.clone()),
-        None if !environment.profile().is_on_cloud() => Ok("HEAD".to_owned()),
+        None if !environment.profile().is_on_cloud() => Draft::head(root).await,
         None => {
             Branch::fetch_head(root, BRANCH)
                 .await
@@ -174,7 +174,8 @@ async fn report(
         root,
         branch: BRANCH,
     };
-    if !checkout.includes(base).await {
+    let is_own_head = args.base.is_none() && !environment.profile().is_on_cloud();
+    if !is_own_head && !checkout.includes(base).await {
         preview.notes.push(format!(
             "{base} has commits that this checkout lacks, so the plan undoes them. Merge it first."
         ));

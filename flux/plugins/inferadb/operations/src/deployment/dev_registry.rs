@@ -3,16 +3,15 @@
 
 use std::net::Ipv4Addr;
 
+use clouds::docker::images::{CACHE_VOLUME, REGISTRY};
 use inferadb_terminal::error::{Error, Result};
 
 use super::Deployment;
 use crate::inventory::Cluster;
 use crate::process::Program;
 
-const REGISTRY_VERSION: &str = "3.1.2";
 /// The kinds of Docker objects, in the order of their deletion.
 const KINDS: [&str; 3] = ["container", "volume", "network"];
-const PORT_VARIABLE: &str = "DEV_REGISTRY_PORT";
 
 fn docker(command: &str) -> Program {
     Program::new("docker").arg(command)
@@ -20,6 +19,12 @@ fn docker(command: &str) -> Program {
 
 fn container(deployment: &Deployment) -> String {
     format!("inferadb-{}-registry", deployment.name())
+}
+
+/// Returns the registry's image, which also has a shell.
+pub(crate) fn image(deployment: &Deployment) -> String {
+    let mirrored = deployment.settings().mirrored(REGISTRY);
+    mirrored.unwrap_or_else(|| REGISTRY.to_owned())
 }
 
 /// Starts the registry at the address in `url`, and pushes `flux/` with its uncommitted changes.
@@ -52,9 +57,9 @@ pub(crate) async fn push(
         )));
     }
 
-    let port = std::env::var(PORT_VARIABLE).unwrap_or_else(|_| "5050".to_owned());
+    let image = image(deployment);
     let name = container(deployment);
-    let label = format!("inferadb.com/dev-registry={address},{port},{REGISTRY_VERSION}");
+    let label = format!("inferadb.com/dev-registry={address},{image}");
     let filters = [
         format!("--filter=name=^{name}$"),
         format!("--filter=label={label}"),
@@ -68,7 +73,7 @@ pub(crate) async fn push(
         .is_empty()
     {
         delete(deployment).await?;
-        let network = format!("inferadb.{}.{}", cluster.environment, cluster.region);
+        let network = cluster.docker_network().unwrap_or_default();
         let run = docker("run").args([
             "--detach",
             "--name",
@@ -84,22 +89,19 @@ pub(crate) async fn push(
             "--ip",
             &address.to_string(),
             "--publish",
-            &format!("127.0.0.1:{port}:5000"),
+            "127.0.0.1::5000",
         ]);
-        run.arg(format!("registry:{REGISTRY_VERSION}"))
-            .output()
-            .await
-            .map_err(|error| {
-                error.next(format!("If port {port} is in use, set `{PORT_VARIABLE}`."))
-            })?;
+        run.arg(image).output().await?;
     }
+    // Docker chooses a free port at each start.
+    let published = docker("port").args([&name, "5000"]).output().await?;
+    let published = published.expose().trim();
 
     // Only manifests may be in the artifact: the rest of the checkout has states and credentials.
     let root = &deployment.fleet.root;
     let artifact = tempfile::tempdir_in(deployment.workspace.path())
         .map_err(|error| Error::file("write", root, error))?;
-    let git = |command: &str| Program::git(root, command);
-    let files = git("ls-files").args([
+    let files = Program::git(root, "ls-files").args([
         "-z",
         "--cached",
         "--others",
@@ -124,23 +126,20 @@ pub(crate) async fn push(
             tokio::fs::copy(&source, target).await.map_err(failed)?;
         }
     }
-    let revision = format!(
-        "{tag}@sha1:{}",
-        git("rev-parse").arg("HEAD").output().await?.expose().trim()
-    );
     let push = Program::new("flux").args([
         "push",
         "artifact",
-        &format!("oci://127.0.0.1:{port}/{path}:{tag}"),
+        &format!("oci://{published}/{path}:{tag}"),
         "--insecure-registry",
     ]);
-    // The same files give the same digest, so that Flux has nothing to do.
+    // The same files give the same digest, so that Flux has nothing to do. The revision names no
+    // commit: the files need not be committed, and a new repository has none.
     push.args([
         "--reproducible",
         "--source",
         "working-tree",
         "--revision",
-        &revision,
+        tag,
         "--path",
     ])
     .arg(artifact.path())
@@ -167,6 +166,14 @@ pub(crate) async fn has_leftovers(deployment: &Deployment) -> Result<bool> {
         }
     }
     Ok(false)
+}
+
+/// Returns how to delete the cached images, if there are any.
+pub(crate) async fn cache_advice() -> Result<Option<String>> {
+    let volumes = list("volume", &[format!("--filter=name=^{CACHE_VOLUME}$")]).await?;
+    Ok(volumes.first().map(|volume| {
+        format!("Docker keeps the cached images. To delete them, run `docker volume rm {volume}`.")
+    }))
 }
 
 /// Deletes all objects of the environment.

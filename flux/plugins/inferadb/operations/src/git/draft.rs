@@ -24,9 +24,19 @@ impl Draft {
 
     /// Starts with the files of the working tree that Git does not ignore.
     pub(crate) async fn of_working_tree(root: &Path) -> Result<Self> {
-        let draft = Self::with_index(root, "HEAD").await?;
+        let draft = Self::with_index(root, &Self::head(root).await?).await?;
         output(draft.on_index("add").arg("--all")).await?;
         draft.write_files().await
+    }
+
+    /// Returns `HEAD`, or a commit without files if the repository has no commit yet.
+    pub(crate) async fn head(root: &Path) -> Result<String> {
+        let head = git(root, "rev-list").args(["--ignore-missing", "--max-count=1", "HEAD", "--"]);
+        if !output(head).await?.is_empty() {
+            return Ok("HEAD".to_owned());
+        }
+        let draft = Self::with_index(root, "--empty").await?;
+        draft.commit("Empty", &[]).await
     }
 
     async fn with_index(root: &Path, commit: &str) -> Result<Self> {

@@ -12,7 +12,7 @@ use inferadb_terminal::output::print_note;
 use super::git::{self, Git};
 use super::run::{Phase, Run};
 use super::secrets::{self, Secrets};
-use super::{agent_image, delegation, flux, images, prerequisites, quotas};
+use super::{agent_image, delegation, docker_host, flux, images, prerequisites, quotas};
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::progress::Step;
@@ -63,6 +63,9 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         let exists = account.has_cluster(&cluster.name);
         if !exists && run.includes(Phase::Infrastructure) {
             needs.add(cluster, &account);
+            if cluster.is_on_docker() {
+                docker_host::check(deployment, cluster).await?;
+            }
         }
         if run.includes(Phase::Flux) && !(exists && has_flux(run, cluster).await?) {
             without_flux.push(cluster.name.clone());

@@ -221,6 +221,8 @@ async fn install_operator(
     kubeconfig
         .write_all(credentials.expose().as_bytes())
         .map_err(|error| Error::file("write", folder, error))?;
+    let url = source.required("/spec/url")?;
+    let mirrored = deployment.settings().mirrored(url);
     let mut helm = Program::new("helm")
         .args([
             "upgrade",
@@ -243,7 +245,7 @@ async fn install_operator(
             "--kubeconfig",
         ])
         .arg(kubeconfig.path())
-        .args(["--", source.required("/spec/url")?]);
+        .args(["--", mirrored.as_deref().unwrap_or(url)]);
     // These variables would point Helm to another cluster.
     let variables = std::env::vars_os().map(|(name, _)| name);
     for variable in variables

@@ -7,6 +7,7 @@
 pub(crate) mod agent_image;
 pub(crate) mod checks;
 mod delegation;
+mod docker_host;
 pub(crate) mod flux;
 mod git;
 pub(crate) mod images;

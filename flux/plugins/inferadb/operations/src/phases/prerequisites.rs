@@ -65,7 +65,7 @@ pub(crate) fn missing_programs(
     phases: &[Phase],
 ) -> Vec<(&'static str, Error)> {
     let installs_flux = phases.contains(&Phase::Flux);
-    let uses_docker = installs_flux && !environment.profile().is_on_cloud();
+    let is_on_docker = !environment.profile().is_on_cloud();
     let has_secrets_in_git = environment
         .home()
         .is_some_and(|home| home.facts().secret_copies == SecretCopies::Git);
@@ -76,12 +76,12 @@ pub(crate) fn missing_programs(
         ("helm", installs_flux, HELM),
         (
             "docker",
-            uses_docker,
+            is_on_docker && (installs_flux || phases.contains(&Phase::Infrastructure)),
             "Install the Docker CLI: https://docs.docker.com/get-started/get-docker/",
         ),
         (
             "flux",
-            uses_docker,
+            is_on_docker && installs_flux,
             "Install the Flux CLI: https://fluxcd.io/flux/installation/",
         ),
         ("sops", encrypts, "Install SOPS: https://getsops.io"),

@@ -1,19 +1,25 @@
 //! The phase `secrets`. Values are collected before the question, and only stored for keys that do
 //! not exist.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use inferadb_environment::settings::Alerts;
 use inferadb_environment::{Component, Profile};
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
+use serde_json::{Value as Json, json};
 
 use super::run::{Phase, Run};
 use crate::deployment::kept_backups;
 use crate::inventory::Cluster;
-use crate::kubernetes::{Kubernetes, kinds};
+use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::progress::Step;
 use crate::prompt;
 use crate::secret_store::catalog::{self, Entry, SECRETS};
 use crate::secret_store::{GitStore, Properties, SecretStore};
+
+/// The namespace that is the store on Docker.
+const STORE_NAMESPACE: &str = "secret-store";
 
 /// The secrets of an environment.
 #[derive(Default)]
@@ -44,8 +50,11 @@ enum Collected {
 pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     let deployment = run.deployment;
     let checks_images = run.includes(Phase::Ready) && deployment.settings().private_registry;
-    if deployment.is_on_docker() || !(run.includes(Phase::Secrets) || checks_images) {
+    if !(run.includes(Phase::Secrets) || checks_images) {
         return Ok(Secrets::default());
+    }
+    if deployment.is_on_docker() {
+        return prepare_on_docker(run).await;
     }
     let store = deployment.secret_store()?;
     if matches!(store, SecretStore::Git(_)) {
@@ -86,25 +95,60 @@ pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
             }
         }
     }
-    if !unset.is_empty() {
-        let keys: Vec<String> = unset.iter().map(|(key, _)| format!("`{key}`")).collect();
-        let variables: Vec<&str> = unset
-            .iter()
-            .flat_map(|(_, it)| it)
-            .map(String::as_str)
-            .collect();
-        return Err(
-            Error::new(format!("the new secrets need values: {}", keys.join(", "))).next(format!(
-                "Set `{}`, or run the command in a terminal.",
-                variables.join("`, `")
-            )),
-        );
-    }
+    check_all_are_set(&unset)?;
     Ok(Secrets {
         store: Some(store),
         is_written: run.includes(Phase::Secrets),
         ..secrets
     })
+}
+
+/// Gets the secrets of the receivers. On Docker, the cluster is the store, and generates all others.
+async fn prepare_on_docker(run: &Run<'_>) -> Result<Secrets> {
+    let alerts = run.deployment.settings().alerts.iter();
+    let receivers: Vec<&str> = alerts.flat_map(Alerts::receivers).collect();
+    let mut secrets = Secrets::default();
+    let mut unset = Vec::new();
+    for entry in SECRETS.iter().filter(|it| receivers.contains(&it.key)) {
+        // A cluster that does not answer may not exist yet.
+        if let Some(cluster) = run.clusters.first()
+            && let Ok(kubernetes) = Kubernetes::connect(cluster).await
+            && is_in_cluster(&kubernetes, entry.key).await == Ok(true)
+        {
+            continue;
+        }
+        match collect(run, entry, entry.asked, Need::Required).await? {
+            Collected::Value(properties) => secrets.new.push((entry.key, properties)),
+            Collected::LeftOut => {}
+            Collected::Unset(variables) => unset.push((entry.key.to_owned(), variables)),
+        }
+    }
+    check_all_are_set(&unset)?;
+    Ok(secrets)
+}
+
+async fn is_in_cluster(kubernetes: &Kubernetes, key: &str) -> Result<bool> {
+    let secret = kubernetes.get(kinds::SECRET, Some(STORE_NAMESPACE), key);
+    Ok(secret.await?.is_some())
+}
+
+/// Fails with the variables that each key lacks.
+fn check_all_are_set(unset: &[(String, Vec<String>)]) -> Result<()> {
+    if unset.is_empty() {
+        return Ok(());
+    }
+    let keys: Vec<String> = unset.iter().map(|(key, _)| format!("`{key}`")).collect();
+    let variables: Vec<&str> = unset
+        .iter()
+        .flat_map(|(_, it)| it)
+        .map(String::as_str)
+        .collect();
+    Err(
+        Error::new(format!("the new secrets need values: {}", keys.join(", "))).next(format!(
+            "Set `{}`, or run the command in a terminal.",
+            variables.join("`, `")
+        )),
+    )
 }
 
 /// Returns the variables without a value that an empty store would need.
@@ -283,6 +327,30 @@ impl Secrets {
             return Ok(());
         };
         store.update_recipients().await
+    }
+
+    /// Stores the new secrets of a cluster on Docker.
+    pub(crate) async fn store_in(&self, kubernetes: &Kubernetes) -> Result<()> {
+        let object = |kind: &str, metadata: Json| {
+            Object(json!({ "apiVersion": "v1", "kind": kind, "metadata": metadata }))
+        };
+        for (key, properties) in &self.new {
+            if is_in_cluster(kubernetes, key).await? {
+                continue;
+            }
+            // Flux creates it too, but only after the controllers.
+            let namespace = object("Namespace", json!({ "name": STORE_NAMESPACE }));
+            kubernetes.apply(kinds::NAMESPACE, &namespace).await?;
+            let mut secret = object(
+                "Secret",
+                json!({ "name": key, "namespace": STORE_NAMESPACE }),
+            );
+            for (property, value) in properties {
+                secret.0["data"][property] = STANDARD.encode(value.expose()).into();
+            }
+            kubernetes.apply(kinds::SECRET, &secret).await?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn store(&self) -> Result<()> {

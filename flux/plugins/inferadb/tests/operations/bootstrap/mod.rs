@@ -1,6 +1,7 @@
 //! The checks of `bootstrap` that need no Terraform. The acceptance tests run the whole command.
 
 mod adoption;
+mod docker;
 mod first_steps;
 mod git;
 mod images;

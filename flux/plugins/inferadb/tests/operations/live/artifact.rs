@@ -15,7 +15,7 @@ use test_support::{program, repository};
 use super::cluster::{Cluster, NAME};
 use crate::workspace::{Run, Workspace};
 
-const MANIFESTS: &str = "flux/infrastructure/shared/operations/artifact-copy";
+const MANIFESTS: &str = "flux/optional/foundationdb/with-full/operations/artifact-copy";
 const SOURCE: &str = "flux-system/flux-system";
 const COPY: &str = "flux-system/artifact-copy";
 const RELEASE: &str = "flux-system/release";

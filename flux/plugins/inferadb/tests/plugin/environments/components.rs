@@ -64,6 +64,11 @@ fn assert_has_only(objects: &Objects, listed: &BTreeSet<Component>) {
             "{component} in {listed:?}: {own:?}"
         );
     }
+    if !listed.contains(&Component::FoundationDb) {
+        let has_image = |object: &&Value| object.to_string().contains("fdb-kubernetes-monitor");
+        let users: Vec<String> = objects.0.iter().filter(has_image).map(name).collect();
+        assert!(users.is_empty(), "{users:?} pull the database's image");
+    }
 }
 
 /// Production must fit without one of its general nodes. The tests of `flux/` check the pools of
@@ -295,4 +300,13 @@ fn one_app_with_a_certificate_and_paging_is_affordable() {
         println!("{profile} costs ${cost}");
         assert!(cost.parse::<f64>().unwrap() <= limit, "{plan}");
     }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn nothing_pulls_the_image_of_an_absent_database() {
+    let user = User::new();
+    user.init_for_apps("production", "aws", "--components monitoring,tailscale");
+    let components = BTreeSet::from([Component::Monitoring, Component::Tailscale]);
+    assert_has_only(&user.objects("qa-fra1"), &components);
 }

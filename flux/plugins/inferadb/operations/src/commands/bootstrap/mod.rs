@@ -197,6 +197,9 @@ async fn create<'a>(
     for cluster in &run.clusters {
         if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
             let kubernetes = Kubernetes::connect(cluster).await?;
+            if cluster.is_on_docker() {
+                Box::pin(checked.secrets.store_in(&kubernetes)).await?;
+            }
             if run.includes(Phase::Flux) {
                 // Flux starts the database, which can be long after the plan, or in another run.
                 if !cluster.is_standby() && checked.without_flux.contains(&cluster.name) {

@@ -6,7 +6,7 @@ mod region;
 use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print_message;
+use inferadb_terminal::output::{print_message, print_note};
 
 use crate::deployment::{Deployment, dev_registry, kept_backups};
 use crate::inventory::{Cluster, RepositoryArgs};
@@ -150,6 +150,9 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     }
     let outcome = Outcome::read(&deployment, &clusters, region, resources).await?;
     args.output.print(&outcome)?;
+    if is_on_docker && let Some(advice) = dev_registry::cache_advice().await? {
+        print_note(&advice);
+    }
     Ok(if outcome.is_complete() {
         Status::Success
     } else {
