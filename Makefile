@@ -56,6 +56,10 @@ lint: xtask ## Run the linters
 test-all: linux xtask ## Run the linters and all suites, or resume an interrupted run
 	@$(XTASK) test --all $(TEST)
 
+test-guide: linux xtask ## Follow the first guide on real Talos nodes in Docker; needs root (COMPONENTS=monitoring,canaries, MIRROR=host)
+	@$(XTASK) tools flux helm jq kubectl terraform
+	@acceptance-tests/tests/live/guide/run.sh
+
 test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)
 	@$(BUILD_FOR_CLOUD) --bin test-cloud
 	@$(TOOLS) $(BUILT)/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --folder .test-cloud/$(CLOUD)

@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# Follows "Run it on Docker" on real Talos nodes: docs/develop/testing-the-guide.md
+# This script prepares the host and restores it. `follow.sh` is the reader.
+set -euo pipefail
+cd "$(dirname "$0")/../../../.."
+engine=$PWD/acceptance-tests/tools/docker-engine
+
+fail() {
+  echo "error: $*" >&2
+  exit 2
+}
+
+((EUID == 0)) || fail 'The command starts its own Docker engine. Run it as root.'
+for program in containerd dockerd ip iptables python3 slirp4netns; do
+  command -v $program >/dev/null || fail "$program is missing. Run \`apt-get install docker.io iproute2 iptables python3 slirp4netns\`."
+done
+[ -z "${CA_FILE:-}" ] || [ -f "$CA_FILE" ] || fail "CA_FILE is \`$CA_FILE\`, which is not a file. Use an absolute path."
+
+# Prints the kernel's settings outside of the network, without those that change by themselves.
+kernel_settings() {
+  find /proc/sys/{fs,kernel,vm} -type f -perm -u+rw -not -regex '.*\(last_pid\|next_id\|perf_.*\|refresh\|tainted\|cad_pid\)' \
+    -exec grep --with-filename '' {} + 2>/dev/null | sort || true
+}
+
+clean_up() {
+  "$engine/stop.sh" "$work/engine"
+  [ -z "${uplink:-}" ] || kill "$uplink" 2>/dev/null || true
+  kernel_settings | comm -23 "$work/kernel-settings" - | while IFS=: read -r file value; do
+    if echo "$value" 2>/dev/null >"$file"; then
+      echo "Restored $file to $value."
+    else
+      echo "warning: Only a reboot restores $file to $value." >&2
+    fi
+  done
+  rm -rf "$work"
+}
+
+# A short path: that of a Unix socket is limited to 108 bytes.
+work=$(mktemp -d /tmp/inferadb-guide-XXXXXX)
+kernel_settings >"$work/kernel-settings"
+trap clean_up EXIT
+
+export GUIDE=$PWD/docs/deploy/your-app.md ENGINE=$engine WORK=$work RESULTS=$PWD/.build/guide PATH=$PWD/.build/bin:$PATH
+rm -rf "$RESULTS"
+mkdir -p "$RESULTS" "$work/home"
+
+# The reader has a new home, but the compiler keeps its own.
+export CARGO_HOME=${CARGO_HOME:-$HOME/.cargo} RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup}
+export HOME=$work/home DOCKER_HOST=unix://$work/engine/docker.sock
+unset DOCKER_CONTEXT FLUXCD_PLUGINS INFERADB_HOME KUBECONFIG "${!XDG_@}"
+FROM=source scripts/install.sh
+printf 'install\t%d\n' $SECONDS >"$RESULTS/times.tsv"
+
+if [ -n "${CA_FILE:-}" ]; then
+  cat /etc/ssl/certs/ca-certificates.crt "$CA_FILE" >"$work/ca-certificates.crt"
+  export {GIT_SSL_CAINFO,SSL_CERT_FILE}=$work/ca-certificates.crt
+fi
+
+# slirp4netns gives the engine a way out, without a link or a rule in the host's network.
+"$engine/start.sh" "$work/engine"
+mkfifo "$work/ready"
+slirp4netns --configure --ready-fd 3 "$(cat "$work/engine/containerd.pid")" uplink 3>"$work/ready" >"$RESULTS/slirp4netns.log" 2>&1 &
+uplink=$!
+read -rn 1 <"$work/ready" || fail "slirp4netns did not start. See $RESULTS/slirp4netns.log."
+echo 'nameserver 10.0.2.3' >"$work/resolv.conf"
+"$engine/enter.sh" "$work/engine" mount --bind "$work/resolv.conf" /etc/resolv.conf
+
+"$engine/enter.sh" "$work/engine" acceptance-tests/tests/live/guide/follow.sh
