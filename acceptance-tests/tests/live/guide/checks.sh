@@ -58,7 +58,8 @@ check_images_are_cached() {
 }
 
 check_memory() {
-  kubectl get nodes --output json | jq --exit-status '[.items[].status.allocatable.memory | rtrimstr("Ki") | tonumber] | max < 4194304' \
+  kubectl get nodes --output json |
+    jq --exit-status 'all(.items[].status.allocatable.memory; (.[:-2] | tonumber) < {Ki: 4194304, Mi: 4096, Gi: 4}[.[-2:]])' \
     >/dev/null || fail 'A node offers more memory than its 4 GiB.'
 }
 

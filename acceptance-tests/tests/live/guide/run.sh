@@ -33,6 +33,8 @@ clean_up() {
     fi
   done
   rm -rf "$work"
+  # Otherwise, the caller's next build could not write these folders.
+  [ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID:$SUDO_GID" .build "${CARGO_TARGET_DIR:-target}"
 }
 
 # A short path: that of a Unix socket is limited to 108 bytes.
