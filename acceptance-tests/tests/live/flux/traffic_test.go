@@ -24,7 +24,7 @@ var (
 	kubeconfigFile = flag.String("cluster-kubeconfig", "", "kubeconfig of the cluster that TestTraffic breaks")
 	gatewayAddress = flag.String("gateway", "127.0.0.1:8443", "HTTPS address of its gateway")
 	plugin         = flag.String("plugin", "", "absolute path of flux-inferadb")
-	treeRegistry   = flag.String("registry", "127.0.0.1:5050", "address of the registry with its tree. If empty, the one that Flux uses")
+	treeRegistry   = flag.String("registry", "", "address of the registry with its tree. If empty, the one that Flux uses")
 )
 
 // TestTraffic runs the scenarios on a cluster of dev that has the tree of prepareTree: docs/develop/testing-with-traffic.md

@@ -88,7 +88,7 @@ func addOverlays(root, profile string, overlays ...string) {
 var (
 	isForMonitoring = regexp.MustCompile(`(?m)^kind: (PrometheusRule|PodMonitor)$|group_wait|scrapeInterval`)
 	isForFlagger    = regexp.MustCompile(`(?m)^kind: (Canary|MetricTemplate)$`)
-	retryInterval   = regexp.MustCompile(`(retryInterval: )(\d+)(m)\b`)
+	retryInterval   = regexp.MustCompile(`(retryInterval: )(\d+)([sm])\b`)
 	interval        = regexp.MustCompile(`(\[|:|offset |for: |[iI]nterval: |group_wait: )(\d+)([smhd])\b`)
 	units           = map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}
 )

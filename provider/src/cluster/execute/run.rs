@@ -8,7 +8,7 @@ use clouds::{Cloud, ClusterRef, ClusterState, GroupApi, Groups, Machine};
 use planner::listed::Erasures;
 use planner::{Approval, NodeName, Observation, PoolName};
 use talos::config::MachineConfig;
-use talos::kubernetes::Node;
+use talos::kubernetes::{NO_NETWORK, Node};
 use talos::lifecycle;
 use talos::lifecycle::{NodeReadiness, Operation};
 use tf_provider::{Diagnostic, Diagnostics};
@@ -262,7 +262,10 @@ impl<'a> Context<'a> {
         if self.run.deadline.duration_since(Instant::now()) < Duration::from_secs(10) {
             return lifecycle_error(error);
         }
-        let next_step = if self.run.spec.lists_machines() {
+        // No apply replaces a ready node: a broken release of the CNI would cost all of them.
+        let next_step = if error.to_string().contains(NO_NETWORK) {
+            "Repair the CNI, or delete its pod on that node. Then apply again."
+        } else if self.run.spec.lists_machines() {
             "Check the machines' consoles, and that Terraform can reach them. To remove a machine \
              that is gone for good, remove its block and list its node in `accept_unreachable`."
         } else if self.run.is_on_docker() {

@@ -76,11 +76,14 @@ pub struct Node {
     pub labels: BTreeMap<String, String>,
 }
 
+/// How [`Node::problem`] starts for a node that is ready, but whose pods get no network.
+pub const NO_NETWORK: &str = "has no network";
+
 impl Node {
     /// Returns why no pod can start on the node, like `is not ready`.
     pub fn problem(&self) -> Option<String> {
         match &self.network_problem {
-            Some(problem) if self.ready => Some(format!("has no network: {problem}")),
+            Some(problem) if self.ready => Some(format!("{NO_NETWORK}: {problem}")),
             Some(problem) => Some(format!("is not ready: {problem}")),
             None => (!self.ready).then(|| "is not ready".to_owned()),
         }

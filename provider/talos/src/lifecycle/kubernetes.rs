@@ -85,6 +85,30 @@ impl Operation<'_> {
         .await
     }
 
+    /// Like [`Operation::list_kubernetes_nodes`], for a caller that waits for nodes itself. The nodes
+    /// include the state of their CNI's pods, and each failing pod is reported as a blocker.
+    pub async fn check_kubernetes_nodes(&self) -> Result<BTreeMap<String, Node>, Error> {
+        let list = || async move {
+            self.kubernetes
+                .nodes_with_networks()
+                .await
+                .map(Check::Ready)
+        };
+        let step = "Listing Kubernetes nodes";
+        let nodes = self
+            .poll_kubernetes(step, REJECTION_GRACE_PERIOD, list)
+            .await?;
+        let failing = nodes.iter().filter(|(_, it)| it.network_problem.is_some());
+        let names: Vec<String> = failing.map(|(name, _)| name.clone()).collect();
+        if !names.is_empty() {
+            self.pod_blockers(&names)
+                .await
+                .iter()
+                .for_each(self.blocked);
+        }
+        Ok(nodes)
+    }
+
     /// Returns all Node objects, and their changes from now on.
     pub async fn watch_kubernetes_nodes(&self) -> Result<NodeWatch, Error> {
         self.poll_kubernetes(

@@ -64,7 +64,7 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         if !exists && run.includes(Phase::Infrastructure) {
             needs.add(cluster, &account);
             if cluster.is_on_docker() {
-                docker_host::check(deployment, cluster).await?;
+                Box::pin(docker_host::check(deployment, cluster)).await?;
             }
         }
         if run.includes(Phase::Flux) && !(exists && has_flux(run, cluster).await?) {

@@ -50,11 +50,11 @@ enum Collected {
 pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     let deployment = run.deployment;
     let checks_images = run.includes(Phase::Ready) && deployment.settings().private_registry;
+    if deployment.is_on_docker() {
+        return Box::pin(prepare_on_docker(run)).await;
+    }
     if !(run.includes(Phase::Secrets) || checks_images) {
         return Ok(Secrets::default());
-    }
-    if deployment.is_on_docker() {
-        return prepare_on_docker(run).await;
     }
     let store = deployment.secret_store()?;
     if matches!(store, SecretStore::Git(_)) {
@@ -108,6 +108,10 @@ async fn prepare_on_docker(run: &Run<'_>) -> Result<Secrets> {
     let alerts = run.deployment.settings().alerts.iter();
     let receivers: Vec<&str> = alerts.flat_map(Alerts::receivers).collect();
     let mut secrets = Secrets::default();
+    // That phase stores them, because the cluster does not exist earlier.
+    if !run.includes(Phase::Flux) {
+        return Ok(secrets);
+    }
     let mut unset = Vec::new();
     for entry in SECRETS.iter().filter(|it| receivers.contains(&it.key)) {
         // A cluster that does not answer may not exist yet.

@@ -157,4 +157,8 @@ fn asks_for_the_secret_of_a_receiver_before_it_creates_anything() {
     check(&workspace)
         .exits(2)
         .says("Set `INFERADB_SECRET_WEBHOOK_URL`");
+    // This run could not store it.
+    workspace
+        .run("bootstrap dev --until infrastructure --dry-run")
+        .exits(0);
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clouds::{Group, GroupMachine, GroupSpec, Groups, Replacement};
-use talos::kubernetes::Node;
+use talos::kubernetes::{NO_NETWORK, Node};
 use talos::lifecycle::{self, NodeReadiness};
 use tf_provider::Diagnostics;
 use tokio::time::{Instant, sleep};
@@ -72,9 +72,7 @@ impl PoolGroups<'_> {
         let mut failures: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         loop {
             let groups = self.run.groups().await?;
-            let nodes = self
-                .operation
-                .list_kubernetes_nodes()
+            let nodes = Box::pin(self.operation.check_kubernetes_nodes())
                 .await
                 .map_err(lifecycle_error)?;
             let mut problems = Vec::new();
@@ -134,7 +132,7 @@ impl PoolGroups<'_> {
             Some(node) if !node.ready && self.readiness == NodeReadiness::Ready => {
                 Some("is not ready")
             }
-            Some(node) if lacks_network(machine, node) => Some("has no network"),
+            Some(node) if lacks_network(machine, node) => Some(NO_NETWORK),
             Some(node) if node.uninitialized => Some("waits for the cloud controller manager"),
             Some(_) => None,
         };
