@@ -42,9 +42,13 @@ work=$(mktemp -d /tmp/inferadb-guide-XXXXXX)
 kernel_settings >"$work/kernel-settings"
 trap clean_up EXIT
 
-export GUIDE=$PWD/docs/deploy/your-app.md ENGINE=$engine WORK=$work RESULTS=$PWD/.build/guide PATH=$PWD/.build/bin:$PATH
+export GUIDE=$PWD/docs/deploy/your-app.md ENGINE=$engine WORK=$work RESULTS=$PWD/.build/guide
 rm -rf "$RESULTS"
-mkdir -p "$RESULTS" "$work/home"
+mkdir -p "$RESULTS" "$work/bin" "$work/home"
+
+# For a Flux CLI that is a script, .build/bin has a wrapper with the caller's PATH, which would hide the other tools from the plugin.
+[ -L .build/bin/flux ] || ln -s "$(command -v flux)" "$work/bin/flux"
+export PATH=$work/bin:$PWD/.build/bin:$PATH
 
 # The reader has a new home, but the compiler keeps its own.
 export CARGO_HOME=${CARGO_HOME:-$HOME/.cargo} RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup}
