@@ -78,8 +78,10 @@ measure_idle() {
 save_diagnostics() {
   local container
   flux inferadb status dev >"$RESULTS/status.txt" 2>&1 || true
-  kubectl --request-timeout 30s get pods --all-namespaces --output wide >"$RESULTS/pods.txt" 2>&1 || true
-  kubectl --request-timeout 30s events --all-namespaces >"$RESULTS/events.txt" 2>&1 || true
+  if flux inferadb kubeconfig dev-local >/dev/null 2>&1; then
+    timeout 30 kubectl get pods --all-namespaces --output wide >"$RESULTS/pods.txt" 2>&1 || true
+    timeout 30 kubectl events --all-namespaces >"$RESULTS/events.txt" 2>&1 || true
+  fi
   cp "$WORK/engine/dockerd.log" "$RESULTS"
   for container in $(docker container ls --all --format '{{.Names}}'); do
     docker logs "$container" >"$RESULTS/$container.log" 2>&1 || true
