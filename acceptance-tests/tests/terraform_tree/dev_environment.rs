@@ -120,6 +120,8 @@ fn assert_offers_its_own_memory(resources: &[Json]) {
         .output();
     let config = String::from_utf8(output.unwrap().stdout).unwrap();
     assert!(config.contains(&format!("memory: {reserved}Mi")));
+    // A share of the host's disk would evict pods while many GB are free.
+    assert!(config.contains("imagefs.available: 2Gi"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

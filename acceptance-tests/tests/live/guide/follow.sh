@@ -86,7 +86,7 @@ kill_app() {
 
 await_return() {
   await 'the app answers' serves 6.9.1
-  await '`status` reports no problem' flux inferadb status dev --exit-code
+  await 'the status is healthy' flux inferadb status dev --exit-code
 }
 
 restart_containers() {

@@ -34,7 +34,7 @@ clean_up() {
   done
   rm -rf "$work"
   # Otherwise, the caller's next build could not write these folders.
-  [ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID:$SUDO_GID" .build "${CARGO_TARGET_DIR:-target}"
+  [ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID:${SUDO_GID:-}" .build "${CARGO_TARGET_DIR:-target}"
 }
 
 # A short path: that of a Unix socket is limited to 108 bytes.
@@ -59,7 +59,7 @@ printf 'install\t%d\n' $SECONDS >"$RESULTS/times.tsv"
 
 if [ -n "${CA_FILE:-}" ]; then
   cat /etc/ssl/certs/ca-certificates.crt "$CA_FILE" >"$work/ca-certificates.crt"
-  export {GIT_SSL_CAINFO,SSL_CERT_FILE}=$work/ca-certificates.crt
+  export GIT_SSL_CAINFO=$work/ca-certificates.crt SSL_CERT_FILE=$work/ca-certificates.crt
 fi
 
 # slirp4netns gives the engine a way out, without a link or a rule in the host's network.

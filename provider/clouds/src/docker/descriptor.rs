@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::machine_types::memory_reservation;
+use super::machine_types::kubelet_patch;
 use crate::capabilities::{Capabilities, Support};
 use crate::descriptor::{AccountIdFormat, Descriptor, TagRules};
 use crate::{Alias, ProviderType};
@@ -97,7 +97,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     },
     config_patches: |input| {
         let machine_type = DESCRIPTOR.machine_type(input.machine_type);
-        Vec::from_iter(memory_reservation(input, machine_type))
+        vec![kubelet_patch(input, machine_type)]
     },
     needs_own_encryption: false,
     bucket_region: |region| region,

@@ -1,4 +1,4 @@
-//! Machine types such as `2cpu-4gib`, and the memory that their kubelets offer.
+//! Machine types such as `2cpu-4gib`, and what their kubelets offer.
 
 use serde_json::json;
 
@@ -18,30 +18,41 @@ pub fn parse_machine_type(name: &str) -> Option<(u32, u32)> {
     ))
 }
 
-/// Returns the patch that hides the host's other memory from the scheduler. A kubelet in a
-/// container sees the whole host, so the kernel would kill processes before any pod is evicted.
-pub(super) fn memory_reservation(
-    input: ConfigPatchInput<'_>,
-    machine_type: &str,
-) -> Option<String> {
-    let (_, gib) = parse_machine_type(machine_type)?;
-    let beyond_limit_mib = input.host_memory_mib?.checked_sub(u64::from(gib) << 10)?;
-    // Talos drops all its defaults once one is set (`KubeletSystemReserved` in its constants).
-    let default_mib = if input.is_control_plane { 512 } else { 384 };
-    let config = json!({
-        "systemReserved": {
+/// Returns the patch for a kubelet in a container, which sees the memory and the disk of the whole
+/// host.
+pub(super) fn kubelet_patch(input: ConfigPatchInput<'_>, machine_type: &str) -> String {
+    // By default, pods are evicted once less than 15% of the disk is free, however large it is.
+    let mut config = json!({
+        "evictionHard": {
+            "imagefs.available": "2Gi",
+            "memory.available": "100Mi",
+            "nodefs.available": "2Gi",
+        },
+        "imageGCHighThresholdPercent": 100,
+    });
+    // Otherwise, the kernel would kill processes before any pod is evicted.
+    if let Some(beyond_limit_mib) = memory_beyond_limit(input, machine_type) {
+        // Talos drops all its defaults once one is set (`KubeletSystemReserved` in its constants).
+        let default_mib = if input.is_control_plane { 512 } else { 384 };
+        config["systemReserved"] = json!({
             "cpu": "50m",
             "ephemeral-storage": "256Mi",
             "memory": format!("{}Mi", beyond_limit_mib + default_mib),
             "pid": "100",
-        },
-    });
+        });
+    }
     let patch = if input.contract_minor >= 14 {
         json!({ "apiVersion": "v1alpha1", "kind": "KubeletConfig", "config": config })
     } else {
         json!({ "machine": { "kubelet": { "extraConfig": config } } })
     };
-    Some(patch.to_string())
+    patch.to_string()
+}
+
+/// Returns the MiB of the host that a node cannot use.
+fn memory_beyond_limit(input: ConfigPatchInput<'_>, machine_type: &str) -> Option<u64> {
+    let (_, gib) = parse_machine_type(machine_type)?;
+    input.host_memory_mib?.checked_sub(u64::from(gib) << 10)
 }
 
 #[cfg(test)]
@@ -78,7 +89,7 @@ mod tests {
                 machine_type: "medium",
                 host_memory_mib,
             };
-            let patch: serde_json::Value = memory_reservation(input, "2cpu-4gib")?.parse().ok()?;
+            let patch: serde_json::Value = kubelet_patch(input, "2cpu-4gib").parse().ok()?;
             patch.pointer(path)?["systemReserved"]["memory"]
                 .as_str()
                 .map(str::to_owned)
