@@ -36,6 +36,9 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
         patches.retain(|patch| patch["target"]["kind"] != sync["kind"]);
         // `privileges.rs` checks the patch that moves all controllers to the control plane.
         patches.retain(|patch| patch["target"] != serde_json::json!({ "kind": "Deployment" }));
+        // Only the component `slack` needs notification-controller.
+        let controllers = instance["spec"]["components"].as_array_mut().unwrap();
+        controllers.retain(|controller| controller != "notification-controller");
         instance
     };
     // Patches add the home and the components, and list the regions of production.
