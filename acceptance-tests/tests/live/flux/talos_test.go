@@ -19,7 +19,11 @@ func readMachineConfig(profile string) (config machineConfig) {
 	file, problems := hclsyntax.ParseConfig([]byte(read(*repository, "terraform/modules/talos-patches/main.tf")), "main.tf", hcl.InitialPos)
 	check(errors.Join(problems.Errs()...))
 	scope := &hcl.EvalContext{
-		Variables: map[string]cty.Value{"var": cty.ObjectVal(map[string]cty.Value{"profile": cty.StringVal(profile), "variant": cty.StringVal("since-v1.14")})},
+		Variables: map[string]cty.Value{"var": cty.ObjectVal(map[string]cty.Value{
+			"pod_encryption": cty.True,
+			"profile":        cty.StringVal(profile),
+			"variant":        cty.StringVal("since-v1.14"),
+		})},
 		Functions: map[string]function.Function{"compact": stdlib.CompactFunc, "contains": stdlib.ContainsFunc},
 	}
 	locals := map[string]cty.Value{}
