@@ -135,8 +135,8 @@ release: ## Package both programs for this platform, the modules and the GitOps 
 
 agent-image: ## Build the image of the database's agent with Docker, and push it (REPOSITORY=ghcr.io/example/fdb-agent, ARCHITECTURE=amd64)
 	$(if $(REPOSITORY),,$(error Set REPOSITORY, such as ghcr.io/example/fdb-agent))
-	xtask/scripts/image.sh build flux/plugins/inferadb/agent
-	xtask/scripts/image.sh push flux/plugins/inferadb/agent $(REPOSITORY):$(or $(TAG),$$(git rev-parse HEAD))
+	xtask/scripts/image.sh build flux/agent
+	xtask/scripts/image.sh push flux/agent $(REPOSITORY):$(or $(TAG),$$(git rev-parse HEAD))
 
 sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cdx.json; needs Trivy
 	@mkdir -p .build

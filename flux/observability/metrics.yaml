@@ -32,7 +32,7 @@ envoy-ratelimit:
   source: only `up` is read
   scraped_by: PodMonitor envoy-gateway-system/envoy-ratelimit
 fdb-status:
-  version: flux/plugins/inferadb/agent/src/status/metrics.rs
+  version: flux/agent/src/status/metrics.rs
   scraped_by: PodMonitor inferadb/fdb-status
   gauges:
     fdb_backup_lag_seconds: []
@@ -67,7 +67,7 @@ fdb-kubernetes-monitor:
   counters:
     fdbkubernetesmonitor_restart_count: [process]
 region-gate:
-  version: flux/plugins/inferadb/agent/src/fencing/gate.rs
+  version: flux/agent/src/fencing/gate.rs
   scraped_by: PodMonitor inferadb/region-gate
   gauges:
     region_gate_open: []

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use crate::tree::{
-    BuiltObject, built_objects, clusters, files, objects_on_other_clouds, read, yaml,
+    BuiltObject, built_objects, clusters, files, objects_on_other_clouds, read, tree_files, yaml,
 };
 
 /// Returns workload, namespace and service account of the documented roles. The tests of the
@@ -135,12 +135,10 @@ fn clusters_on_aws_have_a_storage_class_for_databases() {
 
 #[test]
 fn no_manifest_or_module_has_access_keys() {
-    let manifests = files("flux")
+    let manifests = tree_files()
         .into_iter()
         // Spaces has only keys, which its clients read under the names of AWS.
-        .filter(|(name, _)| {
-            !name.starts_with("plugins/") && !name.starts_with("homes/digitalocean/")
-        });
+        .filter(|(name, _)| !name.starts_with("homes/digitalocean/"));
     let modules = files("terraform")
         .into_iter()
         .filter(|(name, _)| !name.contains(".terraform") && !name.contains(".tfstate"));

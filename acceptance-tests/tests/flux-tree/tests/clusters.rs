@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 
-use crate::tree::{REQUIRED, built_objects, clusters, files, read, yaml};
+use crate::tree::{REQUIRED, built_objects, clusters, files, read, tree_files, yaml};
 
 fn settings(cluster: &str) -> serde_json::Map<String, Json> {
     yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]
@@ -138,10 +138,10 @@ fn readme_lists_the_settings_in_use() {
         .filter_map(|line| line.strip_prefix("| `")?.split('`').next())
         .map(str::to_owned)
         .collect();
-    let files = files("flux");
+    let files = tree_files();
     let manifests: Vec<_> = files
         .iter()
-        .filter(|(name, _)| *name != "README.md" && !name.starts_with("plugins/"))
+        .filter(|(name, _)| *name != "README.md")
         .collect();
     let in_use: BTreeSet<_> = settings("dev-local")
         .keys()

@@ -5,7 +5,7 @@ use regex::Regex;
 use serde_json::Value as Json;
 
 use crate::apps::{find, list};
-use crate::tree::{built_objects, clusters, files, is_full_size, read, setting, yaml};
+use crate::tree::{built_objects, clusters, files, is_full_size, read, setting, tree_files, yaml};
 
 fn values(cluster: &str, release: &str) -> &'static Json {
     &find(built_objects(), cluster, "HelmRelease", release)["spec"]["values"]
@@ -203,9 +203,9 @@ fn each_region_of_production_queries_all_regions() {
 
 #[test]
 fn alerts_link_to_the_runbooks_of_their_own_release() {
-    for (name, text) in files("flux") {
+    for (name, text) in tree_files() {
         assert!(
-            name.starts_with("plugins/") || !text.contains("runbook_url: http"),
+            !text.contains("runbook_url: http"),
             "{name}: start each `runbook_url` with ${{RUNBOOKS_URL}}"
         );
     }

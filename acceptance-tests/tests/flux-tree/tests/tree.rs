@@ -96,6 +96,20 @@ pub(crate) fn files(directory: &str) -> BTreeMap<String, String> {
     files_below(&root).into_iter().map(read).collect()
 }
 
+/// The folders of `flux` that have source code instead of manifests.
+const PROGRAMS: [&str; 3] = ["agent", "plugins", "recovery"];
+
+/// Returns the files of the GitOps tree, by their path in `flux`.
+pub(crate) fn tree_files() -> BTreeMap<String, String> {
+    let mut files = files("flux");
+    files.retain(|path, _| {
+        !PROGRAMS
+            .iter()
+            .any(|name| Path::new(path).starts_with(name))
+    });
+    files
+}
+
 /// Returns the objects of all clusters.
 pub(crate) fn built_objects() -> &'static [BuiltObject] {
     static OBJECTS: OnceLock<Vec<BuiltObject>> = OnceLock::new();
@@ -124,7 +138,7 @@ fn walk(root: &Path, clusters: impl IntoIterator<Item = &'static str>) -> String
 
 fn build(cache: &str, walk: impl Fn() -> String) -> Vec<BuiltObject> {
     let mut inputs = entries(&repository().join("flux"));
-    inputs.retain(|path| !path.ends_with("plugins"));
+    inputs.retain(|path| !PROGRAMS.iter().any(|name| path.ends_with(name)));
     inputs.extend([
         repository().join(".sourceignore"),
         repository().join("acceptance-tests/tools/support/src/clouds.rs"),

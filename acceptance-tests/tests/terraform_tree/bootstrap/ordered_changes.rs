@@ -191,7 +191,7 @@ impl Staging {
         self.merge(&format!("--git-url {url}")).await;
     }
 
-    /// No record shows that the killed run has encrypted the secrets for someone else.
+    /// The deployed values do not show that the killed run has encrypted the secrets for someone else.
     async fn revert_new_recipients(&self) {
         let laptop = &self.laptop;
         let with = |other: &str| {

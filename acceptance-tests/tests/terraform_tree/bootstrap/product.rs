@@ -17,7 +17,8 @@ use crate::tree::read;
 const PUBLISH: &str = r#"
 mkdir ~/product && cd ~/product
 git -C "$SOURCE" ls-files -z --cached --others --exclude-standard -- .sourceignore Cargo.toml LICENSE versions.yaml \
-    scripts provider/package 'provider/clouds/*/Cargo.toml' flux terraform ':!flux/plugins' ':!flux/observability' |
+    scripts provider/package 'provider/clouds/*/Cargo.toml' flux terraform \
+    ':!flux/agent' ':!flux/observability' ':!flux/plugins' ':!flux/recovery' |
   tar -C "$SOURCE" --null --ignore-failed-read --warning=none -T - -c | tar -x
 git init -q && git add --all && git commit -qm Release
 git config uploadpack.allowAnySHA1InWant true

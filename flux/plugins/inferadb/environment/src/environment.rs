@@ -8,8 +8,8 @@ use inferadb_fleet::repository::tree::Tree;
 use serde::Deserialize as _;
 use serde_json::Value as Json;
 
+use crate::deployed::{self, Deployed};
 use crate::error::{EnvironmentError, Result};
-use crate::records::{self, Records};
 use crate::settings::{Home, Profile, Redundancy, Region, Release, Settings};
 use crate::validation;
 use crate::yaml_edit;
@@ -23,7 +23,7 @@ pub struct Environment {
     pub(crate) values: Json,
     /// The regions that have left the file, and still have their files.
     leaving: Vec<Region>,
-    pub(crate) records: Records,
+    pub(crate) deployed: Deployed,
     /// The repository.
     pub(crate) tree: Tree,
 }
@@ -37,7 +37,7 @@ impl Environment {
     /// Reads an environment as its active region runs it, and ignores its file.
     pub fn open_deployed(root: &Path, name: &str) -> Result<Self> {
         let tree = Tree::from_folder(root)?;
-        Self::from_text(&tree, name, &records::deployed_text(&tree, name)?)
+        Self::from_text(&tree, name, &deployed::deployed_text(&tree, name)?)
     }
 
     /// Reads an environment from the files of a repository.
@@ -62,20 +62,20 @@ impl Environment {
         validation::check_name(name).map_err(EnvironmentError::Usage)?;
         let settings = validation::parse(name, &file_of(name), text)?;
         let values = yaml_edit::parse(&file_of(name), text)?.to_json();
-        let records = Records::read(tree, name, &settings, &values)?;
-        let leaving = records.applied.iter().filter_map(|(region, record)| {
+        let deployed = Deployed::read(tree, name, &settings, &values)?;
+        let leaving = deployed.applied.iter().filter_map(|(region, current)| {
             let has_left = values["regions"][region].is_null();
-            let entry = Region::deserialize(&record.values["regions"][region]).ok();
+            let entry = Region::deserialize(&current.values["regions"][region]).ok();
             Some(Region {
                 name: region.clone(),
-                release: record.release(region),
+                release: current.release(region),
                 ..entry.filter(|_| has_left)?
             })
         });
         Ok(Self {
             name: name.to_owned(),
             leaving: leaving.collect(),
-            records,
+            deployed,
             settings,
             values,
             tree: tree.clone(),
@@ -203,14 +203,14 @@ impl Environment {
 
     /// Returns the release that a region's cluster follows. Only `apply` changes it.
     pub fn applied_release(&self, region: &Region) -> Release {
-        let record = self.records.applied.get(&region.name);
-        let applied = record.and_then(|record| record.release(&region.name));
+        let current = self.deployed.applied.get(&region.name);
+        let applied = current.and_then(|current| current.release(&region.name));
         applied.unwrap_or_else(|| self.release(region).clone())
     }
 
     /// Returns the name of the region whose database accepts writes. Only `failover` changes it.
     pub fn active_region(&self) -> &str {
-        &self.records.roles.active_region
+        &self.deployed.roles.active_region
     }
 
     /// Returns the Talos version of a region.

@@ -1,5 +1,5 @@
 //! All files that follow from an environment's file, and the changes that commands make to them.
-//! A cluster's folder follows the record of its region instead, so a merge does not change it.
+//! A cluster's folder follows its region's deployed values instead, so a merge does not change it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,10 +7,10 @@ use std::path::Path;
 use inferadb_fleet::repository::tree::path_on_disk;
 use serde_json::{Value as Json, json};
 
+use crate::deployed::{applied_file, applied_folder, roles_file};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::{self, GeneratedFile, header, source_of};
-use crate::records::{applied_file, applied_folder, roles_file};
 use crate::settings::{Region, Release, schema};
 use crate::{ci, flux, starter_files, terraform, yaml_edit};
 
@@ -33,11 +33,11 @@ impl Environment {
         }
         let schema_file = format!("environments/{}", self.settings().release.schema_file(name));
         let mut files = vec![
-            self.file_with(roles_file(name), self.records.roles.text()),
+            self.file_with(roles_file(name), self.deployed.roles.text()),
             self.file_with(schema_file, format!("{:#}\n", schema())),
         ];
-        for (region, record) in &self.records.applied {
-            files.push(self.file_with(applied_file(name, region), record.text()));
+        for (region, current) in &self.deployed.applied {
+            files.push(self.file_with(applied_file(name, region), current.text()));
         }
         files.extend(self.with_headers(texts)?);
         Ok(files)
@@ -56,11 +56,11 @@ impl Environment {
                     .iter()
                     .any(|folder| Path::new(path).starts_with(folder))
         };
-        let records = self.tree.files_below(&applied_folder(self.name()));
+        let deployed_files = self.tree.files_below(&applied_folder(self.name()));
         let is_obsolete = |path: &&str| {
             Path::new(path).extension().is_some_and(|it| it == "yaml") && !is_kept(path)
         };
-        let mut obsolete: Vec<String> = records
+        let mut obsolete: Vec<String> = deployed_files
             .into_iter()
             .filter(is_obsolete)
             .map(str::to_owned)
@@ -126,7 +126,7 @@ impl Environment {
         let name = self.name();
         let prefix = self.settings().cluster_prefix.as_deref().unwrap_or(name);
         let mut folders = Vec::new();
-        for region in self.records.applied.keys() {
+        for region in self.deployed.applied.keys() {
             let has_left = self.values["regions"][region].is_null();
             if has_left || self.has_other_release(region) {
                 folders.push(format!("flux/clusters/{prefix}-{region}"));

@@ -56,7 +56,7 @@ impl Environment {
         if !self.settings().requires_signatures() {
             return Vec::new();
         }
-        let roles = &self.records.roles;
+        let roles = &self.deployed.roles;
         self.images()
             .into_iter()
             .filter(|image| image.service != "dashboard")

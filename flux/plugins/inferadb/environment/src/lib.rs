@@ -3,13 +3,14 @@
 //!
 //! `settings` is the file, `validation` reads it, and `draft` writes its first version. `homes` has
 //! what differs between the clouds with an environment's states, secrets and buckets. `generate` collects the output of
-//! `terraform`, `flux` and `ci`. `records` has what `failover` and `apply` decide, and `changes`
+//! `terraform`, `flux` and `ci`. `deployed` has what `failover` and `apply` decide, and `changes`
 //! leads from there to the file. `cost` estimates the monthly bill, and `rules` extends `validate`.
 
 mod buckets;
 mod changes;
 pub mod ci;
 mod cost;
+mod deployed;
 mod draft;
 mod environment;
 mod error;
@@ -23,7 +24,6 @@ mod locations;
 mod names;
 mod pending;
 mod prices;
-mod records;
 mod releases;
 mod roles;
 mod rules;

@@ -6,10 +6,10 @@ use std::path::Path;
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::Value as Json;
 
-use crate::changes::{self, KeyChange, Overlap, Record, Stage, Step};
+use crate::changes::{self, DeployedValues, KeyChange, Overlap, Stage, Step};
+use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::records::{self, applied_file};
 use crate::yaml_edit;
 
 /// Returns the changes that await `apply` in each region of an environment, at a commit. It works
@@ -19,42 +19,42 @@ pub fn merged_changes(
     commit: &str,
     name: &str,
 ) -> Result<BTreeMap<String, Vec<KeyChange>>> {
-    let (values, records) = read_records(&Tree::from_commit(root, commit, "")?, name)?;
-    let changes = |(region, record): (String, Record)| {
-        let changes = record.changes(&values, &region);
+    let (values, regions) = read_values(&Tree::from_commit(root, commit, "")?, name)?;
+    let changes = |(region, current): (String, DeployedValues)| {
+        let changes = current.changes(&values, &region);
         (region, changes)
     };
-    Ok(records.into_iter().map(changes).collect())
+    Ok(regions.into_iter().map(changes).collect())
 }
 
-/// Returns the values of an environment's file and its records, without checking the values.
-fn read_records(tree: &Tree, name: &str) -> Result<(Json, BTreeMap<String, Record>)> {
+/// Returns the values of an environment's file and the deployed values, without checking them.
+fn read_values(tree: &Tree, name: &str) -> Result<(Json, BTreeMap<String, DeployedValues>)> {
     let file = file_of(name);
     if !tree.has_file(&file) {
         return Ok(Default::default());
     }
     let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
-    let records = records::read_applied(tree, name, &values)?;
-    Ok((values, records))
+    let regions = deployed::read_applied(tree, name, &values)?;
+    Ok((values, regions))
 }
 
 impl Environment {
-    /// Returns the regions that have a record, each with the path of that file.
-    pub fn recorded_regions(&self) -> impl Iterator<Item = (&str, String)> {
-        let regions = self.records.applied.keys();
+    /// Returns the regions that have deployed values, each with the path of their file.
+    pub fn deployed_regions(&self) -> impl Iterator<Item = (&str, String)> {
+        let regions = self.deployed.applied.keys();
         regions.map(|region| (region.as_str(), applied_file(self.name(), region)))
     }
 
     /// Returns the keys in which a region differs from the file.
     pub fn changes(&self, region: &str) -> Vec<KeyChange> {
-        let record = self.records.applied.get(region);
-        record.map_or_else(Vec::new, |record| record.changes(&self.values, region))
+        let current = self.deployed.applied.get(region);
+        current.map_or_else(Vec::new, |current| current.changes(&self.values, region))
     }
 
-    /// Returns the values that a region still uses, or already does, beside those of its record.
+    /// Returns the values that a region still uses, or already does, beside its deployed values.
     pub fn overlap(&self, region: &str) -> Overlap {
-        let record = self.records.applied.get(region);
-        record.map(|it| it.overlap.clone()).unwrap_or_default()
+        let current = self.deployed.applied.get(region);
+        current.map(|it| it.overlap.clone()).unwrap_or_default()
     }
 
     /// Returns whether `apply` has a commit for a region.
@@ -64,15 +64,15 @@ impl Environment {
 
     /// Returns whether it has one for any region.
     pub fn has_pending_changes(&self) -> bool {
-        let mut regions = self.records.applied.keys();
+        let mut regions = self.deployed.applied.keys();
         regions.any(|region| self.is_pending(region))
     }
 
     /// Returns the keys that take effect when these files replace those in the folder `base`.
     pub fn changes_at_merge(&self, base: &Path) -> Result<Vec<KeyChange>> {
         let mut changes = Vec::new();
-        for (region, old) in read_records(&Tree::from_folder(base)?, self.name())?.1 {
-            if let Some(new) = self.records.applied.get(&region) {
+        for (region, old) in read_values(&Tree::from_folder(base)?, self.name())?.1 {
+            if let Some(new) = self.deployed.applied.get(&region) {
                 changes.extend(old.changes(&new.values, &region));
             }
         }
@@ -81,8 +81,8 @@ impl Environment {
 
     /// Returns whether a region runs another release than it should.
     pub fn has_other_release(&self, region: &str) -> bool {
-        let record = self.records.applied.get(region);
-        record.is_some_and(|record| !record.has_release_of(&self.values, region))
+        let current = self.deployed.applied.get(region);
+        current.is_some_and(|current| !current.has_release_of(&self.values, region))
     }
 
     /// Returns a warning for each cluster whose folder this plugin cannot generate.
@@ -104,12 +104,15 @@ impl Environment {
 
     /// Returns the regions that cannot get to the values of the file, each with the reason.
     pub fn refusals(&self) -> impl Iterator<Item = (&str, String)> {
-        self.records.applied.iter().filter_map(|(region, record)| {
-            self.values["regions"].get(region)?;
-            let environment = (self.name(), self.settings());
-            let refusal = changes::refusal(record, &self.values, region, environment)?;
-            Some((region.as_str(), refusal))
-        })
+        self.deployed
+            .applied
+            .iter()
+            .filter_map(|(region, current)| {
+                self.values["regions"].get(region)?;
+                let environment = (self.name(), self.settings());
+                let refusal = changes::refusal(current, &self.values, region, environment)?;
+                Some((region.as_str(), refusal))
+            })
     }
 
     /// Fails if a key has changed in a way that its declaration does not allow.
@@ -125,67 +128,67 @@ impl Environment {
 
     /// Returns the steps of `apply` for all regions and the account, or only for one region.
     pub fn steps(&self, only: Option<&str>) -> Vec<Step> {
-        let records = &self.records.applied;
-        changes::plan(records, &self.values, self.active_region(), only)
+        let regions = &self.deployed.applied;
+        changes::plan(regions, &self.values, self.active_region(), only)
     }
 
-    /// Changes the records as one of [`Environment::steps`] does. [`Environment::write`] then has
-    /// its commit.
+    /// Changes the deployed values as one of [`Environment::steps`] does. [`Environment::write`]
+    /// then has its commit.
     pub fn take(&mut self, step: &Step, only: Option<&str>) {
         let (region, stage) = match step {
             Step::Create(region) => (region, Stage::Apply),
             Step::Change(region, stage) => (region, *stage),
             Step::Forget(region) => {
-                self.records.applied.remove(region);
+                self.deployed.applied.remove(region);
                 return;
             }
             Step::ChangeRecipients | Step::ApplyAccount | Step::StoreSecrets => return,
         };
         let mut desired = self.values.clone();
         // The apply of one region has created no other, so it must not refer to a new one.
-        if let (Some(record), Some(Json::Object(regions))) = (
-            self.records.applied.get(region).filter(|_| only.is_some()),
+        if let (Some(current), Some(Json::Object(regions))) = (
+            self.deployed.applied.get(region).filter(|_| only.is_some()),
             desired.get_mut("regions"),
         ) {
-            regions.retain(|name, _| record.values["regions"][name].is_object());
+            regions.retain(|name, _| current.values["regions"][name].is_object());
         }
-        if let Some(record) = self.records.applied.get_mut(region) {
-            *record = record.after(stage, &desired, region);
+        if let Some(current) = self.deployed.applied.get_mut(region) {
+            *current = current.after(stage, &desired, region);
         }
     }
 
     /// Lets a region that has no cluster follow the file, without any step or refusal.
     pub fn start_over(&mut self, region: &str) {
-        self.records.applied.remove(region);
+        self.deployed.applied.remove(region);
         let is_permanent = self.permanent_regions().any(|it| it.name == region);
         if is_permanent && self.profile().is_on_cloud() {
-            let record = Record::new(&self.values);
-            self.records.applied.insert(region.to_owned(), record);
+            let current = DeployedValues::new(&self.values);
+            self.deployed.applied.insert(region.to_owned(), current);
         }
     }
 
-    /// Returns the environment with the values of a region's record, if it has one.
+    /// Returns the environment with a region's deployed values, if it has any.
     pub(crate) fn as_deployed_in(&self, region: &str) -> Result<Self> {
-        match self.records.applied.get(region) {
-            Some(record) if record.values != self.values => self
-                .with_values(&record.values)
-                .map_err(|why| records::invalid(&applied_file(self.name(), region), &why)),
+        match self.deployed.applied.get(region) {
+            Some(current) if current.values != self.values => self
+                .with_values(&current.values)
+                .map_err(|why| deployed::invalid(&applied_file(self.name(), region), &why)),
             _ => Ok(self.clone()),
         }
     }
 
     /// Returns the environment as the active region knows it, with each region's own nodes.
     pub fn as_deployed(&self) -> Result<Self> {
-        let Some(active) = self.records.applied.get(self.active_region()) else {
+        let Some(active) = self.deployed.applied.get(self.active_region()) else {
             return Ok(self.clone());
         };
         let mut values = active.values.clone();
-        for (region, record) in &self.records.applied {
+        for (region, current) in &self.deployed.applied {
             if let Some(Json::Object(entry)) = values["regions"].get_mut(region) {
                 for key in ["control_plane", "worker_pools"] {
                     entry.insert(
                         key.to_owned(),
-                        record.values["regions"][region][key].clone(),
+                        current.values["regions"][region][key].clone(),
                     );
                 }
             }

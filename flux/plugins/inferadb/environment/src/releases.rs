@@ -9,15 +9,15 @@ use semver::Version;
 use serde::Deserialize as _;
 use serde_json::{Map, Value as Json};
 
+use crate::deployed::read_applied;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::records::read_applied;
 use crate::settings::Release;
 use crate::validation::check_value;
 use crate::yaml_edit;
 
 impl Release {
-    /// Returns the release of the running plugin, which the installer records beside it. A plugin
+    /// Returns the release of the running plugin, which the installer writes beside it. A plugin
     /// that was only built has none.
     pub fn own() -> Result<Option<Self>> {
         let unusable = |why: &dyn std::fmt::Display| {
@@ -40,9 +40,9 @@ impl Release {
 
     /// Returns the newest release that a region of an environment runs, whatever its file says.
     pub fn deployed_in(root: &Path, name: &str) -> Result<Option<Self>> {
-        let records = read_applied(&Tree::from_folder(root)?, name, &Json::Null)?;
-        let releases: Vec<Json> = (records.iter())
-            .map(|(region, record)| serde_json::json!(record.release(region)))
+        let regions = read_applied(&Tree::from_folder(root)?, name, &Json::Null)?;
+        let releases: Vec<Json> = (regions.iter())
+            .map(|(region, current)| serde_json::json!(current.release(region)))
             .collect();
         Ok(Self::newest(releases.iter()))
     }

@@ -6,11 +6,11 @@ use std::path::Path;
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 
+use crate::deployed::{Roles, roles_file};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::flux::{self, DNS_ADDRESS};
 use crate::generated_file::GeneratedFile;
-use crate::records::{Roles, roles_file};
 
 impl Environment {
     /// Returns the files that make a region the active one, and all others standbys.

@@ -6,21 +6,22 @@
 use semver::Version;
 use serde_json::{Value as Json, json};
 
+use super::deployed_values::DeployedValues;
 use super::keys::{KeyChange, differences};
-use super::record::Record;
 use crate::settings::{Change, Component, Home, PrivateNetwork, Settings, Way, schema};
 
 /// The keys that a region can set for itself.
 const OVERRIDES: [&str; 3] = ["release", "talos_version", "kubernetes_version"];
 
-/// Returns why a region cannot get from its record to the file, with the next step.
+/// Returns why a region cannot get from its deployed values to the file, with the next step.
 pub(crate) fn refusal(
-    record: &Record,
+    current: &DeployedValues,
     desired: &Json,
     region: &str,
     (name, settings): (&str, &Settings),
 ) -> Option<String> {
-    let [before, after] = [&record.values, desired].map(|it| effective(it, region, name, settings));
+    let [before, after] =
+        [&current.values, desired].map(|it| effective(it, region, name, settings));
     let entry = &before["regions"][region];
     for component in [Component::InferaDb, Component::FoundationDb] {
         if component.is_in(&before) != component.is_in(&after) {
@@ -53,7 +54,7 @@ pub(crate) fn refusal(
     // The steps before Terraform change the folder of the deployed release, which only the plugin
     // of that release can generate.
     let is_mixed =
-        !record.has_release_of(desired, region) && record.prepared(desired, region) != *record;
+        !current.has_release_of(desired, region) && current.prepared(desired, region) != *current;
     is_mixed.then(|| {
         format!(
             "`release` cannot change in {region} together with `dns_record`, a smaller database, the \

@@ -1,14 +1,14 @@
-//! The order in which `apply` works. It is a function of the records and the file.
+//! The order in which `apply` works. It is a function of the deployed values and the file.
 //!
 //! What is needed exists before it is used, and is removed after its last use. Each step leaves
-//! records from which the same function returns the rest, so `apply` stores no progress.
+//! deployed values from which the same function returns the rest, so `apply` stores no progress.
 
 use std::collections::BTreeMap;
 
 use serde_json::Value as Json;
 
+use super::deployed_values::{DeployedValues, Stage};
 use super::keys::KeyChange;
-use super::record::{Record, Stage};
 use crate::settings::Order;
 
 /// A step of `apply`. Each name is that of a region.
@@ -30,20 +30,20 @@ pub enum Step {
 
 /// Returns the steps for all regions and the account, or only for one region.
 pub(crate) fn plan(
-    records: &BTreeMap<String, Record>,
+    deployed: &BTreeMap<String, DeployedValues>,
     desired: &Json,
     active: &str,
     only: Option<&str>,
 ) -> Vec<Step> {
     let is_selected = |name: &str| only.is_none_or(|only| only == name);
-    let (mut regions, removed): (Vec<_>, Vec<_>) = records
+    let (mut regions, removed): (Vec<_>, Vec<_>) = deployed
         .iter()
         .partition(|(name, _)| desired["regions"][name].is_object());
     regions.sort_by_key(|(name, _)| *name == active);
     let (regions, others): (Vec<_>, Vec<_>) =
         regions.into_iter().partition(|(name, _)| is_selected(name));
-    let changes_of = |regions: &[(&String, &Record)]| -> Vec<KeyChange> {
-        let changes = |(name, record): &(&String, &Record)| record.changes(desired, name);
+    let changes_of = |regions: &[(&String, &DeployedValues)]| -> Vec<KeyChange> {
+        let changes = |(name, current): &(&String, &DeployedValues)| current.changes(desired, name);
         regions.iter().flat_map(changes).collect()
     };
     let changes = changes_of(&regions);
@@ -54,7 +54,7 @@ pub(crate) fn plan(
     let has = |order| changes.iter().any(|change| change.has_order(order));
     // The active region changes last, so it learns of a new region when that is complete.
     let is_known = |name: &str| {
-        let known = records.get(active).map(|it| &it.values["regions"][name]);
+        let known = deployed.get(active).map(|it| &it.values["regions"][name]);
         known.is_none_or(|entry| entry.is_object() && entry["drill"] != true)
     };
     let (running, added): (Vec<_>, Vec<_>) =
@@ -68,23 +68,23 @@ pub(crate) fn plan(
     let loses_region = changes.iter().any(|it| it.key() == "lost_regions");
     let stores = has(Order::Secrets) || has(Order::Components) || loses_region || !added.is_empty();
     steps.extend(stores.then_some(Step::StoreSecrets));
-    let clean_up = |name, before: &Record| {
+    let clean_up = |name, before: &DeployedValues| {
         let has_overlap = !before.applied(desired, name).overlap.is_empty();
         (has_overlap && !keeps_name).then_some(Stage::CleanUp)
     };
     let mut stages = Vec::new();
-    for (name, record) in added {
+    for (name, current) in added {
         steps.push(Step::Create(name.clone()));
-        stages.extend(clean_up(name, record).map(|stage| (name, stage)));
+        stages.extend(clean_up(name, current).map(|stage| (name, stage)));
     }
-    for (name, record) in running {
-        let prepared = record.prepared(desired, name);
-        stages.extend((prepared != *record).then_some((name, Stage::Prepare)));
+    for (name, current) in running {
+        let prepared = current.prepared(desired, name);
+        stages.extend((prepared != *current).then_some((name, Stage::Prepare)));
         // Terraform also finds what no key shows, such as drift and Talos' patches.
         stages.push((name, Stage::Apply));
         stages.extend(clean_up(name, &prepared).map(|stage| (name, stage)));
     }
-    // A name leads to all regions, so all serve it before any record has it. Otherwise, each
+    // A name leads to all regions, so all serve it before any DNS record has it. Otherwise, each
     // standby has the whole change before the next region starts.
     let prepares_all = has(Order::PublicName);
     stages.sort_by_key(|(_, stage)| match stage {
@@ -110,10 +110,10 @@ mod tests {
     use super::*;
     use crate::yaml_edit::set_in;
 
-    type Records = BTreeMap<String, Record>;
+    type Regions = BTreeMap<String, DeployedValues>;
 
     /// `a` is active, and `b` is a standby.
-    fn deployed() -> Json {
+    fn original() -> Json {
         let region =
             json!({ "worker_pools": { "database": { "count": 6 }, "general": { "count": 3 } } });
         json!({
@@ -142,35 +142,37 @@ mod tests {
         ]
     }
 
-    /// Returns the records after `init`, and the file.
-    fn edited<'a>(edits: impl IntoIterator<Item = &'a (&'a str, Json)>) -> (Records, Json) {
-        let mut desired = deployed();
+    /// Returns the deployed values after `init`, and the file.
+    fn edited<'a>(edits: impl IntoIterator<Item = &'a (&'a str, Json)>) -> (Regions, Json) {
+        let mut desired = original();
         for (key, value) in edits {
             set_in(&mut desired, &key.split('.').collect::<Vec<_>>(), value);
         }
-        let mut records =
-            Records::from(["a", "b"].map(|it| (it.to_owned(), Record::new(&deployed()))));
+        let mut deployed =
+            Regions::from(["a", "b"].map(|it| (it.to_owned(), DeployedValues::new(&original()))));
         if desired["regions"]["c"].is_object() {
-            records.insert("c".to_owned(), Record::new(&desired));
+            deployed.insert("c".to_owned(), DeployedValues::new(&desired));
         }
-        (records, desired)
+        (deployed, desired)
     }
 
-    fn take(step: &Step, records: &mut Records, desired: &Json) {
+    fn take(step: &Step, deployed: &mut Regions, desired: &Json) {
         match step {
             Step::Change(name, stage) => {
-                let next = records[name].after(*stage, desired, name);
-                records.insert(name.clone(), next);
+                let next = deployed[name].after(*stage, desired, name);
+                deployed.insert(name.clone(), next);
             }
-            Step::Create(name) => take(&Step::Change(name.clone(), Stage::Apply), records, desired),
-            Step::Forget(name) => drop(records.remove(name)),
+            Step::Create(name) => {
+                take(&Step::Change(name.clone(), Stage::Apply), deployed, desired)
+            }
+            Step::Forget(name) => drop(deployed.remove(name)),
             _ => {}
         }
     }
 
     fn order(key: &str, value: Json) -> String {
-        let (records, desired) = edited(&[(key, value)]);
-        let names = plan(&records, &desired, "a", None)
+        let (deployed, desired) = edited(&[(key, value)]);
+        let names = plan(&deployed, &desired, "a", None)
             .into_iter()
             .map(|step| match step {
                 Step::Change(name, stage) => format!("{stage:?}({name})"),
@@ -239,12 +241,12 @@ mod tests {
 
     #[test]
     fn one_region_alone_keeps_the_name_that_another_still_has() {
-        let (mut records, desired) = edited(&[("dns_record", json!("authz"))]);
+        let (mut deployed, desired) = edited(&[("dns_record", json!("authz"))]);
         for (region, cleans_up) in [("b", false), ("a", true), ("b", true)] {
-            for step in plan(&records, &desired, "a", Some(region)) {
-                take(&step, &mut records, &desired);
+            for step in plan(&deployed, &desired, "a", Some(region)) {
+                take(&step, &mut deployed, &desired);
             }
-            assert_eq!(records[region].overlap.is_empty(), cleans_up, "{region}");
+            assert_eq!(deployed[region].overlap.is_empty(), cleans_up, "{region}");
         }
     }
 
@@ -260,32 +262,32 @@ mod tests {
                 .iter()
                 .enumerate()
                 .filter(|(index, _)| set >> index & 1 == 1);
-            let (mut records, desired) = edited(chosen.map(|(_, edit)| edit));
-            for step in plan(&records, &desired, "a", None) {
-                take(&step, &mut records, &desired);
-                assert_converges(records.clone(), &desired);
-                assert_converges(records.clone(), &deployed());
+            let (mut deployed, desired) = edited(chosen.map(|(_, edit)| edit));
+            for step in plan(&deployed, &desired, "a", None) {
+                take(&step, &mut deployed, &desired);
+                assert_converges(deployed.clone(), &desired);
+                assert_converges(deployed.clone(), &original());
             }
         }
     }
 
-    fn assert_converges(mut records: Records, desired: &Json) {
+    fn assert_converges(mut deployed: Regions, desired: &Json) {
         let name_of = |values: &Json| values["dns_record"].as_str().unwrap_or("api").to_owned();
-        let serves = |record: &Record, name: &String| {
-            name_of(&record.values) == *name || record.overlap.dns_record.contains(name)
+        let serves = |current: &DeployedValues, name: &String| {
+            name_of(&current.values) == *name || current.overlap.dns_record.contains(name)
         };
-        for step in plan(&records, desired, "a", None) {
-            // Terraform moves the record, from the deployed name to the desired one.
+        for step in plan(&deployed, desired, "a", None) {
+            // Terraform moves the DNS record, from the deployed name to the desired one.
             if let Step::Change(region, Stage::Apply) = &step {
-                assert!(serves(&records["a"], &name_of(desired)), "{records:?}");
-                let (old, record) = (name_of(&records[region].values), &records[region]);
-                assert!(serves(&record.applied(desired, region), &old));
+                assert!(serves(&deployed["a"], &name_of(desired)), "{deployed:?}");
+                let (old, current) = (name_of(&deployed[region].values), &deployed[region]);
+                assert!(serves(&current.applied(desired, region), &old));
             }
-            take(&step, &mut records, desired);
+            take(&step, &mut deployed, desired);
         }
-        for (name, record) in &records {
-            assert_eq!(record.changes(desired, name), [], "{name}");
-            assert!(record.overlap.is_empty(), "{record:?}");
+        for (name, current) in &deployed {
+            assert_eq!(current.changes(desired, name), [], "{name}");
+            assert!(current.overlap.is_empty(), "{current:?}");
         }
     }
 }

@@ -9,10 +9,10 @@ use serde::Deserialize as _;
 use serde_json::{Value as Json, json};
 
 use super::profiles::{self, Size};
+use crate::deployed::applied_folder;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
-use crate::records::applied_folder;
 use crate::settings::{Component, Profile, Release, schema, schema_at, unmet_scope};
 use crate::validation;
 use crate::yaml_edit;
@@ -25,7 +25,7 @@ pub struct Draft {
     pub(super) values: Json,
     /// The text of an existing file. It is edited, so that the user's comments stay.
     text: Option<String>,
-    /// The regions whose records do not count.
+    /// The regions whose deployed values do not count.
     undeployed: Vec<String>,
 }
 
@@ -228,8 +228,8 @@ impl Draft {
 
     /// Declares that no region has a cluster.
     pub fn start_over_everywhere(&mut self) {
-        let records = self.tree.files_below(&applied_folder(&self.name));
-        let names = records
+        let files = self.tree.files_below(&applied_folder(&self.name));
+        let names = files
             .iter()
             .filter_map(|path| Path::new(path).file_stem()?.to_str());
         self.undeployed = names.map(str::to_owned).collect();

@@ -154,7 +154,7 @@ fn role(environment: &Environment, region: &Region) -> Values {
     };
     vec![
         ("DATABASE_ROLE", json!(role)),
-        ("ACTIVE_REGION_DNS", json!(environment.records.active_dns)),
+        ("ACTIVE_REGION_DNS", json!(environment.deployed.active_dns)),
         (
             "HELD_IMAGES",
             json!(environment.held_images(region).join(",")),

@@ -84,7 +84,7 @@ pub struct Checker<'c> {
     schema_results: OnceCell<schemas::Results<'c>>,
     /// Waivers that applied to a violation.
     used_waivers: RefCell<waivers::UsedWaivers>,
-    not_checked: RefCell<not_checked::Records>,
+    not_checked: RefCell<not_checked::Entries>,
 }
 
 /// An object of a cluster, and what applies it.

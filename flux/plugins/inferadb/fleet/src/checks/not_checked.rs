@@ -16,7 +16,7 @@ pub(crate) struct NotChecked {
 }
 
 /// Clusters by object, rule and reason.
-pub(super) type Records = BTreeMap<(String, &'static str, String), BTreeSet<String>>;
+pub(super) type Entries = BTreeMap<(String, &'static str, String), BTreeSet<String>>;
 
 impl Checker<'_> {
     /// Records that a rule could not check an object, unless the rule is off.
@@ -43,10 +43,10 @@ impl Checker<'_> {
         }
     }
 
-    /// Returns the records, sorted by object.
+    /// Returns the entries, sorted by object.
     pub(super) fn take_not_checked(&self) -> Vec<NotChecked> {
-        let records = self.not_checked.take().into_iter();
-        records
+        let entries = self.not_checked.take().into_iter();
+        entries
             .map(|((object, rule, reason), clusters)| NotChecked {
                 object,
                 rule,

@@ -34,7 +34,9 @@ const ATTRIBUTES: &str = "\
 /* export-ignore
 /.sourceignore -export-ignore
 /flux -export-ignore
+/flux/agent export-ignore
 /flux/plugins export-ignore
+/flux/recovery export-ignore
 /terraform -export-ignore
 ";
 

@@ -10,8 +10,8 @@ use serde::Serialize;
 
 use super::client::{Database, TIMEOUT, as_temporary};
 use super::containers::{BACKUP_AGENT, DR_AGENT, LOCAL_FILE, REMOTE_FILE};
-use super::records::{Holder, RestorePoint};
 use super::state::State;
+use super::stored_values::{Holder, RestorePoint};
 
 /// More than the number of backups and standbys that a database can have.
 const MAX_CLEANUPS: usize = 16;
@@ -39,8 +39,8 @@ impl Changes {
         self
     }
 
-    pub(crate) fn store(self, key: Key, record: &impl Serialize) -> Result<Self> {
-        Ok(self.set(key, encoded(encode(record))?))
+    pub(crate) fn store(self, key: Key, value: &impl Serialize) -> Result<Self> {
+        Ok(self.set(key, encoded(encode(value))?))
     }
 
     pub(crate) fn operation(self, operation: Operation) -> Result<Self> {

@@ -12,10 +12,10 @@ mod guard;
 mod link;
 #[cfg(test)]
 mod recordings;
-mod records;
 mod sample;
 mod state;
 mod storage;
+mod stored_values;
 mod timeline;
 mod verification;
 
@@ -25,7 +25,7 @@ pub(crate) use client::Database;
 pub(crate) use guard::{Changes, Guard};
 pub(crate) use inferadb_agent_protocol::{BackupStatus, Key, MAX_BACKUP_LAG};
 pub(crate) use link::Link;
-pub(crate) use records::{Details, Holder, Outcome, RestorePoint};
 pub(crate) use sample::Sample;
 pub(crate) use state::State;
+pub(crate) use stored_values::{Details, Holder, Outcome, RestorePoint};
 pub(crate) use timeline::Timestamp;

@@ -12,7 +12,7 @@ use crate::kubernetes::{Kubernetes, kinds};
 
 const TIMESTAMP: &str = "fdb_status_timestamp_seconds";
 
-/// The metrics at one time. `agent/src/status/metrics.rs` defines them.
+/// The metrics at one time. `flux/agent/src/status/metrics.rs` defines them.
 pub(crate) struct Sample {
     pub(crate) time: OffsetDateTime,
     metrics: BTreeMap<String, f64>,

@@ -9,7 +9,7 @@ use inferadb_recovery::{Name, Operation, Replication, Stamp, Version};
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
 
-use super::records::{Details, Holder, Outcome};
+use super::stored_values::{Details, Holder, Outcome};
 use super::timeline::Timestamp;
 use crate::output::one_line;
 

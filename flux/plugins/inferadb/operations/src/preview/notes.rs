@@ -28,7 +28,7 @@ pub(super) fn of(environment: &Environment, preview: &Preview) -> Vec<String> {
     let is_tag = |change: &KeyChange| change.declaration() == Some(Change::AtMerge);
     if !preview.at_merge.iter().all(is_tag) {
         notes.push(
-            "This changes what is recorded as deployed, so Flux applies it at the merge. Merge it \
+            "This changes the deployed values, so Flux applies the change at the merge. Merge it \
              only if `apply` has pushed this branch, or if these regions have no cluster."
                 .to_owned(),
         );

@@ -24,7 +24,7 @@ pub(crate) struct Redactor {
     patterns: Patterns,
 }
 
-/// Returns the Secrets of a cluster. Helm's records are left out: they are large, and compressed.
+/// Returns the Secrets of a cluster. Helm's releases are left out: they are large, and compressed.
 pub(crate) async fn read_secrets(api: &Kubernetes) -> Result<Vec<Object>> {
     api.list_where(
         kinds::SECRET,

@@ -3,7 +3,7 @@
 
 pub mod catalog;
 mod cloud;
-pub(crate) mod export_record;
+pub(crate) mod export_marker;
 mod git;
 mod sops;
 mod values;

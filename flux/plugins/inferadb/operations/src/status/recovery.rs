@@ -11,7 +11,7 @@ use super::snapshot::Snapshot;
 use crate::inventory::{Cluster, Fleet, has_spare_access};
 use crate::kubernetes::kinds;
 use crate::process::blocking;
-use crate::secret_store::export_record;
+use crate::secret_store::export_marker;
 use crate::standby;
 
 /// How long spare credentials must still work, so that there is time to renew them.
@@ -83,7 +83,7 @@ async fn of_environment(fleet: &Fleet, members: &[(&Cluster, &ClusterStatus)]) -
             )
         }));
     }
-    let export = export_record::advice(&fleet.root, first).await;
+    let export = export_marker::advice(&fleet.root, first).await;
     lacks.extend(export.map(|advice| format!("an export of the secrets. {advice}")));
     lacks
 }

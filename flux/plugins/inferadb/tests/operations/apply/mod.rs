@@ -31,7 +31,7 @@ fn a_broken_standby_protects_the_active_region_in_every_later_run() {
     workspace.shell("rm home/sfo1.down home/sfo1.broken");
     production.apply("--yes").exits(0);
     assert_eq!(production.applied(), "sfo1 nyc1");
-    assert_eq!(workspace.read("home/sfo1.record"), "");
+    assert_eq!(workspace.read("home/sfo1.baseline"), "");
 
     // The same holds the other way round.
     production.change("update", 3);

@@ -160,13 +160,13 @@ impl FakeApi for Api {
         let read = |name| serde_json::from_slice(&fs::read(self.file(name)).ok()?).ok();
         match (method, path.rsplit('/').next()?) {
             ("GET", "cluster-settings") => read("settings"),
-            ("GET", "inferadb-apply") => read("record"),
+            ("GET", "inferadb-apply") => read("baseline"),
             ("PATCH", "inferadb-apply") => {
-                fs::write(self.file("record"), body.to_string()).unwrap();
-                read("record")
+                fs::write(self.file("baseline"), body.to_string()).unwrap();
+                read("baseline")
             }
             ("DELETE", "inferadb-apply") => {
-                fs::remove_file(self.file("record")).ok()?;
+                fs::remove_file(self.file("baseline")).ok()?;
                 Some(json!({}))
             }
             _ => None,

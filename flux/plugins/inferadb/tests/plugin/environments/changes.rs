@@ -168,9 +168,9 @@ fn while_the_public_name_changes_each_route_serves_both() {
     let answers = user.answers("production");
     user.init(&format!("qa {answers} --region eu-central-1"));
     user.repo.commit();
-    let record = "environments/qa.applied/fra1.yaml";
+    let deployed = "environments/qa.applied/fra1.yaml";
     let overlap = "overlap: { dns_record: [authz] }\n";
-    user.repo.write(record, &(user.read(record) + overlap));
+    user.repo.write(deployed, &(user.read(deployed) + overlap));
     user.init("qa");
     user.validates();
 

@@ -175,7 +175,7 @@ fn the_order_of_regions_changes_no_file() {
         user.init("qa")
             .starts_with("All files of qa are up to date.")
     );
-    // Also once the records have the new order.
+    // Also once the deployed values have the new order.
     let clusters = |user: &User| {
         ["qa-fra1", "qa-dub1"]
             .map(|it| user.read(&format!("flux/clusters/{it}/cluster-settings.yaml")))

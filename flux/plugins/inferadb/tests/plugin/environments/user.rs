@@ -176,8 +176,8 @@ impl User {
     /// Lets each region of `qa` follow the file, as `apply` does in the end.
     pub(super) fn deploy(&self) {
         let file = self.read("environments/qa.yaml");
-        for (_, record) in self.environment().recorded_regions() {
-            self.repo.write(&record, &file);
+        for (_, deployed) in self.environment().deployed_regions() {
+            self.repo.write(&deployed, &file);
         }
         self.init("qa");
     }

@@ -23,8 +23,8 @@ use crate::readiness::{self, Expected};
 use crate::smoke::{self, Target, TargetArgs};
 use crate::status::{ClusterStatus, Monitor, compare_copies};
 
-const RECORD_NAMESPACE: Option<&str> = Some("kube-system");
-const RECORD: &str = "inferadb-apply";
+const BASELINE_NAMESPACE: Option<&str> = Some("kube-system");
+const BASELINE: &str = "inferadb-apply";
 const FLUX: Option<&str> = Some("flux-system");
 const STATUS_TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -47,11 +47,14 @@ pub(super) enum PublicName {
 /// Returns the baseline of an apply that has not passed its checks.
 pub(super) async fn unfinished(cluster: &Cluster) -> Result<Option<Baseline>> {
     let api = Kubernetes::connect(cluster).await?;
-    let Some(record) = api.get(kinds::CONFIG_MAP, RECORD_NAMESPACE, RECORD).await? else {
+    let Some(config_map) = api
+        .get(kinds::CONFIG_MAP, BASELINE_NAMESPACE, BASELINE)
+        .await?
+    else {
         return Ok(None);
     };
-    serde_json::from_str(record.required("/data/baseline")?)
-        .map_err(|error| Error::new(format!("the ConfigMap `{RECORD}` is invalid: {error}")))
+    serde_json::from_str(config_map.required("/data/baseline")?)
+        .map_err(|error| Error::new(format!("the ConfigMap `{BASELINE}` is invalid: {error}")))
 }
 
 /// Fails unless a standby has a copy of the database. The commit of a failover starts CI, and an
@@ -115,13 +118,13 @@ impl<'a> Health<'a> {
             let api = Kubernetes::connect(cluster).await?;
             let layers = api.list(kinds::KUSTOMIZATION, FLUX).await?;
             baseline.stuck = baseline::stuck(&layers, changes_release);
-            let record = json!({
+            let config_map = json!({
                 "apiVersion": "v1",
                 "kind": "ConfigMap",
-                "metadata": { "name": RECORD, "namespace": RECORD_NAMESPACE },
+                "metadata": { "name": BASELINE, "namespace": BASELINE_NAMESPACE },
                 "data": { "baseline": to_json(&baseline)? },
             });
-            api.apply(kinds::CONFIG_MAP, &Object(record)).await
+            api.apply(kinds::CONFIG_MAP, &Object(config_map)).await
         };
         match store.await {
             Ok(_) => {}
@@ -173,7 +176,7 @@ impl<'a> Health<'a> {
         {
             return Err(error);
         }
-        api.delete(kinds::CONFIG_MAP, RECORD_NAMESPACE, RECORD)
+        api.delete(kinds::CONFIG_MAP, BASELINE_NAMESPACE, BASELINE)
             .await
             .map(drop)
     }

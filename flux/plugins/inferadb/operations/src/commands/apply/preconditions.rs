@@ -22,7 +22,7 @@ use crate::secret_store::GitStore;
 const LOST_REGION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the steps. An apply that was interrupted and then reverted can have left the secrets
-/// encrypted for other people, which no record shows.
+/// encrypted for other people, which the deployed values do not show.
 pub(super) async fn steps(deployment: &Deployment, only: Option<&str>) -> Result<Vec<Step>> {
     let mut steps = deployment.environment.steps(only);
     let store = GitStore::new(&deployment.fleet.root, deployment.name());

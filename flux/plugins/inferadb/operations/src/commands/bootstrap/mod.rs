@@ -26,7 +26,7 @@ use crate::phases::{
 };
 use crate::procedures::{check_creation, resumable};
 use crate::progress::Step;
-use crate::secret_store::export_record;
+use crate::secret_store::export_marker;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
@@ -222,7 +222,7 @@ async fn create<'a>(
     args.output.print(&outcome)?;
     pending::advise(deployment);
     if let Some(cluster) = run.clusters.first().filter(|_| run.includes(Phase::Smoke))
-        && let Some(advice) = export_record::advice(&deployment.fleet.root, cluster).await
+        && let Some(advice) = export_marker::advice(&deployment.fleet.root, cluster).await
     {
         print_note(&format!("the secrets are not exported yet. {advice}."));
     }

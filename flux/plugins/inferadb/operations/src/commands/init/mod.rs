@@ -117,8 +117,8 @@ pub(super) async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) 
         root,
         branch: BRANCH,
     };
-    for (region, record) in environment.recorded_regions() {
-        if checkout.has_never_committed(&record).await {
+    for (region, file) in environment.deployed_regions() {
+        if checkout.has_never_committed(&file).await {
             draft.start_over(region);
         }
     }

@@ -18,7 +18,7 @@ use crate::process::blocking;
 use crate::provider::Provider;
 use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;
-use crate::secret_store::{Properties, SecretStore, export_record, expose};
+use crate::secret_store::{Properties, SecretStore, export_marker, expose};
 
 /// Write the secrets of an environment to a file that only the recipients can decrypt.
 ///
@@ -58,7 +58,7 @@ struct Exported<'a> {
     file: &'a Path,
     keys: Vec<&'a str>,
     /// The file in the repository that says so.
-    record: String,
+    marker: String,
 }
 
 pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
@@ -91,9 +91,9 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
         create(&file, encrypted.expose()).map_err(|error| Error::file("create", &file, error))
     })
     .await?;
-    export_record::write(&args.repository.root()?, &args.environment).await?;
+    export_marker::write(&args.repository.root()?, &args.environment).await?;
     args.output.print(&Exported {
-        record: export_record::path(&args.environment),
+        marker: export_marker::path(&args.environment),
         file: &args.file,
         keys: secrets.into_keys().collect(),
     })?;
@@ -146,7 +146,7 @@ impl Report for Exported<'_> {
              Then commit `{}`, which tells `status` of the export.\n",
             self.keys.join(", "),
             self.file.display(),
-            self.record
+            self.marker
         )
     }
 }

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 const REMOVING_STANDBYS: &str = "drill";
 const MANUAL: &str = "manual";
 
-/// Encodes a record as JSON in Base64, which needs no quoting in a command.
+/// Encodes a value as JSON in Base64, which needs no quoting in a command.
 pub fn encode(value: &impl Serialize) -> serde_json::Result<String> {
     serde_json::to_vec(value).map(|json| STANDARD.encode(json))
 }

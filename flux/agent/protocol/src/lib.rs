@@ -4,15 +4,15 @@
 //! store in a database. `programs` reads the output of FoundationDB's own programs.
 
 mod answers;
+mod encoding;
 mod keys;
 mod programs;
-mod records;
 mod request;
 
 pub use answers::{Description, Recovered, State, Verification};
+pub use encoding::{decode, decode_operation, encode, encode_operation};
 pub use keys::{Change, Delegation, Entry, InvalidValue, Key, Values};
 pub use programs::{
     BackupStatus, MAX_BACKUP_LAG, RestorablePoint, RestoreStatus, parse_replication,
 };
-pub use records::{decode, decode_operation, encode, encode_operation};
 pub use request::{BackupRequest, HAS_CHANGED, PROGRAM, Request, Step};

@@ -7,7 +7,7 @@ COPY --from=foundationdb /usr/lib/libfdb_c.so /usr/lib/
 WORKDIR /source
 COPY . .
 RUN cargo build --locked --release --package inferadb-agent --features client-library
-RUN flux/plugins/inferadb/agent/check-glibc.sh target/release/fdb-agent
+RUN flux/agent/check-glibc.sh target/release/fdb-agent
 
 # It must start where it will run.
 FROM foundationdb AS checked

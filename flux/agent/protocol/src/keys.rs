@@ -8,7 +8,7 @@ use clap::ValueEnum;
 use inferadb_recovery::pods::{Activity, Keys};
 use serde::{Deserialize, Serialize};
 
-use crate::records::decode_operation;
+use crate::encoding::decode_operation;
 
 /// A key that the plugin may read and write. The secret that signs epochs is not among them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize, ValueEnum)]

@@ -17,12 +17,12 @@ const HEADER: &str = "\
 
 /// What a region has deployed. Another release can have written it, so its values have no type.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Record {
+pub(crate) struct DeployedValues {
     pub(crate) values: Json,
     pub(crate) overlap: Overlap,
 }
 
-/// The values that stay in use beside those of a record, until a change is complete.
+/// The values that stay in use beside the deployed values, until a change is complete.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Overlap {
@@ -63,8 +63,8 @@ impl Overlap {
     }
 }
 
-impl Record {
-    /// Returns the record of a region that starts with these values.
+impl DeployedValues {
+    /// Returns the deployed values of a new region.
     pub(crate) fn new(values: &Json) -> Self {
         Self {
             values: values.clone(),
@@ -124,7 +124,7 @@ impl Record {
         }
     }
 
-    /// Returns the record after a stage of a change.
+    /// Returns the deployed values after a stage of a change.
     pub(crate) fn after(&self, stage: Stage, desired: &Json, region: &str) -> Self {
         match stage {
             Stage::Prepare => self.prepared(desired, region),
@@ -136,20 +136,20 @@ impl Record {
     /// Returns what must be deployed before Terraform runs: the gateway knows a name before it
     /// resolves, and nothing uses what Terraform is about to remove.
     pub(super) fn prepared(&self, desired: &Json, region: &str) -> Self {
-        let mut record = self.clone();
+        let mut next = self.clone();
         for change in self.changes(desired, region) {
             if change.has_order(Order::PublicName) {
-                let names = &mut record.overlap.dns_record;
+                let names = &mut next.overlap.dns_record;
                 names.extend(text_of(desired, "dns_record"));
                 names.retain(|name| Some(name) != text_of(&self.values, "dns_record").as_ref());
             } else if change.has_order(Order::Components) {
-                record.stop_using_buckets(desired);
+                next.stop_using_buckets(desired);
             } else if ends_a_use(&change) {
                 let path: Vec<&str> = change.path.iter().map(String::as_str).collect();
-                yaml_edit::set_in(&mut record.values, &path, &change.after);
+                yaml_edit::set_in(&mut next.values, &path, &change.after);
             }
         }
-        record
+        next
     }
 
     /// Removes the components whose buckets are about to go.
@@ -168,16 +168,16 @@ impl Record {
 
     /// Returns what is deployed after Terraform. The replaced values stay in use.
     pub(super) fn applied(&self, desired: &Json, region: &str) -> Self {
-        let mut record = self.clone();
+        let mut next = self.clone();
         // Otherwise, the entry of another region alone would cause a commit.
         if !self.changes(desired, region).is_empty() {
-            record.values = desired.clone();
+            next.values = desired.clone();
         }
-        for (key, others) in record.overlap.by_key() {
+        for (key, others) in next.overlap.by_key() {
             others.extend(text_of(&self.values, key));
             others.retain(|other| Some(other) != text_of(desired, key).as_ref());
         }
-        record
+        next
     }
 }
 

@@ -9,19 +9,19 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
 
-use crate::changes::Record;
+use crate::changes::DeployedValues;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::source_of;
 use crate::settings::{Region, Settings};
 use crate::yaml_edit;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Records {
+pub(crate) struct Deployed {
     pub(crate) roles: Roles,
-    /// The address of the active region's DNS Service. An older record may lack that region.
+    /// The address of the active region's DNS Service. Older deployed values may lack that region.
     pub(crate) active_dns: Ipv4Addr,
     /// What each permanent region on a cloud has deployed, including those that left the file.
-    pub(crate) applied: BTreeMap<String, Record>,
+    pub(crate) applied: BTreeMap<String, DeployedValues>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -46,7 +46,7 @@ impl Roles {
     }
 }
 
-impl Records {
+impl Deployed {
     /// Reads the files. In a new environment, the first permanent region is active. A new region
     /// starts with the values of the file.
     pub(crate) fn read(
@@ -88,8 +88,8 @@ impl Records {
                     applied_file(name, &region.name)
                 )));
             }
-            let record = applied.entry(region.name.clone());
-            record.or_insert_with(|| Record::new(values));
+            let current = applied.entry(region.name.clone());
+            current.or_insert_with(|| DeployedValues::new(values));
         }
         Ok(Self {
             active_dns: active.dns_address(),
@@ -102,36 +102,36 @@ impl Records {
 /// Returns the environment's file as the active region runs it.
 pub(crate) fn deployed_text(tree: &Tree, name: &str) -> Result<String> {
     let roles: Option<Roles> = read(tree, &roles_file(name), false)?;
-    let mut records = read_applied(tree, name, &Json::Null)?;
-    let record = roles.and_then(|roles| records.remove(&roles.active_region));
+    let mut regions = read_applied(tree, name, &Json::Null)?;
+    let current = roles.and_then(|roles| regions.remove(&roles.active_region));
     let missing = || EnvironmentError::Usage(format!("{name} has no deployed values"));
-    Ok(Record::new(&record.ok_or_else(missing)?.values).text())
+    Ok(DeployedValues::new(&current.ok_or_else(missing)?.values).text())
 }
 
-/// Reads the records of all regions, with the image tags of the file's `values`.
+/// Reads the deployed values of all regions, with the image tags of the file's `values`.
 pub(crate) fn read_applied(
     tree: &Tree,
     name: &str,
     values: &Json,
-) -> Result<BTreeMap<String, Record>> {
+) -> Result<BTreeMap<String, DeployedValues>> {
     let folder = applied_folder(name);
-    let mut records = BTreeMap::new();
+    let mut regions = BTreeMap::new();
     for file in tree.files_below(&folder) {
         let Some(region) = file[folder.len() + 1..].strip_suffix(".yaml") else {
             continue;
         };
         let content = read(tree, file, false)?.unwrap_or_default();
-        let mut record = Record::from_file(content).map_err(|why| invalid(file, &why))?;
-        if !record.values["regions"][region].is_object() || record.release(region).is_none() {
+        let mut current = DeployedValues::from_file(content).map_err(|why| invalid(file, &why))?;
+        if !current.values["regions"][region].is_object() || current.release(region).is_none() {
             return Err(invalid(
                 file,
                 &format!("it lacks `{region}` or its release"),
             ));
         }
-        record.follow_tags(values, region);
-        records.insert(region.to_owned(), record);
+        current.follow_tags(values, region);
+        regions.insert(region.to_owned(), current);
     }
-    Ok(records)
+    Ok(regions)
 }
 
 pub(crate) fn roles_file(environment: &str) -> String {
@@ -146,7 +146,7 @@ pub(crate) fn applied_file(environment: &str, region: &str) -> String {
     format!("{}/{region}.yaml", applied_folder(environment))
 }
 
-/// Reads a record. Once clusters exist, a missing file is an error, because a default could undo a
+/// Reads a file. Once clusters exist, a missing file is an error, because a default could undo a
 /// failover or skip `apply`.
 fn read<T: DeserializeOwned>(tree: &Tree, file: &str, may_be_missing: bool) -> Result<Option<T>> {
     match (tree.has_file(file), may_be_missing) {
