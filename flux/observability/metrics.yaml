@@ -21,7 +21,7 @@ envoy:
     envoy_cluster_upstream_rq_time_bucket: [envoy_cluster_name, le]
     envoy_http_downstream_rq_xx: [envoy_http_conn_manager_prefix, envoy_response_code_class]
 probe:
-  version: flux/components/probe/check.sh
+  version: flux/common/probe/check.sh
   scraped_by: PodMonitor inferadb/probe
   gauges:
     inferadb_probe_failure: [service, hop]

@@ -185,7 +185,8 @@ fn runs_the_documented_commands() {
         "terraform",
         "scripts",
         "flux/clusters",
-        "flux/components",
+        "flux/common",
+        "flux/templates",
     ] {
         copy(&repository().join(folder), &here.join(folder));
     }

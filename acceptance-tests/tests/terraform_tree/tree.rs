@@ -30,7 +30,8 @@ impl TreeCopy {
         for folder in [
             "environments",
             "flux/clusters",
-            "flux/components",
+            "flux/common",
+            "flux/templates",
             "terraform",
         ] {
             copy(&repository().join(folder), &workspace.path().join(folder));

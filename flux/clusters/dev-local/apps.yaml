@@ -9,10 +9,11 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
-  path: ./flux/apps/PROFILE
+  path: ./flux/inferadb/dev
   components:
-    - ../roles/DATABASE_ROLE
-    - ../../clouds/PROVIDER_TYPE/workloads
+    - ../roles/active
+    - ../../clouds/docker/workloads
+  sourceRef: { kind: OCIRepository, name: flux-system }
   dependsOn:
     - name: database
   interval: 5m # Flagger starts a canary after Flux has found the change healthy, so only the next run sees it fail
@@ -20,9 +21,6 @@ spec:
   timeout: 20m # a canary release takes about ten minutes
   prune: true
   wait: true
-  sourceRef:
-    kind: SYNC_KIND # replaced in kustomization.yaml
-    name: flux-system
   healthCheckExprs:
     # A Canary stays `Failed` after the change is reverted. It then has the promoted template again.
     - apiVersion: flagger.app/v1beta1
@@ -51,7 +49,7 @@ spec:
       - kind: ConfigMap
         name: cluster-address
         optional: true
-      # The newest builds, only in staging: flux/apps/staging/image-updates
+      # The newest builds, only in staging: flux/inferadb/staging/image-updates
       - kind: ConfigMap
         name: image-tags
         optional: true

@@ -7,14 +7,10 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-    inferadb.com/dns-address: "10.205.0.10"
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   CLUSTER_NAME: "dev-local"
-  DATABASE_ROLE: "active"
-  ACTIVE_REGION_DNS: "10.205.0.10"
-  HELD_IMAGES: ""
   ENVIRONMENT: "dev"
   PROFILE: "dev"
   REGION: "local"

@@ -9,11 +9,12 @@ metadata:
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
-  path: ./flux/database/PROFILE
+  path: ./flux/database/dev
   components:
-    - ../roles/DATABASE_ROLE
-    - ../modes/FDB_REDUNDANCY_MODE
-    - ../../clouds/PROVIDER_TYPE/workloads
+    - ../roles/active
+    - ../modes/single
+    - ../../clouds/docker/workloads
+  sourceRef: { kind: OCIRepository, name: flux-system }
   dependsOn:
     - name: configs
   interval: 1h
@@ -32,9 +33,6 @@ spec:
     - apiVersion: apps.foundationdb.org/v1beta2
       kind: FoundationDBCluster
       current: status.?configured.orValue(false) || status.?health.?available.orValue(false)
-  sourceRef:
-    kind: SYNC_KIND # replaced in kustomization.yaml
-    name: flux-system
   decryption:
     provider: sops
     secretRef:

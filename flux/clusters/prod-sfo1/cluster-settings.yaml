@@ -7,16 +7,10 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-    inferadb.com/dns-address: "10.220.0.10"
-    inferadb.com/subnet-routers: "true"
-    inferadb.com/secrets-region: "us-east-1"
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   CLUSTER_NAME: "prod-sfo1"
-  DATABASE_ROLE: "standby"
-  ACTIVE_REGION_DNS: "10.210.0.10"
-  HELD_IMAGES: "ghcr.io/inferadb/engine:v1.2.3,ghcr.io/inferadb/control:v1.2.3"
   ENVIRONMENT: "production"
   PROFILE: "production"
   REGION: "sfo1"

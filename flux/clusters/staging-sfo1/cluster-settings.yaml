@@ -7,16 +7,10 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-    inferadb.com/dns-address: "10.240.0.10"
-    inferadb.com/subnet-routers: "true"
-    inferadb.com/secrets-region: "us-east-1"
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   CLUSTER_NAME: "staging-sfo1"
-  DATABASE_ROLE: "standby"
-  ACTIVE_REGION_DNS: "10.230.0.10"
-  HELD_IMAGES: ""
   ENVIRONMENT: "staging"
   PROFILE: "staging"
   REGION: "sfo1"

@@ -7,15 +7,10 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-    inferadb.com/dns-address: "10.206.0.10"
-    inferadb.com/secrets-region: "us-east-1"
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   CLUSTER_NAME: "trial-nyc1"
-  DATABASE_ROLE: "active"
-  ACTIVE_REGION_DNS: "10.206.0.10"
-  HELD_IMAGES: ""
   ENVIRONMENT: "trial"
   PROFILE: "trial"
   REGION: "nyc1"

@@ -3,110 +3,13 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-- cluster-settings.yaml
-- flux-system/flux-instance.yaml
-- database.yaml
 - apps.yaml
+- cluster-settings.yaml
+- configs.yaml
+- controllers.yaml
+- database.yaml
+- flux-system/flux-instance.yaml
+- operations.yaml
+- sources.yaml
 components:
-- ../../components/cluster
-patches:
-- patch: |
-    - op: add
-      path: /spec/components/0
-      value: ../../../optional/monitoring/sources
-    - op: add
-      path: /spec/components/1
-      value: ../../../optional/policies/sources
-    - op: add
-      path: /spec/components/2
-      value: ../../../optional/foundationdb/sources
-    - op: add
-      path: /spec/components/3
-      value: ../../../optional/secret-store/sources
-  target:
-    kind: Kustomization
-    name: sources
-- patch: |
-    - op: add
-      path: /spec/components/0
-      value: ../../../homes/aws/controllers
-    - op: add
-      path: /spec/components/1
-      value: ../../../optional/monitoring/controllers
-    - op: add
-      path: /spec/components/2
-      value: ../../../optional/policies/controllers
-    - op: add
-      path: /spec/components/3
-      value: ../../../optional/rate-limits/controllers
-    - op: add
-      path: /spec/components/4
-      value: ../../../optional/foundationdb/controllers
-    - op: add
-      path: /spec/components/5
-      value: ../../../optional/foundationdb/with-trial/controllers
-    - op: add
-      path: /spec/components/6
-      value: ../../../optional/foundationdb/with-cloud/controllers
-  target:
-    kind: Kustomization
-    name: controllers
-- patch: |
-    - op: add
-      path: /spec/components/0
-      value: ../../../homes/aws/configs
-    - op: add
-      path: /spec/components/1
-      value: ../../../optional/monitoring/configs
-    - op: add
-      path: /spec/components/2
-      value: ../../../optional/policies/configs
-    - op: add
-      path: /spec/components/3
-      value: ../../../optional/rate-limits/configs
-    - op: add
-      path: /spec/components/4
-      value: ../../../optional/foundationdb/configs
-    - op: add
-      path: /spec/components/5
-      value: ../../../optional/inferadb/configs
-    - op: add
-      path: /spec/components/6
-      value: ../../../optional/cluster-ca/configs
-    - op: add
-      path: /spec/components/7
-      value: ../../../optional/signatures/configs
-    - op: add
-      path: /spec/components/8
-      value: ../../../optional/policies/with-monitoring/configs
-    - op: add
-      path: /spec/components/9
-      value: ../../../optional/foundationdb/with-cloud/configs
-    - op: add
-      path: /spec/components/10
-      value: ../../../optional/inferadb/with-trial/configs
-    - op: add
-      path: /spec/components/11
-      value: ../../../optional/signatures/with-inferadb/configs
-  target:
-    kind: Kustomization
-    name: configs
-- patch: |
-    - op: add
-      path: /spec/components/0
-      value: ../../../optional/monitoring/operations
-    - op: add
-      path: /spec/components/1
-      value: ../../../optional/foundationdb/operations
-    - op: add
-      path: /spec/components/2
-      value: ../../../optional/inferadb/operations
-    - op: add
-      path: /spec/components/3
-      value: ../../../optional/monitoring/with-cloud/operations
-    - op: add
-      path: /spec/components/4
-      value: ../../../clouds/aws/with-monitoring/operations
-  target:
-    kind: Kustomization
-    name: operations
+- role

@@ -14,4 +14,4 @@ resources:
   - region-gate.yaml
   - status.yaml
 components:
-  - ../../components/fdb-agent
+  - ../../common/fdb-agent

@@ -17,8 +17,8 @@ resources:
   - restore-test.yaml
   - status-access.yaml
 components:
-  - ../../components/fdb-agent
-  - ../../components/fdb-backup-credentials
+  - ../../common/fdb-agent
+  - ../../common/fdb-backup-credentials
 replicas:
   - name: fdb-status # the heartbeat must survive the loss of a zone
     count: 2

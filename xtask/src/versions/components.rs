@@ -113,7 +113,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "flux",
         &[
             Key(
-                "flux/components/cluster/flux-instance.yaml.tmpl",
+                "flux/templates/flux-instance.yaml.tmpl",
                 "spec/distribution/version",
             ),
             Key(
@@ -383,7 +383,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "cluster_autoscaler_chart",
         &[Key(
-            "flux/components/cluster-autoscaler/helmrelease.yaml",
+            "flux/common/cluster-autoscaler/helmrelease.yaml",
             CHART_VERSION,
         )],
         &[],
@@ -391,7 +391,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "cluster_autoscaler",
         &[Key(
-            "flux/components/cluster-autoscaler/helmrelease.yaml",
+            "flux/common/cluster-autoscaler/helmrelease.yaml",
             IMAGE_TAG,
         )],
         &[],

@@ -30,7 +30,7 @@ pub(crate) fn pins() -> Vec<Pin> {
         let has_chart_from_git =
             text.contains("kind: HelmRelease") && text.contains("kind: GitRepository");
         for (line, text) in (1..).zip(text.lines()) {
-            let is_inferadb = file.ends_with("/cluster-settings.yaml");
+            let is_inferadb = file.starts_with("flux/clusters/") && !file.contains("/flux-system/");
             if is_inferadb || (has_chart_from_git && text.trim_start().starts_with("version:")) {
                 continue;
             }

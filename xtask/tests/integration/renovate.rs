@@ -206,7 +206,7 @@ fn proposes_releases_for_production_and_dev() {
             .filter(|it| it.name == format!("ghcr.io/inferadb/{service}"))
             .map(|it| it.file.as_str())
             .collect();
-        let expected = [
+        let mut expected = BTreeSet::from([
             "environments/dev.yaml",
             "environments/production.applied/nyc1.yaml",
             "environments/production.applied/sfo1.yaml",
@@ -214,7 +214,15 @@ fn proposes_releases_for_production_and_dev() {
             "flux/clusters/dev-local/cluster-settings.yaml",
             "flux/clusters/prod-nyc1/cluster-settings.yaml",
             "flux/clusters/prod-sfo1/cluster-settings.yaml",
-        ];
-        assert_eq!(files, expected.into(), "{service}");
+        ]);
+        // A standby verifies these images in advance.
+        if service != "dashboard" {
+            expected.extend([
+                "flux/clusters/prod-nyc1/cluster.yaml",
+                "flux/clusters/prod-sfo1/cluster.yaml",
+                "flux/clusters/prod-sfo1/role/settings.yaml",
+            ]);
+        }
+        assert_eq!(files, expected, "{service}");
     }
 }

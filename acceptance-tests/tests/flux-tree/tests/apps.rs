@@ -111,7 +111,7 @@ fn replicas_are_those_of_the_cluster_settings() {
 #[ignore = "needs flux-oracle"]
 fn rate_limits_are_the_documented_ones() {
     let objects = built_objects();
-    let documented = table("flux/apps/README.md", "| policy | counted for |");
+    let documented = table("flux/inferadb/README.md", "| policy | counted for |");
     for cluster in ACTIVE {
         let mut limits = Vec::new();
         for service in POLICIES {
@@ -366,14 +366,14 @@ fn a_standby_cluster_has_only_the_secrets_of_engine_and_control() {
 
 #[test]
 fn only_the_storage_component_names_the_database() {
-    let include = "  - ../../components/foundationdb-storage\n";
-    let files = files("flux/apps");
+    let include = "  - ../../common/foundationdb-storage\n";
+    let files = files("flux/inferadb");
     assert!(files["base/kustomization.yaml"].contains(include));
     for (name, text) in files.into_iter().filter(|(name, _)| name != "README.md") {
         let text = text.replace(include, "").to_lowercase();
         assert!(
             !text.contains("foundationdb") && !text.contains("fdb"),
-            "flux/apps/{name}"
+            "flux/inferadb/{name}"
         );
     }
 }

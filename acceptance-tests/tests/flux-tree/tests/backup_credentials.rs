@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use crate::oracle::answers_for;
 use crate::tree::{files, read, yaml};
 
-const COMPONENT: &str = "flux/components/fdb-backup-credentials";
+const COMPONENT: &str = "flux/common/fdb-backup-credentials";
 const HOME: &str = "flux/homes/aws/with-full/database";
 const LIMIT: Duration = Duration::from_mins(1);
 
@@ -75,7 +75,7 @@ fn adds_the_sidecar_to_labelled_workloads() {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
-    let mut kustomization = yaml("flux/components/cluster/apps.yaml.tmpl");
+    let mut kustomization = yaml("flux/clusters/prod-nyc1/role/active/apps.yaml");
     kustomization["spec"]["path"] = json!("./apps");
     kustomization["spec"]
         .as_object_mut()

@@ -22,8 +22,6 @@ fn init_derives_the_settings_that_the_tests_use() {
         ..
     } in MOVED
     {
-        let path = format!("flux/clusters/{cluster}/cluster-settings.yaml");
-        let expected = fs::read_to_string(copy.path().join(&path)).unwrap();
         let (region, zones) = match cloud {
             "gcp" => (
                 "us-west1",
@@ -54,16 +52,16 @@ fn init_derives_the_settings_that_the_tests_use() {
         }
         draft.start_over_everywhere();
         let files = draft.environment().unwrap().generated_files().unwrap();
-        let file = files.iter().find(|file| file.path == path).unwrap();
-        // The copy only serves tests of objects, which do not read the plugin's annotations.
-        let settings = |text: &str| -> String {
-            let lines = text.split_inclusive('\n');
-            lines
-                .filter(|line| !line.starts_with("    inferadb.com/"))
-                .collect()
-        };
-        let generated = file.content.split_once("\n\n").unwrap().1;
-        assert_eq!(settings(generated), settings(&expected));
+        for name in [
+            "cluster-settings.yaml",
+            "controllers.yaml",
+            "role/active/database.yaml",
+        ] {
+            let path = format!("flux/clusters/{cluster}/{name}");
+            let file = files.iter().find(|file| file.path == path).unwrap();
+            let expected = fs::read_to_string(copy.path().join(&path)).unwrap();
+            assert_eq!(file.content.split_once("\n\n").unwrap().1, expected);
+        }
     }
 }
 

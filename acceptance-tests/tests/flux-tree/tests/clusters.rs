@@ -1,16 +1,13 @@
-//! Clusters differ only in their settings and in what Flux syncs.
+//! The clusters' folders.
 
 use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 
-use crate::tree::{REQUIRED, built_objects, clusters, files, read, tree_files, yaml};
+use crate::tree::{REQUIRED, built_objects, clusters, config_map, files, read, tree_files, yaml};
 
 fn settings(cluster: &str) -> serde_json::Map<String, Json> {
-    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]
-        .as_object()
-        .unwrap()
-        .clone()
+    config_map(cluster)["data"].as_object().unwrap().clone()
 }
 
 #[test]
@@ -21,10 +18,12 @@ fn required_clusters_exist() {
 }
 
 #[test]
-fn cluster_directories_differ_only_in_settings_and_sync() {
+fn the_instances_of_flux_differ_only_in_their_sync() {
     // Also removes patches for the source that Flux syncs.
-    let without_sync = |text: &str| {
-        let mut instance: Json = serde_saphyr::from_str(text).unwrap();
+    let without_sync = |cluster: &str| {
+        let mut instance = yaml(&format!(
+            "flux/clusters/{cluster}/flux-system/flux-instance.yaml"
+        ));
         let sync = instance["spec"]
             .as_object_mut()
             .unwrap()
@@ -41,45 +40,28 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
         controllers.retain(|controller| controller != "notification-controller");
         instance
     };
-    // Patches add the home and the components, and list the regions of production.
-    let without_patches = |text: &str| {
-        let mut root: Json = serde_saphyr::from_str(text).unwrap();
-        let patches = root["patches"].take();
-        assert!(
-            patches
-                .as_array()
-                .into_iter()
-                .flatten()
-                .map(Json::to_string)
-                .all(|patch| patch.contains("/spec/components/") || patch.contains("thanos-fleet"))
-        );
-        root
-    };
-    let expected = files("flux/clusters/dev-local");
     for cluster in clusters() {
-        let actual = files(&format!("flux/clusters/{cluster}"));
         assert_eq!(
-            expected.keys().collect::<Vec<_>>(),
-            actual.keys().collect::<Vec<_>>(),
+            without_sync("dev-local"),
+            without_sync(cluster),
             "{cluster}"
         );
-        for (name, text) in actual {
-            match name.as_str() {
-                "cluster-settings.yaml" => {}
-                "flux-system/flux-instance.yaml" => {
-                    assert_eq!(
-                        without_sync(&expected[&name]),
-                        without_sync(&text),
-                        "{cluster}/{name}"
-                    );
-                }
-                _ => assert_eq!(
-                    without_patches(&expected[&name]),
-                    without_patches(&text),
-                    "{cluster}/{name}"
-                ),
-            }
-        }
+    }
+}
+
+/// Nothing between the file and the cluster changes a layer.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn each_layer_is_applied_as_it_is_written() {
+    let layers = built_objects().iter();
+    for built in layers.filter(|built| built.kind() == "Kustomization") {
+        let (cluster, name) = (&built.cluster, built.name());
+        let role = settings(cluster)["DATABASE_ROLE"].take();
+        let of_role = format!("role/{}/{name}.yaml", role.as_str().unwrap());
+        let files = files(&format!("flux/clusters/{cluster}"));
+        let text = files.get(&of_role).or(files.get(&format!("{name}.yaml")));
+        let written: Json = serde_saphyr::from_str(text.unwrap()).unwrap();
+        assert_eq!(built.object["spec"], written["spec"], "{cluster}: {name}");
     }
 }
 
@@ -150,7 +132,6 @@ fn readme_lists_the_settings_in_use() {
                 format!("${{{name}}}"),
                 format!("${{{name}:"),
                 format!("${{{name}%"),
-                format!("fieldPath: data.{name}\n"),
             ];
             manifests
                 .iter()

@@ -233,7 +233,7 @@ fn manifests_use_the_listed_versions() {
     let allowed = ["preferred", "upgrade"].map(|key| versions["foundationdb"][key].as_str());
     let mut count = 0;
     for directory in [
-        "flux/components",
+        "flux/common",
         "flux/database",
         "flux/infrastructure",
         "flux/optional",

@@ -16,7 +16,7 @@ fn a_client_keeps_the_last_answer_of_the_gate() {
         None => Response::disconnect(),
     });
     let folder = TempDir::new().unwrap();
-    let script = repository().join("flux/components/foundationdb-storage/client/follow-gate.sh");
+    let script = repository().join("flux/common/foundationdb-storage/client/follow-gate.sh");
     for (answer, is_ready) in [
         (None, false),
         (Some("open\n"), true),

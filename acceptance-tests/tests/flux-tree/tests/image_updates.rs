@@ -77,7 +77,7 @@ fn the_selected_tags_become_the_variables_of_staging() {
         // The last source overrides the tag in `cluster-settings`.
         let last = sources.as_array().unwrap().last().unwrap();
         assert_eq!(last["name"], config_map["metadata"]["name"]);
-        let users: Vec<String> = files("flux/apps")
+        let users: Vec<String> = files("flux/inferadb")
             .into_iter()
             .filter(|(_, text)| text.contains(&format!("${{{variable}")))
             .map(|(file, _)| file)

@@ -26,7 +26,7 @@ impl Probe {
         let output = Command::new("bash")
             .args(["-c", script])
             .current_dir(&self.directory)
-            .env("SCRIPTS", repository().join("flux/components/probe"))
+            .env("SCRIPTS", repository().join("flux/common/probe"))
             .env("PUBLIC_NAME", NAME)
             .env("GATEWAY", format!("127.0.0.1:{}", self.services.port()))
             .output()

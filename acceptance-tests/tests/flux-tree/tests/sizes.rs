@@ -101,8 +101,9 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
                 .unwrap()
                 .content
         };
-        let settings =
-            serde_saphyr::from_str(file(&format!("{cluster}/cluster-settings.yaml"))).unwrap();
+        let settings = test_support::settings::merged(|name| {
+            serde_saphyr::from_str(file(&format!("{cluster}/{name}"))).unwrap()
+        });
         let objects = build_database(cluster, &settings);
         let spec = database(&objects);
         let case = format!("{cluster}, {size}");

@@ -20,7 +20,7 @@ fn seconds(duration: &Json) -> u64 {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn every_request_has_a_deadline_and_no_client_can_fill_a_pool() {
-    let documented = table("flux/apps/README.md", "| policy | requests |");
+    let documented = table("flux/inferadb/README.md", "| policy | requests |");
     assert_eq!(documented.len(), POLICIES.len());
     let listener = spec("prod-nyc1", "ClientTrafficPolicy", "inferadb");
     // It replaces the policy of the whole gateway.

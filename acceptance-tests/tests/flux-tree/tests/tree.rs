@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 use serde_json::Value as Json;
 use test_support::folders::{entries, files_below, names};
-use test_support::{cached, clouds, oracle, program, repository};
+use test_support::{cached, clouds, oracle, program, repository, settings};
 
 /// Clusters that must exist.
 pub(crate) const REQUIRED: [&str; 6] = [
@@ -26,12 +26,15 @@ pub(crate) fn clusters() -> impl Iterator<Item = &'static str> {
     clusters.iter().map(String::as_str)
 }
 
-/// Returns a value of a cluster's `cluster-settings.yaml`.
+/// Returns a cluster's ConfigMap `cluster-settings`.
+pub(crate) fn config_map(cluster: &str) -> Json {
+    settings::merged(|file| yaml(&format!("flux/clusters/{cluster}/{file}")))
+}
+
+/// Returns one of its values.
 pub(crate) fn setting(cluster: &str, name: &str) -> String {
-    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name]
-        .as_str()
-        .unwrap()
-        .to_owned()
+    let value = &config_map(cluster)["data"][name];
+    value.as_str().unwrap().to_owned()
 }
 
 /// Returns the file of a cluster's environment.

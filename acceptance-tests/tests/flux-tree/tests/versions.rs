@@ -279,9 +279,8 @@ fn manifests_use_the_preferred_versions() {
             ]
         );
     }
-    let autoscaler = |file: &str| {
-        yaml(&format!("flux/components/cluster-autoscaler/{file}.yaml"))["spec"].take()
-    };
+    let autoscaler =
+        |file: &str| yaml(&format!("flux/common/cluster-autoscaler/{file}.yaml"))["spec"].take();
     assert_eq!(
         autoscaler("source")["url"],
         versions["cluster_autoscaler_chart"]["chart"]

@@ -59,9 +59,14 @@ func newCluster(t *testing.T, name string) *cluster {
 
 func (c *cluster) readSettings(root, name string) {
 	c.name = name
-	c.settings = parse(read(root, "flux/clusters", name, "cluster-settings.yaml"))[0].at("data")
+	c.settings = settingsIn(filepath.Join(root, "flux/clusters", name)).at("data")
 	environment := parse(read(root, "environments", c.settings.text("ENVIRONMENT")+".yaml"))[0]
 	c.region = merged(environment, environment.at("regions", c.settings.text("REGION")))
+}
+
+// settingsIn returns the ConfigMap cluster-settings of a cluster's directory, with the values of its role.
+func settingsIn(directory string) object {
+	return merged(parse(read(directory, "cluster-settings.yaml"))[0], parse(read(directory, "role/settings.yaml"))[0])
 }
 
 func (c *cluster) path(name ...string) string {

@@ -28,7 +28,7 @@ func (c *cluster) bootstrap(root string, edits ...func(*source)) *source {
 	c.defineFlux()
 
 	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"), instance)
-	c.install("kubectl", parse(read(directory, "cluster-settings.yaml"))...)
+	c.install("kubectl", settingsIn(directory))
 	if name := s.sync.text("pullSecret"); name != "" {
 		credentials := object{"username": []byte("git"), "password": []byte(s.password), "ca.crt": authority.pem}
 		c.install("kubectl", newObject("v1", "Secret", fluxNamespace, name, object{"data": credentials}))

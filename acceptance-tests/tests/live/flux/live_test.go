@@ -151,7 +151,7 @@ func (c *cluster) testSecondReconciliation(*source) {
 // testBrokenCommit shows that this test notices and explains a fault, and that the fix need not wait for the health check's
 // timeout.
 func (c *cluster) testBrokenCommit(s *source) {
-	overlay := "flux/apps/" + c.settings.text("PROFILE")
+	overlay := "flux/inferadb/" + c.settings.text("PROFILE")
 	file := filepath.Join(s.dir, overlay, "broken.yaml")
 	write(file, encode(newWorkload("Deployment", "inferadb", "broken", 1, restrictedPod(object{"app.kubernetes.io/name": "broken"}, object{
 		"name": "broken", "image": "ghcr.io/inferadb/broken:v1", "envFrom": []object{{"secretRef": object{"name": "missing"}}},

@@ -72,7 +72,7 @@ func (s scenario) testInferaDB(t *testing.T) {
 	if err := s.cluster.need("Service", "inferadb", "stand-in-store"); err != nil {
 		t.Fatalf("the scenarios only break a cluster that runs the stand-in: %v", err)
 	}
-	s.manifests = "flux/apps/dev"
+	s.manifests = "flux/inferadb/dev"
 	s.client.roots.AppendCertsFromPEM(as[[]byte](s.cluster.fetch(publicCertificate).get("data", "ca.crt")))
 	s.eventually("the client has registered", s.client.register)
 	go s.client.run(t.Context(), (*client).useInferaDB)

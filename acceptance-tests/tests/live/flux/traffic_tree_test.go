@@ -39,7 +39,7 @@ func TestPrepare(t *testing.T) {
 func prepareTree(root string, overlays ...string) {
 	addOverlays(root, "dev", overlays...)
 	tree := filepath.Join(root, "flux")
-	templates := must(filepath.Glob(filepath.Join(tree, "components/cluster/*.tmpl")))
+	templates := must(filepath.Glob(filepath.Join(tree, "templates/*.tmpl")))
 	for _, path := range append(yamlFiles(tree), templates...) {
 		write(path, []byte(shortened(read(path))))
 	}
@@ -53,7 +53,7 @@ func addOverlays(root, profile string, overlays ...string) {
 		"configs":     "infrastructure/" + profile + "/configs",
 		"operations":  "infrastructure/" + profile + "/operations",
 		"database":    "database/" + profile,
-		"apps":        "apps/" + profile,
+		"apps":        "inferadb/" + profile,
 		"host":        "infrastructure/host",
 	}
 	tree := filepath.Join(root, "flux")

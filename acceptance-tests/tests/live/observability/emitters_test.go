@@ -119,7 +119,7 @@ var scrapers = map[string]func(t *testing.T) string{
 	},
 	"probe": func(t *testing.T) string {
 		directory := t.TempDir()
-		must(run("env", "-C", directory, "GATEWAY=127.0.0.1:1", "PUBLIC_NAME=localhost", "bash", repository+"/flux/components/probe/check.sh"))
+		must(run("env", "-C", directory, "GATEWAY=127.0.0.1:1", "PUBLIC_NAME=localhost", "bash", repository+"/flux/common/probe/check.sh"))
 		return read(directory, "metrics")
 	},
 	"region-gate": func(t *testing.T) string {

@@ -10,8 +10,8 @@ use super::running::Running;
 /// The second release has one more resource, and one more object.
 const CHANGE: &str = r#"
 echo 'resource "terraform_data" "second" {}' >terraform/modules/region/second.tf
-echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: second, namespace: inferadb}}' >flux/apps/trial/second.yaml
-sed -i 's/^resources:$/&\n  - second.yaml/' flux/apps/trial/kustomization.yaml"#;
+echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: second, namespace: inferadb}}' >flux/inferadb/trial/second.yaml
+sed -i 's/^resources:$/&\n  - second.yaml/' flux/inferadb/trial/kustomization.yaml"#;
 const OBJECT: &str = "get configmap second -n inferadb --ignore-not-found -o name";
 
 #[tokio::test(flavor = "multi_thread")]

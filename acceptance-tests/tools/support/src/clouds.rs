@@ -7,6 +7,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
+use crate::folders::files_below;
 use crate::repository;
 
 /// A cluster that is on another cloud in the copy.
@@ -97,30 +98,31 @@ pub fn copy() -> TempDir {
                 &serde_json::Value::from(value).to_string(),
             );
         }
-        move_components(&copy.path().join(format!("flux/clusters/{cluster}")), cloud);
+        move_components(
+            &copy.path().join(format!("flux/clusters/{cluster}")),
+            cloud,
+            settings,
+        );
     }
     copy
 }
 
-/// Lists the cloud's folders for the component `monitoring`, in place of those of AWS.
-fn move_components(folder: &Path, cloud: &str) {
-    let file = folder.join("kustomization.yaml");
-    let own = format!("clouds/{cloud}/with-monitoring");
-    let mut text = fs::read_to_string(&file)
-        .unwrap()
-        .replace("clouds/aws/with-monitoring", &own);
-    if repository()
-        .join(format!("flux/{own}/controllers"))
-        .exists()
-    {
-        let path = format!("../../../{own}/controllers");
-        let patch =
-            serde_json::json!([{ "op": "add", "path": "/spec/components/-", "value": path }]);
-        let target = serde_json::json!({ "kind": "Kustomization", "name": "controllers" });
-        let entry = serde_json::json!({ "target": target, "patch": patch.to_string() });
-        text.extend(["- ", &entry.to_string(), "\n"]);
+/// Lists the folders of the cloud and of its redundancy mode in each layer, in place of AWS'.
+fn move_components(folder: &Path, cloud: &str, settings: &[(&str, &str)]) {
+    let base = format!("    - ../../../clouds/{cloud}/controllers\n");
+    let monitoring = format!("clouds/{cloud}/with-monitoring/controllers");
+    let mode = settings.iter().find(|it| it.0 == "FDB_REDUNDANCY_MODE");
+    for file in files_below(folder) {
+        let text = fs::read_to_string(&file).unwrap();
+        let mut text = text.replace("/clouds/aws/", &format!("/clouds/{cloud}/"));
+        if repository().join("flux").join(&monitoring).exists() {
+            text = text.replace(&base, &format!("    - ../../../{monitoring}\n{base}"));
+        }
+        if let Some((_, mode)) = mode {
+            text = text.replace("/modes/three_data_hall", &format!("/modes/{mode}"));
+        }
+        fs::write(file, text).unwrap();
     }
-    fs::write(file, text).unwrap();
 }
 
 /// Replaces the rest of the line after `start`.

@@ -21,6 +21,7 @@ pub mod oracle;
 mod paths;
 pub mod random;
 pub mod resources;
+pub mod settings;
 mod terminal;
 pub mod versions;
 

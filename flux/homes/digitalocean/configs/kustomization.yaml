@@ -1,7 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - ../../../components/secret-store
+  - ../../../common/secret-store
 patches:
   - target:
       kind: ClusterSecretStore

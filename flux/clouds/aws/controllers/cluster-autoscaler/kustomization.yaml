@@ -1,7 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../../../../components/cluster-autoscaler
+  - ../../../../common/cluster-autoscaler
   - namespace
   - network-policies.yaml
 patches:

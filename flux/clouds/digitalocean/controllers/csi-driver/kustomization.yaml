@@ -2,7 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../../../../components/csi-driver
+  - ../../../../common/csi-driver
   - storage-class.yaml
 patches:
   - path: controller.yaml

@@ -1,7 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:
-  - ../../../../components/opencost-default-prices
+  - ../../../../common/opencost-default-prices
 patches:
   # DigitalOcean has no spot nodes, so all pods would count as a fallback.
   - target:

@@ -3,4 +3,4 @@ kind: Component
 resources:
   - cluster-autoscaler.yaml
 components:
-  - ../../../../components/opencost-default-prices
+  - ../../../../common/opencost-default-prices

@@ -8,4 +8,4 @@ resources:
   - network-policies.yaml
   - pod-monitor.yaml
 components:
-  - ../../../../components/fdb-agent
+  - ../../../../common/fdb-agent

@@ -1,4 +1,4 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:
-  - ../../../../components/fdb-backup-keys
+  - ../../../../common/fdb-backup-keys

@@ -1,4 +1,4 @@
-# Lets Flux Operator look for new builds: flux/apps/staging/image-updates. A patch, because all rules of Flux must be in one
+# Lets Flux Operator look for new builds: flux/inferadb/staging/image-updates. A patch, because all rules of Flux must be in one
 # object.
 - op: add
   path: /specs/-

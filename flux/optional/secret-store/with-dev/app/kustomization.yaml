@@ -1,4 +1,4 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - ../../../../components/secret-store/app
+  - ../../../../common/secret-store/app

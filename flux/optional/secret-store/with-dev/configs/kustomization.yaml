@@ -1,5 +1,5 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - ../../../../components/secret-store
-  - ../../../../components/secret-store/reader
+  - ../../../../common/secret-store
+  - ../../../../common/secret-store/reader

@@ -1,11 +1,13 @@
 //! The buckets of a region. Their names follow from the environment's file, so Terraform, Flux and
 //! the plugin know them before they exist.
 
+use serde::{Deserialize, Serialize};
+
 use crate::environment::Environment;
 use crate::settings::Region;
 
 /// A bucket in the environment's home.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Bucket {
     /// Its name.
     pub name: String,
@@ -13,6 +15,14 @@ pub struct Bucket {
     pub region: String,
     /// The host that serves the S3 API for it.
     pub host: String,
+}
+
+impl Bucket {
+    /// Returns the URL that FoundationDB uses for a backup in the bucket.
+    pub fn backup_url(&self, backup: &str) -> String {
+        let Self { name, region, host } = self;
+        format!("blobstore://@{host}/{backup}?bucket={name}&region={region}&secure_connection=1")
+    }
 }
 
 impl Environment {

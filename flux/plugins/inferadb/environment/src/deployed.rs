@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use inferadb_fleet::repository::tree::Tree;
+use inferadb_go_compat::yaml;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
@@ -148,16 +149,24 @@ pub(crate) fn applied_file(environment: &str, region: &str) -> String {
 
 /// Reads a file. Once clusters exist, a missing file is an error, because a default could undo a
 /// failover or skip `apply`.
-fn read<T: DeserializeOwned>(tree: &Tree, file: &str, may_be_missing: bool) -> Result<Option<T>> {
+pub(crate) fn read<T: DeserializeOwned>(
+    tree: &Tree,
+    file: &str,
+    may_be_missing: bool,
+) -> Result<Option<T>> {
     match (tree.has_file(file), may_be_missing) {
         (false, true) => Ok(None),
         (false, false) => Err(EnvironmentError::Usage(format!(
             "`{file}` does not exist. Restore it from Git's history."
         ))),
-        (true, _) => T::deserialize(yaml_edit::parse(file, &tree.text(file)?)?.to_json())
-            .map(Some)
-            .map_err(|error| invalid(file, &error.to_string())),
+        (true, _) => parse(file, &tree.text(file)?).map(Some),
     }
+}
+
+/// Reads the text of a file that only commands write.
+pub(crate) fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T> {
+    let values = yaml::parse_one(text).map_err(|error| invalid(file, &error.to_string()))?;
+    T::deserialize(values.to_json()).map_err(|error| invalid(file, &error.to_string()))
 }
 
 pub(crate) fn invalid(file: &str, why: &str) -> EnvironmentError {

@@ -52,16 +52,14 @@ impl Environment {
 
     /// Returns the images that a region verifies while it is a standby. It starts them without
     /// another check, or a failover would need the registry and Sigstore (ADR 0029).
-    pub(crate) fn held_images(&self, region: &Region) -> Vec<String> {
+    pub(crate) fn verified_images(&self) -> Vec<String> {
         if !self.settings().requires_signatures() {
             return Vec::new();
         }
-        let roles = &self.deployed.roles;
         self.images()
             .into_iter()
             .filter(|image| image.service != "dashboard")
             .map(|image| format!("{}:{}", image.name, image.tag))
-            .filter(|image| region.name != roles.active_region || roles.held_images.contains(image))
             .collect()
     }
 }

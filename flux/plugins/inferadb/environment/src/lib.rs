@@ -5,10 +5,12 @@
 //! what differs between the clouds with an environment's states, secrets and buckets. `generate` collects the output of
 //! `terraform`, `flux` and `ci`. `deployed` has what `failover` and `apply` decide, and `changes`
 //! leads from there to the file. `cost` estimates the monthly bill, and `rules` extends `validate`.
+//! `cluster_file` is what the commands for running clusters read.
 
 mod buckets;
 mod changes;
 pub mod ci;
+pub mod cluster_file;
 mod cost;
 mod deployed;
 mod draft;
@@ -39,9 +41,7 @@ pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewApp, NewRegion, Size};
 pub use environment::Environment;
 pub use error::EnvironmentError;
-pub use flux::{
-    APP_HOSTS, DATABASE_APPS, DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, PAGES_NOBODY, SECRETS_REGION,
-};
+pub use flux::{ROLE_SETTINGS, Role};
 pub use generated_file::GeneratedFile;
 pub use homes::{Backend, Dns, HomeFacts, SecretCopies};
 pub use images::{Image, SERVICES};

@@ -128,8 +128,9 @@ impl Environment {
 
     /// Returns the steps of `apply` for all regions and the account, or only for one region.
     pub fn steps(&self, only: Option<&str>) -> Vec<Step> {
-        let regions = &self.deployed.applied;
-        changes::plan(regions, &self.values, self.active_region(), only)
+        let deployed = &self.deployed.applied;
+        let regions = changes::summarize(deployed, &self.values, self.active_region());
+        changes::plan(&regions, only)
     }
 
     /// Changes the deployed values as one of [`Environment::steps`] does. [`Environment::write`]

@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use inferadb_environment::Home;
+use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_environment::settings::record_name;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
@@ -55,31 +56,27 @@ impl<'a> DnsRecord<'a> {
         Some(Self {
             cluster,
             home: cluster.home.filter(|home| home.rewrites_dns())?,
-            zone: cluster
-                .setting("DNS_ZONE")
-                .filter(|zone| *zone != "localhost")?,
+            zone: cluster.domain.as_deref()?,
             name: name.to_owned(),
         })
     }
 
     /// Returns the record of InferaDB's name as the cluster has deployed it.
     pub(crate) fn of_inferadb(cluster: &'a Cluster) -> Option<Self> {
-        let name = cluster.setting("DNS_RECORD");
-        Self::named(cluster, name.filter(|_| cluster.has_inferadb())?)
+        Self::named(cluster, &cluster.inferadb.as_ref()?.dns_record)
     }
 
     /// Returns the records of the apps that the cluster has deployed.
-    pub(crate) fn of_apps(cluster: &'a Cluster) -> Result<Vec<Self>> {
-        let zone = cluster.setting("DNS_ZONE").unwrap_or_default();
-        let hosts = cluster.app_hosts()?.into_values().flatten();
-        let record = |host: String| Self::named(cluster, record_name(&host, zone)?);
-        Ok(hosts.filter_map(record).collect())
+    pub(crate) fn of_apps(cluster: &'a Cluster) -> Vec<Self> {
+        let hosts = cluster.apps.values().flat_map(|app| &app.hosts);
+        let names = hosts.filter_map(|host| record_name(host, cluster.domain.as_deref()?));
+        names.filter_map(|it| Self::named(cluster, it)).collect()
     }
 
     /// Returns the records of all names that the cluster has deployed.
-    pub(crate) fn all(cluster: &'a Cluster) -> Result<Vec<Self>> {
-        let apps = Self::of_apps(cluster)?;
-        Ok(Self::of_inferadb(cluster).into_iter().chain(apps).collect())
+    pub(crate) fn all(cluster: &'a Cluster) -> Vec<Self> {
+        let apps = Self::of_apps(cluster);
+        Self::of_inferadb(cluster).into_iter().chain(apps).collect()
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -95,11 +92,11 @@ impl<'a> DnsRecord<'a> {
 
     /// Returns the address of the cluster's ingress, if its region exists.
     pub(crate) async fn address(&self, provider: &Provider) -> Result<Option<Ipv4Addr>> {
-        let Cluster {
+        let ClusterFile {
             environment,
             region,
             ..
-        } = self.cluster;
+        } = &self.cluster.file;
         self.cloud(provider).ingress(environment, region).await
     }
 

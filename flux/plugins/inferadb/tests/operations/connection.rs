@@ -34,11 +34,7 @@ struct Api {
 
 /// Adds a cluster, and returns its kubeconfig.
 fn serve(workspace: &Workspace, name: &'static str, behavior: Behavior) -> Value {
-    let backups = "blobstore://@s3.us-east-1.amazonaws.com/prod-nyc1?bucket=a&region=us-east-1";
-    workspace.add_cluster(
-        name,
-        &[("FDB_BACKUP_BUCKET", "a"), ("FDB_BACKUP_URL", backups)],
-    );
+    workspace.add_cluster(name, &[]);
     let api = Api {
         name,
         behavior,

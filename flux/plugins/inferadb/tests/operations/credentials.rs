@@ -111,19 +111,19 @@ fn only_the_provider_says_that_a_context_uses_oidc() {
 #[test]
 fn passes_on_why_the_provider_fails() {
     let workspace = Workspace::new();
-    workspace.add_cluster(
-        "dev-local",
-        &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local")],
-    );
+    workspace.add_docker_cluster();
     workspace
         .run("kubeconfig dev-local")
         .exits(2)
         .says("Cluster `dev/docker/local/local/dev-local` does not exist");
-    workspace.add_cluster("dev-local", &[("ENVIRONMENT", "--output=/etc/passwd")]);
+    workspace.add_cluster(
+        "dev-local",
+        &[("environment", "--output=/etc/passwd".into())],
+    );
     workspace
         .run("kubeconfig dev-local")
         .exits(2)
-        .says("has no valid `ENVIRONMENT`");
+        .says("`--output=/etc/passwd` is not a name");
 }
 
 #[test]

@@ -10,10 +10,7 @@ use crate::workspace::Workspace;
 fn refuses_the_master_key_and_values_that_do_not_fit() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);
-    workspace.add_cluster(
-        "dev-local",
-        &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local")],
-    );
+    workspace.add_docker_cluster();
     let master_key = "control's master key cannot be rotated. It encrypts";
     for (arguments, values, message) in [
         ("master_key", "", master_key),
@@ -75,7 +72,7 @@ fn refuses_the_master_key_and_values_that_do_not_fit() {
 #[test]
 fn refuses_credentials_of_another_account() {
     let workspace = Workspace::new();
-    workspace.add_cluster("trial-nyc1", &[("ACCOUNT_ID", "111111111111")]);
+    workspace.add_cluster("trial-nyc1", &[("account", "111111111111".into())]);
     workspace.edit_account(|account| account.id = "222222222222".to_owned());
     workspace
         .run("secrets rotate engine --env trial --yes")

@@ -1,6 +1,5 @@
 //! `smoke`, against the stand-in for the services.
 
-use inferadb_environment::APP_HOSTS;
 use serde_json::{Value, json};
 use stand_in::{Fault, Services};
 use test_server::{Response, TlsServer};
@@ -11,7 +10,7 @@ fn start(name: &str, region: &str) -> (Workspace, Services) {
     let workspace = Workspace::new();
     let services = Services::start(name, region);
     workspace.add_cluster("prod-nyc1", &[]);
-    workspace.add_cluster("prod-sfo1", &[("DATABASE_ROLE", "standby")]);
+    workspace.add_cluster("prod-sfo1", &[]);
     workspace.write("ca.crt", services.ca_certificate());
     (workspace, services)
 }
@@ -202,14 +201,7 @@ fn sends_nothing_to_a_server_that_it_cannot_trust() {
 #[test]
 fn reaches_dev_on_this_machine() {
     let (workspace, services) = start("api.localhost", "local");
-    workspace.add_cluster(
-        "dev-local",
-        &[
-            ("PROVIDER_TYPE", "docker"),
-            ("PROVIDER_REGION", "local"),
-            ("DNS_ZONE", "localhost"),
-        ],
-    );
+    workspace.add_docker_cluster();
     workspace
         .run(&format!(
             "smoke dev-local --ca-file ca.crt --url https://api.localhost:{}",
@@ -242,12 +234,9 @@ fn each_app_must_answer_its_health_path() {
     let workspace = Workspace::new();
     workspace.write("ca.crt", &gateway.ca_certificate);
     let smoke = |hosts: Value| {
-        workspace.add_cluster("prod-nyc1", &[("INFERADB", "false")]);
-        let file = "flux/clusters/prod-nyc1/cluster-settings.yaml";
-        let text = std::fs::read_to_string(workspace.path(file)).unwrap();
-        let mut settings: Value = serde_json::from_str(&text).unwrap();
-        settings["metadata"]["annotations"][APP_HOSTS] = json!(hosts.to_string());
-        workspace.write(file, &settings.to_string());
+        let app = |(name, hosts)| (name, json!({ "hosts": hosts, "database": false }));
+        let apps = hosts.as_object().unwrap().iter().map(app).collect();
+        workspace.add_cluster("prod-nyc1", &[("inferadb", Value::Null), ("apps", apps)]);
         let mut command =
             workspace.command(&format!("smoke prod-nyc1 --connect-to {}", gateway.address));
         Run::of(command.env("SSL_CERT_FILE", workspace.path("ca.crt")))

@@ -78,7 +78,7 @@ fn a_cluster_that_does_not_answer_is_a_row() {
 #[test]
 fn a_stopped_cluster_on_docker_has_no_tailnet() {
     let workspace = Workspace::new();
-    workspace.add_cluster("dev-local", &[("PROVIDER_TYPE", "docker")]);
+    workspace.add_docker_cluster();
     workspace.add_credentials("dev-local", "http://127.0.0.1:1", "");
     workspace
         .run("status dev")
@@ -141,11 +141,12 @@ fn only_the_kind_of_an_error_says_that_a_cluster_is_missing() {
 #[test]
 fn an_unknown_role_is_not_active() {
     let workspace = Workspace::new();
-    for role in ["", "Standby", "stand-by", "active "] {
-        workspace.add_cluster("prod-nyc1", &[("DATABASE_ROLE", role)]);
+    workspace.add_cluster("prod-nyc1", &[]);
+    for roles in ["", "active: nyc1", "active_region: [nyc1]", "<<<<<<< HEAD"] {
+        workspace.write("environments/prod.roles.yaml", roles);
         workspace
             .run("status")
             .exits(2)
-            .says("not `active` or `standby`");
+            .says("`environments/prod.roles.yaml` is invalid");
     }
 }

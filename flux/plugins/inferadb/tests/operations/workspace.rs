@@ -86,7 +86,7 @@ impl Workspace {
     pub(crate) fn add_local_release(&self) {
         let source = test_support::repository().display();
         self.shell(&format!(
-            "tar -C '{source}' -c flux/components flux/optional flux/homes \
+            "tar -C '{source}' -c flux/common flux/templates flux/optional flux/homes \
              flux/clouds terraform/prices.yaml | tar -x"
         ));
     }
@@ -187,25 +187,45 @@ impl Workspace {
         self.shell("cat home/.local/state/flux-inferadb/*.log")
     }
 
-    /// Adds a cluster with a name such as `staging-nyc1`.
-    pub(crate) fn add_cluster(&self, name: &str, settings: &[(&str, &str)]) {
+    /// Adds a cluster with a name such as `staging-nyc1`, and with other values in its
+    /// `cluster.yaml`. The first cluster of an environment is its active one.
+    pub(crate) fn add_cluster(&self, name: &str, values: &[(&str, Value)]) {
         let (environment, region) = name.split_once('-').unwrap();
-        let mut data = json!({
-            "CLUSTER_NAME": name, "ENVIRONMENT": environment, "REGION": region, "PROVIDER_REGION": "us-east-1",
-            "DATABASE_ROLE": "active", "DNS_RECORD": "api", "DNS_ZONE": "example.com", "TLS_ISSUER": "letsencrypt-production",
-            "FDB_BACKUP_URL": "blobstore://backups", "PROVIDER_TYPE": "aws", "HOME_CLOUD": "aws", "BUCKET_REGION": "us-east-1",
+        let bucket =
+            json!({ "name": "a", "region": "us-east-1", "host": "s3.us-east-1.amazonaws.com" });
+        let mut file = json!({
+            "name": name, "environment": environment, "region": region, "profile": "production",
+            "provider_type": "aws", "provider_region": "us-east-1",
+            "home": "aws", "home_region": "us-east-1", "secrets_region": "us-east-1",
+            "permanent_clusters": [name], "dns_address": "10.210.0.10", "domain": "example.com",
+            "has_subnet_routers": false, "pages_nobody": false, "apps": {},
+            "database": { "backup_bucket": bucket },
+            "inferadb": { "dns_record": "api", "has_public_issuer": true, "verified_images": [] },
         });
-        for (key, value) in settings {
-            data[key] = json!(value);
+        for (path, value) in values {
+            *path.split('.').fold(&mut file, |it, key| &mut it[key]) = value.clone();
         }
-        let annotations = json!({ inferadb_environment::SECRETS_REGION: "us-east-1" });
-        let metadata = json!({ "name": "cluster-settings", "annotations": annotations });
-        let config_map =
-            json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data });
         self.write(
-            &format!("flux/clusters/{name}/cluster-settings.yaml"),
-            &config_map.to_string(),
+            &format!("flux/clusters/{name}/cluster.yaml"),
+            &file.to_string(),
         );
+        let roles = format!("environments/{environment}.roles.yaml");
+        if !self.path(&roles).exists() {
+            self.write(&roles, &format!("active_region: {region}"));
+        }
+    }
+
+    /// Adds the cluster `dev-local`.
+    pub(crate) fn add_docker_cluster(&self) {
+        let values = [
+            ("profile", json!("dev")),
+            ("provider_type", json!("docker")),
+            ("provider_region", json!("local")),
+            ("home", Value::Null),
+            ("home_region", Value::Null),
+            ("domain", Value::Null),
+        ];
+        self.add_cluster("dev-local", &values);
     }
 
     /// Prepares the plugin, with nothing of the user's environment but `PATH`.

@@ -1,12 +1,13 @@
 //! The way from what is deployed to what an environment's file says (ADR 0044).
 //!
 //! Each region has `deployed_values`, from which its cluster's folder is generated. `keys`
-//! compares these values with the file, `refusals` judges the differences, and `steps` puts them
-//! in order. None of these modules has I/O.
+//! compares these values with the file, and `refusals` judges the differences. `region_change` sums
+//! them up for `steps`, which puts them in order. None of these modules has I/O.
 
 mod deployed_values;
 mod keys;
 mod refusals;
+mod region_change;
 mod steps;
 
 pub use deployed_values::{Overlap, Stage};
@@ -15,4 +16,5 @@ pub use steps::Step;
 
 pub(crate) use deployed_values::DeployedValues;
 pub(crate) use refusals::refusal;
+pub(crate) use region_change::summarize;
 pub(crate) use steps::plan;

@@ -3,12 +3,8 @@
 //! What is needed exists before it is used, and is removed after its last use. Each step leaves
 //! deployed values from which the same function returns the rest, so `apply` stores no progress.
 
-use std::collections::BTreeMap;
-
-use serde_json::Value as Json;
-
-use super::deployed_values::{DeployedValues, Stage};
-use super::keys::KeyChange;
+use super::deployed_values::Stage;
+use super::region_change::{Presence, RegionChange};
 use crate::settings::Order;
 
 /// A step of `apply`. Each name is that of a region.
@@ -28,86 +24,65 @@ pub enum Step {
     Forget(String),
 }
 
-/// Returns the steps for all regions and the account, or only for one region.
-pub(crate) fn plan(
-    deployed: &BTreeMap<String, DeployedValues>,
-    desired: &Json,
-    active: &str,
-    only: Option<&str>,
-) -> Vec<Step> {
-    let is_selected = |name: &str| only.is_none_or(|only| only == name);
-    let (mut regions, removed): (Vec<_>, Vec<_>) = deployed
+/// Returns the steps for all regions and the account, or only for one region. The regions change in
+/// the order of `regions`.
+pub(crate) fn plan(regions: &[RegionChange], only: Option<&str>) -> Vec<Step> {
+    let (removed, regions): (Vec<_>, Vec<_>) = regions
         .iter()
-        .partition(|(name, _)| desired["regions"][name].is_object());
-    regions.sort_by_key(|(name, _)| *name == active);
-    let (regions, others): (Vec<_>, Vec<_>) =
-        regions.into_iter().partition(|(name, _)| is_selected(name));
-    let changes_of = |regions: &[(&String, &DeployedValues)]| -> Vec<KeyChange> {
-        let changes = |(name, current): &(&String, &DeployedValues)| current.changes(desired, name);
-        regions.iter().flat_map(changes).collect()
-    };
-    let changes = changes_of(&regions);
+        .partition(|region| region.presence == Presence::Removed);
+    let (regions, others): (Vec<&RegionChange>, Vec<_>) = regions
+        .into_iter()
+        .partition(|region| only.is_none_or(|only| only == region.name));
+    let has = |order| regions.iter().any(|it| it.orders.contains(&order));
     // Clients use the old name as long as any region does.
-    let keeps_name = changes_of(&others)
+    let keeps_name = others
         .iter()
-        .any(|change| change.has_order(Order::PublicName));
-    let has = |order| changes.iter().any(|change| change.has_order(order));
-    // The active region changes last, so it learns of a new region when that is complete.
-    let is_known = |name: &str| {
-        let known = deployed.get(active).map(|it| &it.values["regions"][name]);
-        known.is_none_or(|entry| entry.is_object() && entry["drill"] != true)
-    };
-    let (running, added): (Vec<_>, Vec<_>) =
-        regions.into_iter().partition(|(name, _)| is_known(name));
+        .any(|it| it.orders.contains(&Order::PublicName));
+    let (added, running): (Vec<&RegionChange>, Vec<_>) = regions
+        .iter()
+        .partition(|region| region.presence == Presence::Added);
 
     let mut steps = Vec::new();
     // The account's step can write secrets, which no removed person may read.
     steps.extend(has(Order::Recipients).then_some(Step::ChangeRecipients));
     steps.extend(only.is_none().then_some(Step::ApplyAccount));
     // The region in which secrets are written can be among the lost ones.
-    let loses_region = changes.iter().any(|it| it.key() == "lost_regions");
+    let loses_region = regions.iter().any(|region| region.loses_home_region);
     let stores = has(Order::Secrets) || has(Order::Components) || loses_region || !added.is_empty();
     steps.extend(stores.then_some(Step::StoreSecrets));
-    let clean_up = |name, before: &DeployedValues| {
-        let has_overlap = !before.applied(desired, name).overlap.is_empty();
-        (has_overlap && !keeps_name).then_some(Stage::CleanUp)
-    };
+    steps.extend(added.iter().map(|it| Step::Create(it.name.clone())));
+
     let mut stages = Vec::new();
-    for (name, current) in added {
-        steps.push(Step::Create(name.clone()));
-        stages.extend(clean_up(name, current).map(|stage| (name, stage)));
-    }
-    for (name, current) in running {
-        let prepared = current.prepared(desired, name);
-        stages.extend((prepared != *current).then_some((name, Stage::Prepare)));
+    for region in &running {
+        stages.extend(region.needs_preparation.then_some((region, Stage::Prepare)));
         // Terraform also finds what no key shows, such as drift and Talos' patches.
-        stages.push((name, Stage::Apply));
-        stages.extend(clean_up(name, &prepared).map(|stage| (name, stage)));
+        stages.push((region, Stage::Apply));
     }
     // A name leads to all regions, so all serve it before any DNS record has it. Otherwise, each
     // standby has the whole change before the next region starts.
-    let prepares_all = has(Order::PublicName);
-    stages.sort_by_key(|(_, stage)| match stage {
-        Stage::Prepare if !prepares_all => Stage::Apply,
-        stage => *stage,
-    });
-    let change = |(name, stage): (&String, Stage)| Step::Change(name.clone(), stage);
-    steps.extend(stages.into_iter().map(change));
+    if has(Order::PublicName) {
+        stages.sort_by_key(|(_, stage)| *stage);
+    }
+    let overlapping = added.iter().chain(&running);
+    let overlapping = overlapping.filter(|region| region.leaves_overlap && !keeps_name);
+    stages.extend(overlapping.map(|region| (region, Stage::CleanUp)));
+    for (region, stage) in stages {
+        steps.push(Step::Change(region.name.clone(), stage));
+    }
     if only.is_none() {
-        steps.extend(
-            removed
-                .iter()
-                .map(|(name, _)| Step::Forget((*name).clone())),
-        );
+        steps.extend(removed.iter().map(|it| Step::Forget(it.name.clone())));
     }
     steps
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use std::collections::BTreeMap;
+
+    use serde_json::{Value as Json, json};
 
     use super::*;
+    use crate::changes::{DeployedValues, summarize};
     use crate::yaml_edit::set_in;
 
     type Regions = BTreeMap<String, DeployedValues>;
@@ -172,7 +147,7 @@ mod tests {
 
     fn order(key: &str, value: Json) -> String {
         let (deployed, desired) = edited(&[(key, value)]);
-        let names = plan(&deployed, &desired, "a", None)
+        let names = plan(&summarize(&deployed, &desired, "a"), None)
             .into_iter()
             .map(|step| match step {
                 Step::Change(name, stage) => format!("{stage:?}({name})"),
@@ -243,7 +218,7 @@ mod tests {
     fn one_region_alone_keeps_the_name_that_another_still_has() {
         let (mut deployed, desired) = edited(&[("dns_record", json!("authz"))]);
         for (region, cleans_up) in [("b", false), ("a", true), ("b", true)] {
-            for step in plan(&deployed, &desired, "a", Some(region)) {
+            for step in plan(&summarize(&deployed, &desired, "a"), Some(region)) {
                 take(&step, &mut deployed, &desired);
             }
             assert_eq!(deployed[region].overlap.is_empty(), cleans_up, "{region}");
@@ -263,7 +238,7 @@ mod tests {
                 .enumerate()
                 .filter(|(index, _)| set >> index & 1 == 1);
             let (mut deployed, desired) = edited(chosen.map(|(_, edit)| edit));
-            for step in plan(&deployed, &desired, "a", None) {
+            for step in plan(&summarize(&deployed, &desired, "a"), None) {
                 take(&step, &mut deployed, &desired);
                 assert_converges(deployed.clone(), &desired);
                 assert_converges(deployed.clone(), &original());
@@ -276,7 +251,7 @@ mod tests {
         let serves = |current: &DeployedValues, name: &String| {
             name_of(&current.values) == *name || current.overlap.dns_record.contains(name)
         };
-        for step in plan(&deployed, desired, "a", None) {
+        for step in plan(&summarize(&deployed, desired, "a"), None) {
             // Terraform moves the DNS record, from the deployed name to the desired one.
             if let Step::Change(region, Stage::Apply) = &step {
                 assert!(serves(&deployed["a"], &name_of(desired)), "{deployed:?}");

@@ -1,81 +1,85 @@
-//! The Flux Kustomizations and the listeners of the user's apps.
+//! The Flux Kustomizations of the user's apps.
 
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
-use super::parts::Parts;
-use crate::environment::Environment;
+use super::kustomization::{Kustomization, Patches, TEMPLATES};
+use super::layers::Layers;
+use super::role::Role;
 use crate::error::Result;
-use crate::names::{DATABASE_CLIENT_LABEL, GATEWAY_NAMESPACE};
-use crate::settings::{App, Settings, listener_of, name_for, secret_of};
+use crate::names::{ABSENT_IN, DATABASE_CLIENT_LABEL};
+use crate::settings::{App, listener_of, name_for};
 use crate::yaml_edit;
 
-/// Returns the Kustomizations `platform-NAME` and `app-NAME`, and one for each host. They are
-/// templates in `folder`.
-pub(super) fn layers(
-    environment: &Environment,
-    (name, app): (&str, &App),
-    parts: &Parts,
-    (release, folder): (&Tree, &str),
+const VARIABLES: &[&str] = &["spec", "postBuild", "substitute"];
+const DELETE: &str = "$patch: delete\napiVersion: v1\nkind: Any\nmetadata:\n  name: any\n";
+
+/// Returns the Kustomizations `platform-NAME` and `app-NAME`, and one for each host. Only an app
+/// with the database has a role.
+pub(super) fn text(
+    layers: &Layers<'_>,
+    name: &str,
+    app: &App,
+    role: Option<Role>,
 ) -> Result<String> {
-    let edited = |template: &str, changes: &[(&[&str], Json)]| {
-        let file = format!("{folder}/{template}.yaml.tmpl");
-        let text = release.text(&file)?.replace("APP", name);
-        let text = text.replace("ENVIRONMENT", environment.name());
-        changes.iter().try_fold(text, |text, (path, value)| {
-            yaml_edit::set(&file, &text, path, value)
-        })
+    let release = layers.release;
+    let depends_on = |layer: &str| ("dependsOn", json!([{ "name": layer }]));
+
+    let components = layers.parts.of_app(app).folders(release, "app");
+    let mut platform = layers.of_release("platform", "flux/infrastructure/app".into(), components);
+    platform.name = format!("platform-{name}");
+    let dependency = if app.database { "database" } else { "configs" };
+    platform.spec.push(depends_on(dependency));
+    platform.values.push((VARIABLES, variables(name, app)));
+
+    let mut own = Kustomization {
+        name: format!("app-{name}"),
+        template: "app",
+        path: format!("apps/{}/{name}", layers.environment.name()),
+        spec: vec![layers.own_source(), depends_on(&platform.name)],
+        ..Kustomization::default()
     };
-    let folders = parts.of_app(app).folders(release, "app");
-    let components = folders.iter().map(|folder| format!("../../{folder}"));
-    let mut platform: Vec<(&[&str], Json)> = vec![
-        (&["spec", "components"], components.collect()),
-        (&["spec", "postBuild", "substitute"], variables(name, app)),
-    ];
-    let mut own: Vec<(&[&str], Json)> = Vec::new();
-    if app.cluster_admin {
-        own.push((&["spec", "serviceAccountName"], Json::Null));
-        own.push((&["spec", "targetNamespace"], Json::Null));
+    if !app.cluster_admin {
+        own.spec.push(("serviceAccountName", json!(own.name)));
+        own.spec.push(("targetNamespace", json!(name)));
     }
-    if app.database {
-        platform.push((&["spec", "dependsOn"], json!([{ "name": "database" }])));
+    if let Some(role) = role {
         let label = json!({ DATABASE_CLIENT_LABEL: "true" });
-        own.push((&["metadata", "labels"], label));
+        own.values.push((&["metadata", "labels"], label));
         let waiver = json!({ "waive.inferadb.com/patch": "They are for every role and kind" });
-        own.push((&["metadata", "annotations"], waiver));
-        own.push((&["spec", "patches"], database_patches(release, folder)?));
+        own.values.push((&["metadata", "annotations"], waiver));
+        own.patches = database_patches(release, role)?;
     }
-    let (platform, own) = (edited("platform", &platform)?, edited("app", &own)?);
-    let mut documents = vec![platform, own];
+
+    let mut documents = vec![platform.text(release)?, own.text(release)?];
     for host in &app.hosts {
+        let mut certificate = layers.of_release("host", "flux/infrastructure/host".into(), vec![]);
+        certificate.name = layer_of_host(name, host);
         let variables = json!({
             "LISTENER": listener_of(host),
             "DNS_NAMES": json!([host]).to_string(),
-            "ISSUER": environment.settings().issuer_of_apps(),
+            "ISSUER": layers.environment.settings().issuer_of_apps(),
         });
-        documents.push(edited(
-            "host",
-            &[
-                (&["metadata", "name"], layer_of_host(name, host).into()),
-                (&["spec", "postBuild", "substitute"], variables),
-            ],
-        )?);
+        certificate.values.push((VARIABLES, variables));
+        documents.push(certificate.text(release)?);
     }
     Ok(documents.join("---\n"))
 }
 
 /// Returns the patches that remove an app from a standby, and that give its pods what InferaDB's
 /// get. They are inline, because the app's manifests and the release have different sources.
-fn database_patches(release: &Tree, folder: &str) -> Result<Json> {
+fn database_patches(release: &Tree, role: Role) -> Result<Vec<Patches>> {
     let read = |file: &str| -> Result<Json> {
         Ok(yaml_edit::parse(file, &release.text(file)?)?.to_json())
     };
-    let of_role = read(&format!("{folder}/absent-in-standby.yaml.tmpl"))?;
-    let mut patches = of_role.as_array().cloned().unwrap_or_default();
+    let mark = read(&format!("{TEMPLATES}/absent-in-standby.yaml.tmpl"))?;
+    let marked = json!({ "annotationSelector": format!("{ABSENT_IN}{role}") });
+    let delete = json!({ "target": marked, "patch": DELETE });
+    let mut patches = Vec::new();
     for file in ["pod.yaml", "app-pod.yaml"] {
-        let workload = read(&format!("flux/components/foundationdb-storage/{file}"))?;
+        let workload = read(&format!("flux/common/foundationdb-storage/{file}"))?;
         let cron_job = json!({
             "apiVersion": "batch/v1",
             "kind": "CronJob",
@@ -90,7 +94,10 @@ fn database_patches(release: &Tree, folder: &str) -> Result<Json> {
             patches.push(json!({ "target": target, "patch": yaml::emit(&patch) }));
         }
     }
-    Ok(patches.into())
+    Ok(vec![
+        Patches::new("A standby has no workloads of the app", [mark, delete]),
+        Patches::new("The client of the database", patches),
+    ])
 }
 
 /// Flux puts the name into a label, which has at most 63 characters. No app's name has a dot.
@@ -117,33 +124,4 @@ fn variables(name: &str, app: &App) -> Json {
         "APP_AVAILABILITY": app.availability.to_string(),
         "APP_LATENCY_MS": app.latency_ms.to_string(),
     })
-}
-
-/// Returns the patch of the Gateway with a listener for each host. It only admits the routes of its
-/// app, and those of the health checks.
-pub(super) fn listeners(settings: &Settings) -> Option<Json> {
-    let mut operations = Vec::new();
-    for (name, app) in &settings.apps {
-        let namespaces = json!({
-            "key": "kubernetes.io/metadata.name",
-            "operator": "In",
-            "values": [name, GATEWAY_NAMESPACE],
-        });
-        for host in &app.hosts {
-            let listener = json!({
-                "name": listener_of(host),
-                "protocol": "HTTPS",
-                "port": 443,
-                "hostname": host,
-                "tls": { "mode": "Terminate", "certificateRefs": [{ "name": secret_of(host) }] },
-                "allowedRoutes": {
-                    "namespaces": { "from": "Selector", "selector": { "matchExpressions": [namespaces] } },
-                },
-            });
-            operations.push(json!({ "op": "add", "path": "/spec/listeners/-", "value": listener }));
-        }
-    }
-    let target = json!({ "kind": "Gateway", "name": "public" });
-    (!operations.is_empty())
-        .then(|| json!({ "target": target, "patch": yaml::emit(&json!(operations)) }))
 }

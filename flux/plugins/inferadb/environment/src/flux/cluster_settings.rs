@@ -1,39 +1,17 @@
-//! The ConfigMap `cluster-settings`, whose keys are the variables of the GitOps tree.
+//! The ConfigMap `cluster-settings`, whose keys are the variables of the GitOps tree. `role` adds
+//! the keys that a failover changes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use clouds::gcp::naming::cluster_id;
 use clouds::{ProviderType, Scope};
-use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
 use super::sources::registry_address;
-use crate::buckets::Bucket;
 use crate::changes::Overlap;
 use crate::environment::Environment;
-use crate::error::{EnvironmentError, Result};
-use crate::generated_file::with_header;
 use crate::settings::{Region, Settings};
-use crate::yaml_edit;
-
-pub(super) const FILE: &str = "cluster-settings.yaml";
-
-/// The annotation with the address of the cluster's DNS Service. Commands read the annotations
-/// instead of the environment's file, which can have a typo or a pending change.
-pub const DNS_ADDRESS: &str = "inferadb.com/dns-address";
-/// The annotation with the project on Google Cloud, if the environment has one.
-pub const GCP_PROJECT: &str = "inferadb.com/gcp-project";
-/// The annotation of a cluster whose region has Tailscale's subnet routers.
-pub const HAS_ROUTERS: &str = "inferadb.com/subnet-routers";
-/// The annotation with the home's region in which secrets are written, if it has a secret store.
-pub const SECRETS_REGION: &str = "inferadb.com/secrets-region";
-/// The annotation with the `hosts` of each app that has some, as a mapping in JSON.
-pub const APP_HOSTS: &str = "inferadb.com/app-hosts";
-/// The annotation with the names of the apps that use the database, separated by commas.
-pub const DATABASE_APPS: &str = "inferadb.com/database-apps";
-/// The annotation of a cluster in production that tells no person about an outage.
-pub const PAGES_NOBODY: &str = "inferadb.com/pages-nobody";
 
 const START: &str = "\
 apiVersion: v1
@@ -43,8 +21,7 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-";
-const AFTER_ANNOTATIONS: &str = "  labels:
+  labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
 ";
@@ -60,7 +37,6 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
     let settings = environment.settings();
     let values = [
         vec![("CLUSTER_NAME", json!(environment.cluster_name(region)))],
-        role(environment, region),
         platform(environment, region),
         home(environment, region),
         etcd_snapshots(settings),
@@ -68,70 +44,11 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
         images(settings),
         services(settings),
         database(environment, region),
-        Vec::from_iter((!settings.has_database()).then(|| ("FOUNDATIONDB", json!(false)))),
         registries(settings, &environment.overlap(&region.name)),
         email(settings),
     ];
     let lines = values.iter().flatten().map(|(key, value)| line(key, value));
-    let hosts = settings.apps_with_hosts();
-    let hosts: BTreeMap<_, _> = hosts.map(|(name, app)| (name, &app.hosts)).collect();
-    let clients = settings.database_apps().map(|(name, _)| name.as_str());
-    let clients = clients.collect::<Vec<_>>().join(",");
-    let annotations = [
-        (
-            DATABASE_APPS,
-            json!((!clients.is_empty()).then_some(clients)),
-        ),
-        (APP_HOSTS, json!((!hosts.is_empty()).then_some(hosts))),
-        (
-            PAGES_NOBODY,
-            json!(settings.pages_nobody().then_some("true")),
-        ),
-        (DNS_ADDRESS, json!(region.dns_address())),
-        (GCP_PROJECT, json!(settings.gcp_project)),
-        (
-            HAS_ROUTERS,
-            json!(settings.routed_network(region).map(|_| "true")),
-        ),
-        (SECRETS_REGION, json!(settings.first_state_region())),
-    ];
-    let annotations = annotations.iter().filter(|(_, value)| !value.is_null());
-    let mut text = START.to_owned();
-    text.extend(annotations.map(|(key, value)| format!("  {}", line(key, value))));
-    text + AFTER_ANNOTATIONS + &lines.collect::<String>()
-}
-
-/// Returns the path and the ConfigMap of the settings that an environment's clusters have now.
-pub(crate) fn existing_settings(tree: &Tree, environment: &str) -> Result<Vec<(String, Json)>> {
-    let mut clusters = Vec::new();
-    for (path, owner) in with_header(tree) {
-        if owner == environment && path.ends_with(FILE) {
-            let file = yaml_edit::parse(path, &tree.text(path)?)?.to_json();
-            clusters.push((path.to_owned(), file));
-        }
-    }
-    Ok(clusters)
-}
-
-/// Replaces some values in the text of a cluster's settings.
-pub(crate) fn replace_settings(path: &str, text: &str, values: &[(&str, Json)]) -> Result<String> {
-    let replace = |old: &str| {
-        let new = values
-            .iter()
-            .find(|(key, _)| old.starts_with(&format!("  {key}:")));
-        new.map_or_else(|| old.to_owned(), |(key, value)| line(key, value))
-    };
-    let text: String = text.split_inclusive('\n').map(replace).collect();
-    let data = &yaml_edit::parse(path, &text)?.to_json()["data"];
-    match values
-        .iter()
-        .find(|(key, value)| data[key] != as_text(value))
-    {
-        None => Ok(text),
-        Some((key, _)) => Err(EnvironmentError::Usage(format!(
-            "{path}: cannot set `{key}`. Run `flux inferadb init` to restore the file."
-        ))),
-    }
+    START.to_owned() + &lines.collect::<String>()
 }
 
 fn as_text(value: &Json) -> String {
@@ -144,22 +61,6 @@ fn as_text(value: &Json) -> String {
 
 fn line(key: &str, value: &Json) -> String {
     format!("  {key}: {}\n", json!(as_text(value)))
-}
-
-fn role(environment: &Environment, region: &Region) -> Values {
-    let role = if environment.active_region() == region.name {
-        "active"
-    } else {
-        "standby"
-    };
-    vec![
-        ("DATABASE_ROLE", json!(role)),
-        ("ACTIVE_REGION_DNS", json!(environment.deployed.active_dns)),
-        (
-            "HELD_IMAGES",
-            json!(environment.held_images(region).join(",")),
-        ),
-    ]
 }
 
 fn platform(environment: &Environment, region: &Region) -> Values {
@@ -337,7 +238,7 @@ fn images(settings: &Settings) -> Values {
 
 fn services(settings: &Settings) -> Values {
     let (Some(tags), Some(replicas)) = (&settings.image_tags, &settings.replicas) else {
-        return vec![("INFERADB", json!(false))];
+        return Vec::new();
     };
     vec![
         ("ENGINE_TAG", json!(tags.engine)),
@@ -361,10 +262,7 @@ fn database(environment: &Environment, region: &Region) -> Values {
     let backup = settings.backup.as_ref();
     let folder = format!("{}-{}", environment.name(), region.name);
     let bucket = environment.backup_bucket(region);
-    let url = backup.and(bucket.as_ref()).map(|bucket| {
-        let Bucket { name, region, host } = bucket;
-        format!("blobstore://@{host}/{folder}?bucket={name}&region={region}&secure_connection=1")
-    });
+    let url = backup.and(bucket.as_ref()).map(|it| it.backup_url(&folder));
     let agent = settings
         .has_database()
         .then(|| environment.agent_image(region));

@@ -5,30 +5,21 @@ use inferadb_go_compat::yaml::{self, Node};
 use serde_json::{Value as Json, json};
 
 use crate::error::Result;
-use crate::settings::{Region, Settings};
+use crate::settings::Settings;
 use crate::yaml_edit;
 
 const SOURCES: [&str; 3] = ["GitRepository", "HelmRepository", "OCIRepository"];
 
-/// Returns a patch for each source in a layer of the platform whose host has a mirror. `optional`
-/// has the layer's further folders, relative to `flux`.
-pub(super) fn patches(
+/// Returns a patch for each source in the folders of a layer whose host has a mirror.
+pub(super) fn patches<'a>(
     settings: &Settings,
-    region: &Region,
     release: &Tree,
-    layer: &str,
-    optional: &[String],
+    folders: impl Iterator<Item = &'a String>,
 ) -> Result<Vec<Json>> {
     if settings.registry_mirrors.is_empty() {
         return Ok(Vec::new());
     }
-    let base = [
-        format!("infrastructure/base/{layer}"),
-        format!("infrastructure/{}/{layer}", settings.profile),
-        format!("clouds/{}/{layer}", region.cloud),
-    ];
-    let folders = base.iter().chain(optional);
-    let mut pending: Vec<String> = folders.map(|folder| format!("flux/{folder}")).collect();
+    let mut pending: Vec<String> = folders.cloned().collect();
     let mut patches = Vec::new();
     while let Some(path) = pending.pop() {
         let kustomization = format!("{path}/kustomization.yaml");

@@ -2,35 +2,41 @@
 //!
 //! `cluster_settings` has the values, `sources` says what Flux reads, and `layers` what it applies.
 //! `parts` chooses the optional parts of each layer, and `apps` adds the layers of the user's apps.
-//! The templates come from the region's release, so the folder always fits that release.
+//! `kustomization` writes each from a template of the region's release, so the folder always fits
+//! that release. `role` selects the layers of the active region or of a standby.
 
 mod apps;
 mod cluster_settings;
+mod kustomization;
 mod layers;
 mod mirrors;
 mod parts;
+mod patches;
 mod public_names;
+mod role;
 mod secrets;
 mod sources;
 
 use std::collections::BTreeMap;
 
+use crate::cluster_file::ClusterFile;
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::settings::Region;
 
 use cluster_settings::settings_text;
-pub use cluster_settings::{
-    APP_HOSTS, DATABASE_APPS, DNS_ADDRESS, GCP_PROJECT, HAS_ROUTERS, PAGES_NOBODY, SECRETS_REGION,
-};
-pub(crate) use cluster_settings::{existing_settings, replace_settings};
+use kustomization::file_list;
+use layers::Layers;
+use parts::Parts;
+pub(crate) use role::role_files;
+pub use role::{ROLE_SETTINGS, Role};
 pub(crate) use secrets::secrets_placeholder;
 
+/// Texts by their paths in a folder.
+type Files = BTreeMap<String, String>;
+
 /// Returns the texts of a cluster's files by their paths.
-pub(crate) fn files(
-    environment: &Environment,
-    region: &Region,
-) -> Result<BTreeMap<String, String>> {
+pub(crate) fn files(environment: &Environment, region: &Region) -> Result<Files> {
     let release = environment.release(region);
     let tree = environment.release_tree(release)?;
     if !tree.has_file(sources::INSTANCE_TEMPLATE) {
@@ -40,24 +46,77 @@ pub(crate) fn files(
              clone that has the remote `origin`."
         )));
     }
-    let mut files = vec![
-        (cluster_settings::FILE, settings_text(environment, region)),
-        (
-            "flux-system/flux-instance.yaml",
-            sources::instance(environment, region, &tree)?,
-        ),
-    ];
-    if let Some(release) = release.pinned() {
-        files.push(("release.yaml", sources::release(release)));
+    let cluster = ClusterFile::new(environment, region);
+    let layers = Layers {
+        environment,
+        region,
+        release: &tree,
+        parts: Parts::new(environment, region),
+    };
+    let mut files = without_role(&layers)?;
+    if !cluster.has_both_roles() {
+        files.extend(with_role(&layers, Role::Active)?);
     }
-    let resources: Vec<&str> = files.iter().map(|(name, _)| *name).collect();
-    let layers = layers::files(environment, region, &tree, &resources)?;
-    let files = files
-        .into_iter()
-        .map(|(name, text)| (name.to_owned(), text));
-    let folder = environment.cluster_folder(region);
-    Ok(files
-        .chain(layers)
-        .map(|(name, text)| (format!("{folder}/{name}"), text))
-        .collect())
+    let root = file_list(files.keys()) + "components:\n- role\n";
+    files.insert("kustomization.yaml".to_owned(), root);
+    if cluster.has_both_roles() {
+        for role in [Role::Active, Role::Standby] {
+            let mut own = with_role(&layers, role)?;
+            own.insert("kustomization.yaml".to_owned(), file_list(own.keys()));
+            files.extend(in_folder(&format!("role/{role}"), own));
+        }
+    }
+    let deployed = &environment.deployed;
+    for (name, text) in role_files(&cluster, &deployed.roles, deployed.active_dns) {
+        files.insert(name.to_owned(), text);
+    }
+    files.insert(ClusterFile::NAME.to_owned(), cluster.text());
+    Ok(in_folder(&environment.cluster_folder(region), files))
+}
+
+/// Returns the manifests that are the same in both roles.
+fn without_role(layers: &Layers<'_>) -> Result<Files> {
+    let (environment, region) = (layers.environment, layers.region);
+    let settings = settings_text(environment, region);
+    let instance = sources::instance(environment, region, layers.release)?;
+    let mut files = Files::from([
+        ("cluster-settings.yaml".to_owned(), settings),
+        ("flux-system/flux-instance.yaml".to_owned(), instance),
+    ]);
+    if let Some(release) = environment.release(region).pinned() {
+        files.insert("release.yaml".to_owned(), sources::release(release));
+    }
+    let (platform, others) = (layers.of_platform(), layers.with_role(Role::Active));
+    let names: Vec<&str> = platform.iter().chain(&others).map(|it| &*it.name).collect();
+    patches::check_files(environment, &names)?;
+    for layer in platform {
+        files.insert(format!("{}.yaml", layer.name), layers.text(layer)?);
+    }
+    if let Some(secrets) = layers.secrets() {
+        files.insert("secrets.yaml".to_owned(), secrets.text(layers.release)?);
+    }
+    let apps = environment.settings().apps.iter();
+    for (name, app) in apps.filter(|(_, app)| !app.database) {
+        let text = apps::text(layers, name, app, None)?;
+        files.insert(format!("app-{name}.yaml"), text);
+    }
+    Ok(files)
+}
+
+/// Returns the manifests of the database and of its clients.
+fn with_role(layers: &Layers<'_>, role: Role) -> Result<Files> {
+    let mut files = Files::new();
+    for layer in layers.with_role(role) {
+        files.insert(format!("{}.yaml", layer.name), layers.text(layer)?);
+    }
+    for (name, app) in layers.environment.settings().database_apps() {
+        let text = apps::text(layers, name, app, Some(role))?;
+        files.insert(format!("app-{name}.yaml"), text);
+    }
+    Ok(files)
+}
+
+fn in_folder(folder: &str, files: Files) -> Files {
+    let moved = |(name, text)| (format!("{folder}/{name}"), text);
+    files.into_iter().map(moved).collect()
 }

@@ -70,8 +70,8 @@ impl Parts {
         conditions.dedup();
         Self {
             conditions,
-            home: environment.home().map(|home| format!("homes/{home}")),
-            cloud: format!("clouds/{}", region.cloud),
+            home: environment.home().map(|home| format!("flux/homes/{home}")),
+            cloud: format!("flux/clouds/{}", region.cloud),
         }
     }
 
@@ -87,14 +87,14 @@ impl Parts {
         parts
     }
 
-    /// Returns the folders of a layer, relative to `flux`. Each comes after those whose objects it
-    /// may patch: the home's base, the optional parts, and what the home and the cloud adapt in them.
-    /// The cloud's base is not among them, because the component `cluster` has it.
+    /// Returns the folders of a layer. Each comes after those whose objects it may patch: the home's
+    /// base, the optional parts, and what the home and the cloud adapt in them. `layers` adds the
+    /// cloud's base.
     pub(super) fn folders(&self, release: &Tree, layer: &str) -> Vec<String> {
         let optional = self
             .conditions
             .iter()
-            .map(|name| format!("optional/{name}"));
+            .map(|name| format!("flux/optional/{name}"));
         let optional: Vec<String> = optional.collect();
         let places: Vec<String> = self.home.iter().chain([&self.cloud]).cloned().collect();
         let folders = [
@@ -108,7 +108,7 @@ impl Parts {
             .flatten()
             .map(|folder| format!("{folder}/{layer}"));
         layers
-            .filter(|folder| release.has_file(&format!("flux/{folder}/kustomization.yaml")))
+            .filter(|folder| release.has_file(&format!("{folder}/kustomization.yaml")))
             .collect()
     }
 
@@ -118,9 +118,8 @@ impl Parts {
             let conditions = self.conditions.iter();
             conditions.map(move |name| format!("{parent}/with-{name}"))
         });
-        let mut children: Vec<String> = children
-            .filter(|child| release.has_folder(&format!("flux/{child}")))
-            .collect();
+        let mut children: Vec<String> =
+            children.filter(|child| release.has_folder(child)).collect();
         if !children.is_empty() {
             children.extend(self.below(release, &children));
         }

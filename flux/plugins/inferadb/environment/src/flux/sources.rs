@@ -14,7 +14,7 @@ use crate::settings::{PinnedRelease, Region};
 use crate::yaml_edit;
 
 /// A FluxInstance without `sync`. It ends with its list of patches.
-pub(super) const INSTANCE_TEMPLATE: &str = "flux/components/cluster/flux-instance.yaml.tmpl";
+pub(super) const INSTANCE_TEMPLATE: &str = "flux/templates/flux-instance.yaml.tmpl";
 
 const WITHOUT_TLS: &str = "      - target:
           kind: OCIRepository
@@ -101,14 +101,14 @@ pub(super) fn instance(
     let sync = if let Some(address) = registry_address(region) {
         text += WITHOUT_TLS;
         json!({
-            "kind": "OCIRepository",
+            "kind": own_kind(region),
             "url": format!("oci://{address}:5000/inferadb-deploy"),
             "ref": "dev",
             "path": path,
         })
     } else {
         json!({
-            "kind": "GitRepository",
+            "kind": own_kind(region),
             "url": settings.git_url,
             "ref": "refs/heads/main",
             "path": path,
@@ -116,6 +116,14 @@ pub(super) fn instance(
         })
     };
     Ok(text + &yaml_edit::entry("sync", &sync, 2))
+}
+
+/// Returns the kind of the source with the user's repository.
+pub(super) fn own_kind(region: &Region) -> &'static str {
+    match registry_address(region) {
+        Some(_) => "OCIRepository",
+        None => "GitRepository",
+    }
 }
 
 pub(super) fn kind_of(release: &PinnedRelease) -> &'static str {

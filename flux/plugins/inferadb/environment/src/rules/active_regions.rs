@@ -30,7 +30,8 @@ pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         for subject in settings.iter().filter(|_| names.len() > 1) {
             let message = format!(
                 "environment `{environment}` has more than one active region: {}. Their \
-                 databases would diverge. Set `DATABASE_ROLE` to `standby` in all but one.",
+                 databases would diverge. Run `flux inferadb init {environment}` to restore the \
+                 roles.",
                 names.join(", ")
             );
             violations.push(checker.violation(

@@ -10,7 +10,7 @@ use crate::builder::{Applier, Cluster, source_of};
 use crate::clusters::manifests::{self, mentions_kustomization};
 use crate::kubernetes::object::Object;
 use crate::repository::location::Location;
-use crate::repository::tree::{Tree, join, join_secure};
+use crate::repository::tree::{Tree, is_within, join, join_secure};
 
 /// The next step for such a Kustomization.
 pub(crate) const ADVICE: &str = "Move the file into a cluster's folder, or add it to `resources` \
@@ -70,6 +70,8 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
             built.name() == one.object.name() && path_of(built) == path_of(&one.object)
         })
     });
+    // Nor is a variant in a cluster's folder, of which that cluster builds another one.
+    unreached.retain(|one| !clusters.iter().any(|cluster| has_variant(cluster, one)));
     // The files of what was not built are unknown, so its references are followed instead.
     let mut paths: Vec<String> = clusters.iter().flat_map(unbuilt_paths).collect();
     while let Some(path) = paths.pop().filter(|_| !unreached.is_empty()) {
@@ -82,6 +84,13 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
         );
     }
     unreached
+}
+
+fn has_variant(cluster: &Cluster, one: &Unreached) -> bool {
+    let is_same = |built: &Applier| {
+        built.object.id() == one.object.id() && path_of(&built.object) == path_of(&one.object)
+    };
+    is_within(&one.location.file, &cluster.folder) && cluster.kustomizations.iter().any(is_same)
 }
 
 /// Patches have the same kind, but rarely a source.

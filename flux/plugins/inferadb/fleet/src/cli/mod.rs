@@ -40,6 +40,9 @@ pub enum Command {
   # List the images of one Helm release
   flux inferadb build --only HelmRelease/shop/web --download --output images
 
+  # List the files that define and patch a Helm release
+  flux inferadb build staging-nyc1 --only kube-prometheus-stack --output origins
+
   # Print all clusters as JSON, and read Secrets that are not in Git from a file
   flux inferadb build --vars ~/secrets.yaml --output json")]
 pub struct BuildArgs {
@@ -48,8 +51,8 @@ pub struct BuildArgs {
     /// Kustomization, ResourceSet or HelmRelease to show, with all that it creates; can be repeated
     #[arg(long, value_name = "[[KIND/]NAMESPACE/]NAME")]
     pub(crate) only: Vec<String>,
-    /// Output format: YAML documents, a JSON document that also contains errors, or the images of
-    /// all containers
+    /// Output format: YAML documents, a JSON document that also contains errors, the images of
+    /// all containers, or the files that each object came from, in the order in which they applied
     #[arg(long, short, value_enum, default_value_t = BuildOutput::Yaml)]
     pub(crate) output: BuildOutput,
     #[command(flatten)]
@@ -63,6 +66,7 @@ pub(crate) enum BuildOutput {
     Yaml,
     Json,
     Images,
+    Origins,
 }
 
 /// Print the dependency graph of each cluster.

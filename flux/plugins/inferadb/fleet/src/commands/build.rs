@@ -13,17 +13,19 @@ use super::notes::print_skipped;
 use super::only::Only;
 use super::schemas::{Needs, provide};
 use super::{releases, working_tree};
-use crate::builder::{Applier, Cluster};
+use crate::builder::{Applier, Cluster, source_id};
 use crate::cli::{BuildArgs, BuildOutput, RenderReleases};
 use crate::error::Result;
 use crate::kubernetes::images::images_of;
 use crate::kubernetes::object::Object;
+use crate::render::kustomization::origins_of;
 use crate::repository::listing::with_tree;
 use crate::repository::tree::Tree;
 use crate::schemas::SchemaFolder;
 
 pub(super) fn run(args: &BuildArgs) -> Result<Status> {
-    let builder = FleetBuilder::new(&args.render)?;
+    let mut builder = FleetBuilder::new(&args.render)?;
+    builder.renderer.records_origins = args.output == BuildOutput::Origins;
     let releases = releases::renderer(
         &args.releases,
         SchemaFolder::of_user(&builder.repository),
@@ -90,6 +92,7 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
             .map(|(cluster, documents)| cluster_yaml(cluster, documents))
             .collect(),
         BuildOutput::Images => image_list(&fleet.clusters),
+        BuildOutput::Origins => fleet.clusters.iter().map(origin_list).collect(),
         BuildOutput::Json => format!(
             "{:#}\n",
             json!({"clusters": fleet.clusters.iter().map(cluster_json).collect::<Vec<_>>()})
@@ -109,6 +112,42 @@ fn image_list(clusters: &[Cluster]) -> String {
         .into_iter()
         .map(|image| escape_line(image) + "\n")
         .collect()
+}
+
+/// Lists each object with its files. Below a patch are the fields that it sets.
+fn origin_list(cluster: &Cluster) -> String {
+    let mut lines = Vec::new();
+    for applier in active_kustomizations(cluster) {
+        lines.push(format!("# {}: {}", cluster.name, applier.title()));
+        for object in applier.objects() {
+            lines.push(object.id().to_string());
+            for origin in origins_of(object, applier.spec()) {
+                lines.push(format!("  {}", file_name(cluster, applier, origin.file)));
+                lines.extend(origin.fields.iter().map(|field| format!("    {field}")));
+            }
+        }
+    }
+    lines.iter().map(|line| escape_line(line) + "\n").collect()
+}
+
+/// Returns the path of an applier's file, after the name of its source unless that source is this
+/// repository. Without a file, it returns the one that defines the applier.
+fn file_name(cluster: &Cluster, applier: &Applier, file: Option<String>) -> String {
+    let mut parents = cluster.kustomizations.iter();
+    let parent = parents.find(|one| Some(one.id()) == applier.parent);
+    match (file, parent) {
+        (Some(file), _) if applier.files.is_empty() => {
+            format!("{}:{file}", source_id(&applier.object).name)
+        }
+        (Some(file), _) => file,
+        (None, Some(parent)) => {
+            let first = origins_of(&applier.object, parent.spec())
+                .into_iter()
+                .next();
+            file_name(cluster, parent, first.and_then(|origin| origin.file))
+        }
+        (None, None) => cluster.location.file.clone(),
+    }
 }
 
 fn active_kustomizations(cluster: &Cluster) -> impl Iterator<Item = &Applier> {

@@ -29,7 +29,7 @@ pub(super) struct FleetBuilder<'a> {
     args: &'a RenderArgs,
     pub(super) repository: PathBuf,
     pub(super) cache: Cache,
-    renderer: Renderer,
+    pub(super) renderer: Renderer,
     /// Why pins could not be downloaded.
     pub(super) failed_pins: Arc<Mutex<BTreeMap<Pin, Error>>>,
     /// Read once, as a file may be a pipe.

@@ -117,7 +117,7 @@ async fn list(args: &ListArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
     let bucket = Bucket::select(&fleet, cluster, args.from.as_deref())?;
-    let step = Step::start(format!("Reading {}", bucket.name));
+    let step = Step::start(format!("Reading {}", bucket.name()));
     let backups = Region::connect(cluster)
         .await?
         .backups()
@@ -138,7 +138,7 @@ async fn list(args: &ListArgs) -> Result<Status> {
         }
     };
     let listing = Listing {
-        bucket: bucket.name,
+        bucket: bucket.name().to_owned(),
         backups: backups.into_iter().map(entry).collect(),
     };
     args.output.print(&listing)?;
@@ -172,7 +172,10 @@ async fn now(args: &NowArgs) -> Result<Status> {
         );
     }
     if args.dry_run {
-        let steps = vec![format!("Wait until {} has all commits so far", bucket.name)];
+        let steps = vec![format!(
+            "Wait until {} has all commits so far",
+            bucket.name()
+        )];
         args.output.print(&Plan {
             title: format!("Back up {}.", cluster.name),
             steps,
@@ -198,7 +201,7 @@ async fn checkpoint(
 ) -> Result<(String, Timestamp)> {
     let version = region.database().commit().await?;
     let name = region.await_backup(timeout).await?;
-    let step = Step::start(format!("Reading {}", bucket.name));
+    let step = Step::start(format!("Reading {}", bucket.name()));
     let time = wait_until(&step, timeout, async || {
         let backup = region.backups().describe(bucket, name.clone()).await?;
         let time = backup

@@ -135,7 +135,7 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     proposal.text.warnings.extend(gaps);
     let releases = Box::pin(release_warning(&regions, target, &proposal)).await;
     proposal.text.warnings.extend(releases);
-    let records = DnsRecord::all(cluster)?;
+    let records = DnsRecord::all(cluster);
     let records = records
         .iter()
         .map(|it| format!("Point {} to {to}", it.fqdn()));
@@ -301,7 +301,7 @@ async fn finish(
     started: Instant,
 ) -> Result<Status> {
     let timeout = args.common.timeout;
-    let records = DnsRecord::all(&target.cluster)?;
+    let records = DnsRecord::all(&target.cluster);
     let dns = join_all(records.iter().map(DnsRecord::rewrite)).await;
     let instructions: Vec<String> = dns.iter().filter_map(Rewrite::instruction).collect();
     let instruction = (!instructions.is_empty()).then(|| instructions.join("\n"));

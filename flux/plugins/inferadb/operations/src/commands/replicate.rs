@@ -143,7 +143,8 @@ impl ReplicateArgs {
 /// Returns the branch that the clusters sync, if it names the same active region as the data.
 async fn branch_with_roles(fleet: &Fleet, active: &Region) -> Result<Option<Branch>> {
     let branch = Branch::synced_by(fleet, active).await?;
-    Ok(branch.is_active(&active.cluster).await?.then_some(branch))
+    let agrees = branch.deploys_as_active(&active.cluster).await?;
+    Ok(agrees.then_some(branch))
 }
 
 impl Report for Outcome<'_> {

@@ -76,7 +76,7 @@ impl Backups<'_> {
     pub(crate) async fn names(&self, bucket: &Bucket) -> Result<Vec<String>> {
         self.ask(&["list", &bucket.url("")], TIMEOUT)
             .await
-            .map_err(|error| error.context(format!("cannot read the bucket `{}`", bucket.name)))
+            .map_err(|error| error.context(format!("cannot read the bucket `{}`", bucket.name())))
     }
 
     pub(crate) async fn list(&self, bucket: &Bucket) -> Result<Vec<Backup>> {

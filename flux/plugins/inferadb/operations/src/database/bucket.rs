@@ -6,13 +6,9 @@ use crate::inventory::{Cluster, Fleet};
 
 /// A bucket with backups, as one cluster reaches it.
 pub(crate) struct Bucket {
-    pub(crate) name: String,
     /// Whether that cluster writes to it.
     pub(crate) is_own: bool,
-    /// `blobstore://@HOST`
-    endpoint: String,
-    /// The parameters of the URL, except the bucket.
-    parameters: Vec<String>,
+    location: inferadb_environment::Bucket,
 }
 
 impl Bucket {
@@ -32,54 +28,49 @@ impl Bucket {
             .environment(&reader.environment)?
             .into_iter()
             .filter(|cluster| cluster.home.is_some_and(|home| !home.facts().has_replicas))
-            .find(|cluster| cluster.setting("FDB_BACKUP_BUCKET") == Some(name));
+            .find(|cluster| writes_to(cluster, name));
         Self::named(name, owner.unwrap_or(reader), reader)
     }
 
     /// Returns the bucket with the backups of `origin`. For another region, it is the replica, if
     /// the home has replicas.
     pub(crate) fn of(origin: &Cluster, reader: &Cluster) -> Result<Self> {
-        let name = origin
-            .setting("FDB_BACKUP_BUCKET")
-            .ok_or_else(|| no_backups(origin))?;
+        let own = origin.backup_bucket().ok_or_else(|| no_backups(origin))?;
         if origin.name != reader.name && origin.home.is_some_and(|it| it.facts().has_replicas) {
-            let replica = origin.setting("FDB_BACKUP_REPLICA").ok_or_else(|| {
+            let database = origin.database.as_ref();
+            let replica = database.and_then(|it| it.backup_replica.as_deref());
+            let replica = replica.ok_or_else(|| {
                 Error::new(format!("the backups of {} have no replica", origin.name))
                     .next("Other regions can only read a replica. Set `backup.replicate`.")
             })?;
             Self::named(replica, reader, reader)
         } else {
-            Self::named(name, origin, reader)
+            Self::named(&own.name, origin, reader)
         }
     }
 
     /// Returns a bucket at the same endpoint as the backups of `neighbor`.
     fn named(name: &str, neighbor: &Cluster, reader: &Cluster) -> Result<Self> {
-        let (endpoint, query) = neighbor
-            .setting("FDB_BACKUP_URL")
-            .and_then(|url| url.split_once('?'))
-            .and_then(|(path, query)| Some((path.rsplit_once('/')?.0, query)))
-            .ok_or_else(|| no_backups(neighbor))?;
+        let beside = neighbor.backup_bucket();
+        let mut location = beside.ok_or_else(|| no_backups(neighbor))?.clone();
+        name.clone_into(&mut location.name);
         Ok(Self {
-            name: name.to_owned(),
-            is_own: reader.setting("FDB_BACKUP_BUCKET") == Some(name),
-            endpoint: endpoint.to_owned(),
-            parameters: query
-                .split('&')
-                .filter(|parameter| !parameter.starts_with("bucket="))
-                .map(str::to_owned)
-                .collect(),
+            is_own: writes_to(reader, name),
+            location,
         })
     }
 
-    pub(crate) fn url(&self, backup: &str) -> String {
-        format!(
-            "{}/{backup}?bucket={}&{}",
-            self.endpoint,
-            self.name,
-            self.parameters.join("&")
-        )
+    pub(crate) fn name(&self) -> &str {
+        &self.location.name
     }
+
+    pub(crate) fn url(&self, backup: &str) -> String {
+        self.location.backup_url(backup)
+    }
+}
+
+fn writes_to(cluster: &Cluster, bucket: &str) -> bool {
+    cluster.backup_bucket().is_some_and(|it| it.name == bucket)
 }
 
 fn no_backups(cluster: &Cluster) -> Error {

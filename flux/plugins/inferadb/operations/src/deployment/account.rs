@@ -43,7 +43,7 @@ async fn check_credentials(
 /// Fails unless the credentials belong to the account in the settings of these clusters.
 pub(crate) async fn check_environment(provider: &Provider, clusters: &[&Cluster]) -> Result<()> {
     for cluster in clusters {
-        if let Some(account) = cluster.setting("ACCOUNT_ID") {
+        if let Some(account) = cluster.account.as_deref() {
             return check_credentials(provider, cluster, Some(account)).await;
         }
     }

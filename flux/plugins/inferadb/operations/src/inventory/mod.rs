@@ -1,25 +1,22 @@
-//! The clusters of the repository, as their committed settings describe them. Finding a cluster
+//! The clusters of the repository, as their files `cluster.yaml` describe them. Finding a cluster
 //! needs no Terraform state.
 
 mod access;
-mod role;
 
-use std::collections::BTreeMap;
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
-use clap::{Args, ValueEnum as _};
+use clap::Args;
 use clouds::{CloudRegion, ProviderType};
-use inferadb_environment::{APP_HOSTS, DATABASE_APPS, GCP_PROJECT, Home, Profile};
+use inferadb_environment::cluster_file::ClusterFile;
+use inferadb_environment::{Environment, Profile};
 use inferadb_terminal::error::{Error, Result};
-use serde::Deserialize;
-use serde_json::{Value as Json, json};
 
 pub(crate) use access::has_spare_access;
 pub use access::{AccessArgs, KubeconfigContext};
-pub use role::Role;
+pub use inferadb_environment::Role;
 
 const CLUSTERS: &str = "flux/clusters";
-const SETTINGS: &str = "cluster-settings.yaml";
 
 /// The option `--repo`.
 #[derive(Args, Clone, Debug, Default)]
@@ -52,7 +49,7 @@ pub struct Fleet {
     unreadable: Vec<Unreadable>,
 }
 
-/// A cluster whose settings are invalid.
+/// A cluster whose file or role is invalid.
 struct Unreadable {
     /// The name of its folder.
     name: String,
@@ -63,39 +60,31 @@ struct Unreadable {
 /// A cluster, which may not exist yet.
 #[derive(Clone, Debug)]
 pub struct Cluster {
-    /// The short name, such as `prod-nyc1`.
-    pub name: String,
-    /// The environment, such as `production`.
-    pub environment: String,
-    /// The InferaDB region, such as `nyc1`.
-    pub region: String,
-    /// The cloud, such as `aws`.
-    pub provider_type: ProviderType,
-    /// The cloud's region, such as `us-east-1`.
-    pub provider_region: String,
-    /// The cloud with its state, secrets and buckets. A cluster on Docker has none.
-    pub home: Option<Home>,
-    /// The region of that cloud with its state.
-    pub home_region: Option<String>,
-    /// The project of a cluster on Google Cloud, once `init` has set it.
-    pub gcp_project: Option<String>,
+    /// What its region has deployed.
+    pub file: ClusterFile,
     /// The folder that Flux syncs.
     pub folder: PathBuf,
     /// The role that Git gives it.
     pub role: Role,
     /// The credentials from `--kubeconfig`, which replace those from the cloud.
     pub kubeconfig: Option<KubeconfigContext>,
-    settings: BTreeMap<String, String>,
-    annotations: BTreeMap<String, String>,
+}
+
+impl Deref for Cluster {
+    type Target = ClusterFile;
+
+    fn deref(&self) -> &ClusterFile {
+        &self.file
+    }
 }
 
 impl Fleet {
-    /// Reads the settings of all clusters.
+    /// Reads all clusters.
     pub fn open(repository: &RepositoryArgs) -> Result<Self> {
         Self::read(repository.root()?)
     }
 
-    /// Reads the settings of all clusters of the repository at `root`.
+    /// Reads all clusters of the repository at `root`.
     pub fn read(root: PathBuf) -> Result<Self> {
         let folder = root.join(CLUSTERS);
         let missing = |error| {
@@ -106,11 +95,11 @@ impl Fleet {
         let mut unreadable = Vec::new();
         for entry in std::fs::read_dir(&folder).map_err(missing)? {
             let entry = entry.map_err(missing)?;
-            let file = entry.path().join(SETTINGS);
+            let file = entry.path().join(ClusterFile::NAME);
             if !file.exists() {
                 continue;
             }
-            match Cluster::read(entry.path()) {
+            match Cluster::read(&root, entry.path()) {
                 Ok(cluster) => clusters.push(cluster),
                 Err(error) => unreadable.push(Unreadable {
                     name: entry.file_name().to_string_lossy().into_owned(),
@@ -195,19 +184,12 @@ impl Fleet {
 
     /// Returns the cluster of an environment that is no standby.
     pub fn active(&self, environment: &str) -> Result<&Cluster> {
-        match self
-            .environment(environment)?
-            .into_iter()
-            .filter(|cluster| !cluster.is_standby())
-            .collect::<Vec<_>>()
-            .as_slice()
-        {
-            [active] => Ok(active),
-            _ => Err(
-                Error::new(format!("{environment} needs exactly one active region"))
-                    .next("Correct `DATABASE_ROLE` in its settings."),
-            ),
-        }
+        let mut clusters = self.environment(environment)?.into_iter();
+        clusters.find(|it| !it.is_standby()).ok_or_else(|| {
+            Error::new(format!("the active region of {environment} has no cluster")).next(format!(
+                "Restore its folder or `environments/{environment}.roles.yaml` from Git's history."
+            ))
+        })
     }
 
     /// Returns the clusters of an environment, or all clusters.
@@ -239,70 +221,17 @@ impl Fleet {
 }
 
 impl Cluster {
-    fn read(folder: PathBuf) -> Result<Self> {
-        #[derive(Deserialize)]
-        struct Metadata {
-            #[serde(default)]
-            annotations: BTreeMap<String, String>,
-        }
-        #[derive(Deserialize)]
-        struct ConfigMap {
-            metadata: Metadata,
-            data: BTreeMap<String, String>,
-        }
-        let path = folder.join(SETTINGS);
+    fn read(root: &Path, folder: PathBuf) -> Result<Self> {
+        let path = folder.join(ClusterFile::NAME);
         let text =
             std::fs::read_to_string(&path).map_err(|error| Error::file("read", &path, error))?;
-        let ConfigMap { metadata, data } = serde_saphyr::from_str(&text).map_err(|error| {
-            Error::file("read", &path, error).next("Restore it from Git's history.")
-        })?;
-        // These values become arguments of programs and names of files.
-        let name = |key: &str| {
-            let is_name = |value: &&String| {
-                value.starts_with(|c: char| c.is_ascii_alphanumeric())
-                    && value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
-            };
-            data.get(key).filter(is_name).cloned().ok_or_else(|| {
-                Error::new(format!("`{}` has no valid `{key}`", path.display()))
-                    .next("Set it to letters, digits and hyphens.")
-            })
-        };
-        let provider_type = name("PROVIDER_TYPE")?.parse().map_err(|why: String| {
-            Error::new(format!("`{}` has no valid `PROVIDER_TYPE`", path.display())).next(why)
-        })?;
-        let role = data
-            .get("DATABASE_ROLE")
-            .map_or("", String::as_str)
-            .parse()
-            .map_err(|error: Error| error.context(path.display()))?;
-        let home = match provider_type {
-            ProviderType::Docker | ProviderType::Metal => None,
-            ProviderType::Aws | ProviderType::DigitalOcean | ProviderType::Gcp => {
-                let home = name("HOME_CLOUD")?.parse().ok().and_then(Home::on);
-                Some(home.ok_or_else(|| {
-                    Error::new(format!("`{}` has no valid `HOME_CLOUD`", path.display()))
-                        .next("Run `flux inferadb init` to restore the file.")
-                })?)
-            }
-        };
+        let file = ClusterFile::parse(&path.to_string_lossy(), &text)?;
+        let active_region = Environment::active_region_of(root, &file.environment)?;
         Ok(Self {
-            name: name("CLUSTER_NAME")?,
-            environment: name("ENVIRONMENT")?,
-            region: name("REGION")?,
-            provider_region: name("PROVIDER_REGION")?,
-            home,
-            home_region: home.map(|_| name("BUCKET_REGION")).transpose()?,
-            gcp_project: metadata
-                .annotations
-                .get(GCP_PROJECT)
-                .filter(|_| provider_type == ProviderType::Gcp)
-                .cloned(),
-            annotations: metadata.annotations,
-            provider_type,
+            role: Role::of(&file.region, &active_region),
+            file,
             folder,
-            role,
             kubeconfig: None,
-            settings: data,
         })
     }
 
@@ -346,71 +275,14 @@ impl Cluster {
         self.role == Role::Standby
     }
 
-    /// Returns `None` if the setting is missing or unknown.
-    pub(crate) fn profile(&self) -> Option<Profile> {
-        Profile::from_str(self.setting("PROFILE")?, false).ok()
-    }
-
-    /// Whether injecting faults needs a special approval. An unknown profile counts as production.
+    /// Whether injecting faults needs a special approval.
     pub fn is_production(&self) -> bool {
-        matches!(self.profile(), None | Some(Profile::Production))
-    }
-
-    /// Whether it runs InferaDB's services.
-    pub fn has_inferadb(&self) -> bool {
-        self.setting("INFERADB") != Some("false")
-    }
-
-    /// Whether it runs FoundationDB.
-    pub fn has_database(&self) -> bool {
-        self.setting("FOUNDATIONDB") != Some("false")
-    }
-
-    /// Returns the user's apps that use the database.
-    pub(crate) fn database_apps(&self) -> impl Iterator<Item = &str> {
-        let list = self.annotation(DATABASE_APPS);
-        list.into_iter().flat_map(|list| list.split(','))
+        self.profile == Profile::Production
     }
 
     /// Returns the Kustomizations of the release that depend on the role.
     pub(crate) fn layers_with_role(&self) -> impl Iterator<Item = &'static str> + use<> {
         let inferadb = self.has_inferadb().then_some("apps");
         std::iter::once("database").chain(inferadb)
-    }
-
-    /// Returns the hosts of each of the user's apps that has some.
-    pub(crate) fn app_hosts(&self) -> Result<BTreeMap<String, Vec<String>>> {
-        serde_json::from_str(self.annotation(APP_HOSTS).unwrap_or("{}")).map_err(|error| {
-            Error::new(format!(
-                "`{APP_HOSTS}` of {} is invalid: {error}",
-                self.name
-            ))
-            .next(format!("Run `flux inferadb init {}`.", self.environment))
-        })
-    }
-
-    /// Whether it refers to a cluster as a permanent one of its environment.
-    pub(crate) fn knows(&self, name: &str) -> bool {
-        let entry = json!({ "cluster": name });
-        let clusters = self
-            .setting("FLEET_CLUSTERS")
-            .map(serde_json::from_str::<Vec<Json>>);
-        // If the list cannot be read, no region counts as absent.
-        clusters
-            .and_then(std::result::Result::ok)
-            .is_none_or(|list| list.contains(&entry))
-    }
-
-    /// Returns a fact about it that only commands need.
-    pub(crate) fn annotation(&self, key: &str) -> Option<&str> {
-        self.annotations.get(key).map(String::as_str)
-    }
-
-    /// Returns a setting, unless it is missing or empty.
-    pub fn setting(&self, key: &str) -> Option<&str> {
-        self.settings
-            .get(key)
-            .map(String::as_str)
-            .filter(|value| !value.is_empty())
     }
 }

@@ -10,7 +10,7 @@ use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value as Json, json};
 
 use super::git::Git;
-use super::manifests::{instance, of_release, read_object};
+use super::manifests::{instance, of_release, settings};
 use super::run::{Phase, Run};
 use crate::deployment::{Deployment, dev_registry};
 use crate::duration::format_time;
@@ -56,7 +56,7 @@ pub(super) fn check_synced_path(run: &Run<'_>, cluster: &Cluster, running: &Obje
         "Flux in {} syncs `{synced}`, which is not the folder of that cluster",
         cluster.name
     ))
-    .next("Nothing was changed. Check the cluster's name in its `cluster-settings.yaml`."))
+    .next("Nothing was changed. Check the cluster's name in its `cluster.yaml`."))
 }
 
 /// Whether Flux reads the repository that the working tree names. Otherwise, it may never see the
@@ -139,12 +139,8 @@ pub(crate) async fn install(
         .as_ref()
         .is_none_or(|running| running.label("kustomize.toolkit.fluxcd.io/name").is_none())
     {
-        kubernetes
-            .apply(
-                kinds::CONFIG_MAP,
-                &read_object(&cluster.folder.join("cluster-settings.yaml")).await?,
-            )
-            .await?;
+        let settings = settings(cluster).await?;
+        kubernetes.apply(kinds::CONFIG_MAP, &settings).await?;
         let apply = async || match kubernetes.apply(kinds::FLUX_INSTANCE, &instance).await {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Poll::Pending(
                 "the kind FluxInstance is not served yet".to_owned(),

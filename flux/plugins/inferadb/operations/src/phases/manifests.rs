@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
+use inferadb_environment::ROLE_SETTINGS;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::Deployment;
 use crate::inventory::Cluster;
 use crate::kubernetes::Object;
 
-pub(super) async fn read_object(path: &Path) -> Result<Object> {
+async fn read_object(path: &Path) -> Result<Object> {
     let text = tokio::fs::read_to_string(path)
         .await
         .map_err(|error| Error::file("read", path, error))?;
@@ -33,4 +34,15 @@ pub(super) async fn of_release(
 /// Returns the `FluxInstance` in the working tree.
 pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
     read_object(&cluster.folder.join("flux-system/flux-instance.yaml")).await
+}
+
+/// Returns the ConfigMap `cluster-settings` as Flux will build it from the working tree.
+pub(super) async fn settings(cluster: &Cluster) -> Result<Object> {
+    let mut settings = read_object(&cluster.folder.join("cluster-settings.yaml")).await?;
+    let role = read_object(&cluster.folder.join(ROLE_SETTINGS)).await?;
+    let data = settings.0.get_mut("data").and_then(|it| it.as_object_mut());
+    if let (Some(data), Some(of_role)) = (data, role.0["data"].as_object()) {
+        data.extend(of_role.clone());
+    }
+    Ok(settings)
 }

@@ -198,7 +198,7 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
         ))
         .next(format!(
             "Nothing was changed. Bring it back with `flux inferadb secrets import`. If it is \
-             lost, create `control` as {PAGES}/flux/apps/README.md describes."
+             lost, create `control` as {PAGES}/flux/inferadb/README.md describes."
         )));
     }
     for cluster in clusters {

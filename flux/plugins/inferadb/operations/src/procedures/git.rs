@@ -1,5 +1,6 @@
 //! The roles in Git.
 
+use std::path::Path;
 use std::time::Duration;
 
 use inferadb_environment::Environment;
@@ -39,13 +40,20 @@ impl Branch {
         Ok(!self.fleet().await?.cluster(&cluster.name)?.is_standby())
     }
 
+    /// Whether Flux gets the role `active` for a cluster from the branch. A person can have changed
+    /// the roles without generating the files that Flux reads.
+    pub(crate) async fn deploys_as_active(&self, cluster: &Cluster) -> Result<bool> {
+        let (environment, region) = (cluster.environment.clone(), cluster.region.clone());
+        let read = move |tree: &Path| {
+            let files = Environment::with_active_region(tree, &environment, &region)?;
+            Ok(files.iter().all(|file| file.stale_line.is_none()))
+        };
+        self.files.read(read).await
+    }
+
     /// Commits and pushes the roles, unless the branch has them.
     pub(crate) async fn activate(&mut self, cluster: &Cluster) -> Result<()> {
-        let Cluster {
-            environment,
-            region,
-            ..
-        } = cluster.clone();
+        let (environment, region) = (&cluster.environment, &cluster.region);
         let message = format!("Fail over {environment} to {region}");
         let proposal = format!("failover/{environment}-{region}");
         let edit = async |files: &Draft| {

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use inferadb_environment::DNS_ADDRESS;
 use inferadb_recovery::{Link, Method, Name, Observed, Operation, Request, RestoreState, Role};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use tokio::time::Instant;
@@ -85,16 +84,9 @@ impl Regions {
         let mut sites = BTreeMap::new();
         let mut absent = BTreeMap::new();
         for cluster in fleet.environment(environment)? {
-            let dns = cluster.annotation(DNS_ADDRESS).ok_or_else(|| {
-                Error::new(format!(
-                    "the settings of {} have no `{DNS_ADDRESS}`",
-                    cluster.name
-                ))
-                .next("Restore its folder from Git's history.")
-            })?;
             let site = Site {
                 cluster: cluster.clone(),
-                dns: dns.to_owned(),
+                dns: cluster.dns_address.to_string(),
                 region: OnceCell::new(),
                 is_silent: Cell::new(false),
             };

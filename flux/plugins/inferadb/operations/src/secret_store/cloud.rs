@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clouds::CloudRegion;
-use inferadb_environment::{Home, SECRETS_REGION, SecretCopies, Settings};
+use inferadb_environment::{Home, SecretCopies, Settings};
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::secrets::{
@@ -43,8 +43,8 @@ impl CloudStore {
     ) -> Result<Self> {
         let clusters: Vec<&Cluster> = fleet.environment(environment)?;
         let first = clusters.first();
-        let region = first.and_then(|cluster| cluster.annotation(SECRETS_REGION));
-        let region = region.map(str::to_owned).ok_or_else(|| {
+        let region = first.and_then(|cluster| cluster.secrets_region.clone());
+        let region = region.ok_or_else(|| {
             Error::new(format!(
                 "the settings of {environment} do not say where its secrets are"
             ))

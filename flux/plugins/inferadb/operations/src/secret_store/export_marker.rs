@@ -34,7 +34,7 @@ pub(crate) async fn write(root: &Path, environment: &str) -> Result<()> {
 pub(crate) async fn advice(root: &Path, cluster: &Cluster) -> Option<String> {
     let name = &cluster.environment;
     let is_exported = tokio::fs::try_exists(root.join(path(name))).await;
-    let has_master_key = cluster.has_inferadb() && cluster.setting("FDB_BACKUP_URL").is_some();
+    let has_master_key = cluster.has_inferadb() && cluster.backup_bucket().is_some();
     (has_master_key && !is_exported.unwrap_or(false)).then(|| {
         format!(
             "Without its master key, no backup can be used. Run `flux inferadb secrets export --env \

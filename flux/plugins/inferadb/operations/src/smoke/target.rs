@@ -14,8 +14,6 @@ use crate::certificates;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 
-/// The only issuer whose certificates clients trust by themselves.
-const PUBLIC_ISSUER: &str = "letsencrypt-production";
 const INFERADB_SECRET: &str = "public-tls";
 const HTTPS_PORT: u16 = 443;
 const HTTP_PORT: u16 = 80;
@@ -109,9 +107,8 @@ impl Target {
             host: url.host().unwrap_or_default().to_owned(),
             port: url.port_u16(),
         });
-        let is_public = cluster.setting("TLS_ISSUER") == Some(PUBLIC_ISSUER);
-        let inferadb = if cluster.has_inferadb() {
-            let secret = (!is_public).then_some(INFERADB_SECRET);
+        let inferadb = if let Some(services) = &cluster.inferadb {
+            let secret = (!services.has_public_issuer).then_some(INFERADB_SECRET);
             Some(Endpoint::find(cluster, args, url, secret).await?)
         } else {
             None
@@ -135,13 +132,12 @@ impl Target {
 
     async fn add_apps(&mut self, args: &TargetArgs, with_database: bool) -> Result<()> {
         let cluster = &self.cluster;
-        let mut apps = cluster.app_hosts()?;
-        apps.retain(|app, _| cluster.database_apps().any(|it| it == app) == with_database);
-        for (app, hosts) in apps {
-            for host in hosts {
+        let apps = cluster.apps.iter();
+        for (app, entry) in apps.filter(|(_, it)| it.database == with_database) {
+            for host in &entry.hosts {
                 // Only Docker has no domain for Let's Encrypt.
-                let secret = cluster.is_on_docker().then(|| secret_of(&host));
-                let url = Some(Origin::of(cluster, name_for(&host)));
+                let secret = cluster.is_on_docker().then(|| secret_of(host));
+                let url = Some(Origin::of(cluster, name_for(host)));
                 let endpoint = Endpoint::find(cluster, args, url, secret.as_deref()).await?;
                 self.apps.push((app.clone(), endpoint));
             }
@@ -232,18 +228,13 @@ impl Endpoint {
 
 fn public_url(cluster: &Cluster, gateway: Option<&Gateway>) -> Result<Origin> {
     let address = gateway.and_then(|gateway| gateway.address.as_ref());
-    let setting = |key| {
-        address
-            .and_then(|address| address.text(&format!("/data/{key}")))
-            .or(cluster.setting(key))
-    };
-    let (Some(record), Some(zone)) = (setting("DNS_RECORD"), setting("DNS_ZONE")) else {
-        return Err(Error::new(format!(
-            "`{}` has no public name in its settings",
-            cluster.name
-        ))
-        .next("Pass `--url`."));
-    };
+    let in_cluster = |key| address?.text(&format!("/data/{key}"));
+    let in_git = cluster.inferadb.as_ref().map(|it| it.dns_record.as_str());
+    let record = in_cluster("DNS_RECORD").or(in_git).ok_or_else(|| {
+        Error::new(format!("`{}` has no public name", cluster.name)).next("Pass `--url`.")
+    })?;
+    let zone = in_cluster("DNS_ZONE").or(cluster.domain.as_deref());
+    let zone = zone.unwrap_or("localhost");
     Ok(Origin::of(cluster, format!("{record}.{zone}")))
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use inferadb_environment::HAS_ROUTERS;
 use inferadb_terminal::error::Result;
 use time::{Duration, OffsetDateTime};
 use tokio::time::Instant;
@@ -82,9 +81,8 @@ async fn router_key_change(
     environment: &str,
 ) -> Result<Option<OffsetDateTime>> {
     // With `--kubeconfig`, the user may have no credentials for the cloud.
-    let can_have_routers = |cluster: &&Cluster| {
-        cluster.kubeconfig.is_none() && cluster.annotation(HAS_ROUTERS).is_some()
-    };
+    let can_have_routers =
+        |cluster: &&Cluster| cluster.kubeconfig.is_none() && cluster.has_subnet_routers;
     if !fleet.environment(environment)?.iter().any(can_have_routers) {
         return Ok(None);
     }

@@ -38,11 +38,11 @@ impl Production {
     }
 
     fn setting(&self, region: &str, key: &str) -> String {
-        let file = self.on_remote(&format!(
-            "show main:flux/clusters/prod-{region}/cluster-settings.yaml"
-        ));
-        let file: serde_json::Value = serde_saphyr::from_str(&file).unwrap();
-        file["data"][key].as_str().unwrap().to_owned()
+        let settings = test_support::settings::merged(|file| {
+            let text = self.on_remote(&format!("show main:flux/clusters/prod-{region}/{file}"));
+            serde_saphyr::from_str(&text).unwrap()
+        });
+        settings["data"][key].as_str().unwrap().to_owned()
     }
 
     fn protect(&self) {
@@ -143,7 +143,7 @@ fn on_a_protected_branch_the_old_name_stays_until_the_new_one_works() {
         |options: &str| production.apply(&format!("--plan home/plan.json --timeout 2s {options}"));
     let names = |region: &str| {
         let layers = production.on_remote(&format!(
-            "show main:flux/clusters/prod-{region}/kustomization.yaml"
+            "show main:flux/clusters/prod-{region}/configs.yaml"
         ));
         let mut names = vec![production.setting(region, "DNS_RECORD")];
         let others = ["api", "authz"]

@@ -140,8 +140,8 @@ fn dev_without_images_gets_the_stand_in_only_if_the_user_agrees() {
     let bootstrap = "bootstrap dev --only ready";
     let has_store = || {
         workspace
-            .read("flux/clusters/dev-local/kustomization.yaml")
-            .contains("components/stand-in")
+            .read("flux/clusters/dev-local/apps.yaml")
+            .contains("common/stand-in")
     };
     run(&workspace, &init).exits(0);
     let advice = format!("init dev --image-repository {registry}/acme/stand-in --image-tag main");

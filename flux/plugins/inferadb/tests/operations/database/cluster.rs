@@ -6,7 +6,6 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 
-use inferadb_environment::DATABASE_APPS;
 use serde_json::{Value, json};
 
 use crate::fake_api::{FakeApi, Refusal};
@@ -31,8 +30,8 @@ pub(super) trait Backend: Send + Sync {
 pub(super) struct Cluster {
     pub(super) name: String,
     origin: PathBuf,
-    /// The settings in the commit that Flux has fetched.
-    fetched: Mutex<Value>,
+    /// The objects with the role in the commit that Flux has fetched, each with its path.
+    fetched: Mutex<Vec<(String, Value)>>,
     /// By path.
     pub(super) objects: Mutex<BTreeMap<String, Value>>,
     pub(super) backend: OnceLock<&'static dyn Backend>,
@@ -124,9 +123,10 @@ impl Cluster {
 
     /// Whether the Kustomization `database` or `apps` has the role `active`.
     pub(super) fn is_active(&self, kustomization: &str) -> bool {
-        self.get(&format!("{KUSTOMIZATIONS}/{kustomization}"))
-            .unwrap()["spec"]["components"][0]
-            == "../roles/active"
+        let layer = self.get(&format!("{KUSTOMIZATIONS}/{kustomization}"));
+        let components = layer.unwrap()["spec"]["components"].take();
+        let mut components = components.as_array().unwrap().iter();
+        components.any(|it| it == "../roles/active")
     }
 
     /// Whether Flux applies InferaDB's services, or without InferaDB, the workloads of the app `shop`.
@@ -150,11 +150,25 @@ impl Cluster {
     pub(super) fn fetch(&self) {
         let commit = self.git(&["rev-parse", "main"]);
         let commit = commit.trim();
-        let file = self.git(&[
-            "show",
-            &format!("{commit}:flux/clusters/{}/cluster-settings.yaml", self.name),
-        ]);
-        *self.fetched.lock().unwrap() = serde_saphyr::from_str(&file).unwrap();
+        let documents = |file: &str| -> Vec<Value> {
+            let path = format!("{commit}:flux/clusters/{}/{file}", self.name);
+            serde_saphyr::from_multiple(&self.git(&["show", &path])).unwrap()
+        };
+        let resources = |folder: &str| -> Vec<String> {
+            let list = &documents(&format!("{folder}/kustomization.yaml"))[0]["resources"];
+            let names = list.as_array().unwrap().iter();
+            let path = |name: &Value| format!("{folder}/{}", name.as_str().unwrap());
+            names.map(path).collect()
+        };
+        let settings = test_support::settings::merged(|file| documents(file).remove(0));
+        let mut fetched = vec![(SETTINGS.to_owned(), settings)];
+        for file in resources(&resources("role")[0]) {
+            for layer in documents(&file) {
+                let name = layer["metadata"]["name"].as_str().unwrap();
+                fetched.push((format!("{KUSTOMIZATIONS}/{name}"), layer));
+            }
+        }
+        *self.fetched.lock().unwrap() = fetched;
         self.put(SOURCE, &json!({ "status": { "commit": commit } }));
         self.apply();
     }
@@ -164,36 +178,13 @@ impl Cluster {
             .as_str()
             .unwrap()
             .to_owned();
-        let settings = self.fetched.lock().unwrap().clone();
-        let role = json!({ "spec": { "components": [format!("../roles/{}", settings["data"]["DATABASE_ROLE"].as_str().unwrap())] } });
-        let root = json!({ "status": { "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") } });
-        let mut kustomizations = vec![
-            ("database".to_owned(), role.clone()),
-            ("flux-system".to_owned(), root),
-        ];
-        if settings["data"]["INFERADB"] != "false" {
-            kustomizations.push(("apps".to_owned(), role));
-        }
-        let apps = settings["metadata"]["annotations"][DATABASE_APPS].as_str();
-        for app in apps.into_iter().flat_map(|list| list.split(',')) {
-            let selector = format!(
-                "inferadb.com/absent-in={}",
-                settings["data"]["DATABASE_ROLE"].as_str().unwrap()
-            );
-            let layer = json!({
-                "metadata": { "labels": { "inferadb.com/database-client": "true" } },
-                "spec": { "patches": [{ "target": {} }, { "target": { "annotationSelector": selector } }] },
-            });
-            kustomizations.push((format!("app-{app}"), layer));
-        }
-        let kustomizations = kustomizations.into_iter().map(|(name, mut object)| {
-            object["metadata"]["name"] = json!(name);
-            (format!("{KUSTOMIZATIONS}/{name}"), object)
+        let root = json!({
+            "metadata": { "name": "flux-system" },
+            "status": { "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") },
         });
-        for (path, object) in [(SETTINGS.to_owned(), settings)]
-            .into_iter()
-            .chain(kustomizations)
-        {
+        let mut objects = self.fetched.lock().unwrap().clone();
+        objects.push((format!("{KUSTOMIZATIONS}/flux-system"), root));
+        for (path, object) in objects {
             if !self.get(&path).as_ref().is_some_and(is_pinned) {
                 self.put(&path, &object);
             }

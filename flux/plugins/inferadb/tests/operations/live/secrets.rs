@@ -14,9 +14,9 @@ use super::controllers::{Controllers, Identity, is_tracked, manifests};
 use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 
 const MANIFESTS: &[&str] = &[
-    "apps/shared/email-secret.yaml",
-    "apps/shared/keys/external-secrets.yaml",
-    "components/foundationdb-storage/client/certificate.yaml",
+    "inferadb/shared/email-secret.yaml",
+    "inferadb/shared/keys/external-secrets.yaml",
+    "common/foundationdb-storage/client/certificate.yaml",
     "database/base/certificates.yaml",
     "database/base/cluster.yaml",
     "database/base/status.yaml",
@@ -30,7 +30,7 @@ const SECRET: [&str; 2] = ["planted", "PRIVATE KEY"];
 fn deploy(cluster: &Cluster) -> Controllers<'_> {
     let workspace = &cluster.workspace;
     // Between drills, this standby does not exist.
-    workspace.add_cluster("prod-sfo1", &[("DATABASE_ROLE", "standby")]);
+    workspace.add_cluster("prod-sfo1", &[]);
     workspace.shell(
         "openssl req -x509 -newkey rsa:2048 -noenc -days 3650 -subj \
          /O=example/CN=foundationdb-ca -keyout ca.key -out ca.crt -addext \
@@ -55,7 +55,7 @@ fn deploy(cluster: &Cluster) -> Controllers<'_> {
         kinds::FOUNDATIONDB_CLUSTER,
         kinds::DEPLOYMENT,
     ];
-    let agent = manifests("components/fdb-agent/deployment.yaml").remove(0);
+    let agent = manifests("common/fdb-agent/deployment.yaml").remove(0);
     let agent_volumes = agent.0.pointer(VOLUMES).unwrap().as_array().unwrap();
     for mut object in MANIFESTS.iter().flat_map(|path| manifests(path)) {
         if let Some(Value::Array(volumes)) = object.0.pointer_mut(VOLUMES) {

@@ -50,9 +50,8 @@ fn assert_gap(cluster: &Cluster, need: &str, cause: &str) {
 fn reports_each_gap_and_a_fenced_database() {
     let cluster = Cluster::start();
     let settings = json!({ "data": { "DATABASE_ROLE": "standby" } });
-    cluster
-        .workspace
-        .add_cluster(NAME, &[("DATABASE_ROLE", "standby")]);
+    let roles = "environments/prod.roles.yaml";
+    cluster.workspace.write(roles, "active_region: sfo1");
     cluster.put(kinds::CONFIG_MAP, "flux-system/cluster-settings", settings);
     cluster.set_database(&format!(
         "{HEALTHY_DATABASE} fdb_identity=3735928559 fdb_epoch=3 fdb_fenced=1"

@@ -343,7 +343,7 @@ prod-nyc1  healthy  2/2    3/3   v1.14.1  v1.36.2     {applied} current  active,
     let services = Services::start("lb.example.net", "nyc1");
     cluster
         .workspace
-        .add_cluster(NAME, &[("TLS_ISSUER", "cluster-ca")]);
+        .add_cluster(NAME, &[("inferadb.has_public_issuer", json!(false))]);
     let smoke = format!("smoke {NAME} --connect-to 127.0.0.1:{}", services.port());
     cluster
         .workspace

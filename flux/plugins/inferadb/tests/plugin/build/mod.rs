@@ -3,6 +3,7 @@
 mod errors;
 mod files;
 mod kustomizations;
+mod origins;
 mod outside;
 mod programs;
 mod resource_sets;

@@ -178,7 +178,7 @@ fn all_keys(draft: &Draft) -> Vec<Key> {
 
 fn assert_every_key(home: &str, inits: &[&str]) {
     let user = User::new();
-    let script = r#"tar -c flux/components | tar -x -C "$0""#;
+    let script = r#"tar -c flux/common flux/templates | tar -x -C "$0""#;
     let mut copy = Command::new("sh");
     copy.args(["-c", script]).arg(user.repo.path());
     assert!(copy.current_dir(repository()).status().unwrap().success());

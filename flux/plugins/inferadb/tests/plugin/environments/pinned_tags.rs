@@ -1,4 +1,4 @@
-//! Follows "Pin a tag in staging" in `flux/apps/README.md`.
+//! Follows "Pin a tag in staging" in `flux/inferadb/README.md`.
 
 use test_support::repository;
 
@@ -7,7 +7,7 @@ use super::user::User;
 #[test]
 #[ignore = "needs kustomize, charts, schemas"]
 fn a_patch_pins_the_tag_of_one_service_in_staging() {
-    let guide = repository().join("flux/apps/README.md");
+    let guide = repository().join("flux/inferadb/README.md");
     let guide = std::fs::read_to_string(guide).unwrap();
     let (_, block) = guide.split_once("# patches/staging/apps.yaml\n").unwrap();
     let user = User::with("staging");

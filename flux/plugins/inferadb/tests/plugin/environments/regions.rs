@@ -177,11 +177,13 @@ fn the_order_of_regions_changes_no_file() {
     );
     // Also once the deployed values have the new order.
     let clusters = |user: &User| {
-        ["qa-fra1", "qa-dub1"]
-            .map(|it| user.read(&format!("flux/clusters/{it}/cluster-settings.yaml")))
+        let mut files = user.files();
+        files.retain(|path, _| path.starts_with("flux/clusters/"));
+        files
     };
     let before = clusters(&user);
     user.deploy();
     assert_eq!(clusters(&user), before);
-    assert!(before[1].contains("secrets-region: \"eu-central-1\""));
+    let cluster = user.yaml("flux/clusters/qa-dub1/cluster.yaml");
+    assert_eq!(cluster["secrets_region"], "eu-central-1");
 }

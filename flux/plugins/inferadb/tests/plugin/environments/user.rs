@@ -8,7 +8,7 @@ use inferadb_environment::Environment;
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value, json};
 use test_support::folders::entries;
-use test_support::{charts, repository};
+use test_support::{charts, repository, settings};
 
 use super::homes::PEOPLE;
 use crate::repo::{Ran, Repo};
@@ -203,7 +203,8 @@ impl User {
     }
 
     pub(super) fn settings(&self, cluster: &str) -> Value {
-        self.yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"].take()
+        settings::merged(|file| self.yaml(&format!("flux/clusters/{cluster}/{file}")))["data"]
+            .take()
     }
 
     #[track_caller]

@@ -11,6 +11,7 @@ mod kustomization_fields;
 mod kustomization_file;
 mod kustomize;
 mod merged_lists;
+mod origins;
 mod plugin_folder;
 mod references;
 mod remote;
@@ -24,6 +25,7 @@ pub(crate) use kustomization_file::{
     KUSTOMIZATION_FILE_NAMES, is_kustomization_file, kustomization_files,
 };
 pub(crate) use kustomize::{Kustomize, VERSION};
+pub(crate) use origins::origins_of;
 pub(crate) use references::fold_case;
 pub(crate) use remote::RemoteReference;
 pub(crate) use rendered::Rendered;

@@ -13,7 +13,7 @@ use super::document::{self, Document};
 use super::input_files::{self, InputFiles};
 use super::kustomize::Kustomize;
 use super::rendered::Rendered;
-use super::{kustomization_file, merged_lists};
+use super::{kustomization_file, merged_lists, origins};
 use crate::downloads::Downloads;
 use crate::error::{Error, Result};
 use crate::repository::tree::{Tree, join, join_secure};
@@ -64,7 +64,7 @@ impl Build {
         }
         let kustomization = kustomization_file::generate(tree, &folder, spec)?;
         let decrypts = spec["decryption"]["provider"] == "sops";
-        let input = input_files::collect(
+        let mut input = input_files::collect(
             tree,
             &folder,
             &kustomization,
@@ -72,6 +72,9 @@ impl Build {
             kustomize.tool.confinement,
             renderer.downloads.as_deref(),
         )?;
+        if renderer.records_origins {
+            origins::add_markers(&mut input.files, &kustomization.path, spec);
+        }
         let cache_key = cache_key(kustomize, &folder, &input);
         Ok(Build {
             folder,
@@ -88,6 +91,8 @@ pub(crate) struct Renderer {
     kustomize: Kustomize,
     /// Only with `--download`.
     pub(crate) downloads: Option<Arc<Downloads>>,
+    /// Whether each object gets the files that it came from in its metadata.
+    pub(crate) records_origins: bool,
     slots: Semaphore,
     cache: Cache,
     /// Builds of this process, by cache key.
@@ -107,6 +112,7 @@ impl Renderer {
         Renderer {
             kustomize,
             downloads,
+            records_origins: false,
             slots: Semaphore::new(),
             cache,
             builds: Mutex::default(),

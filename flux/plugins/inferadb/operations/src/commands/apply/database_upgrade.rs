@@ -113,7 +113,7 @@ impl Desired {
             serde_saphyr::from_str::<Json>(&text)
                 .map_err(|error| Error::new(format!("the release's `{path}` is invalid: {error}")))
         };
-        let client = read("flux/components/foundationdb-storage/pod.yaml")?;
+        let client = read("flux/common/foundationdb-storage/pod.yaml")?;
         Ok(Self {
             servers: version(&read("flux/database/base/cluster.yaml")?["spec"]["version"])?,
             libraries: libraries(&client["spec"]["template"]),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_environment::settings::Order;
 use inferadb_environment::{KeyChange, Step};
 use inferadb_terminal::error::{Error, Result};
@@ -107,12 +108,12 @@ pub(super) fn check_kept(plans: &[(&Cluster, RegionPlan)], steps: &[Step]) -> Re
     for (cluster, plan) in plans {
         let is_kept = matches!(plan, RegionPlan::Ready(it) if it.plan.keeps_cluster());
         if !is_kept && !is_created(steps, cluster) {
-            let Cluster {
+            let ClusterFile {
                 name,
                 environment,
                 region,
                 ..
-            } = cluster;
+            } = &cluster.file;
             return Err(
                 Error::new(format!("the plan creates or replaces the cluster {name}")).next(format!(
                     "Nothing was changed. If you want that, run `flux inferadb bootstrap {environment} {region}`."
@@ -182,12 +183,12 @@ pub(super) async fn unfinished(
 ) -> Result<BTreeMap<String, Baseline>> {
     let mut baselines = BTreeMap::new();
     for cluster in clusters {
-        let Cluster {
+        let ClusterFile {
             name,
             environment,
             region,
             ..
-        } = cluster;
+        } = &cluster.file;
         let is_other = |other: &&RegionChanges| other.cluster != *name;
         let regions = || preview.regions.iter();
         // A region that only has to clean up does so after this one has passed its checks.

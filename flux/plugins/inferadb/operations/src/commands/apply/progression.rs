@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_environment::{Environment, Stage, Step};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_note, print_warning};
@@ -127,12 +128,12 @@ impl<'a> Progression<'a> {
         };
         Box::pin(readiness::wait(cluster, &api, &expected)).await?;
         if cluster.has_database() {
-            let Cluster {
+            let ClusterFile {
                 name,
                 environment,
                 region,
                 ..
-            } = cluster;
+            } = &cluster.file;
             print_note(&format!(
                 "to start the replication to {name}, run `flux inferadb replicate {environment} \
                  --region {region}` after this apply."

@@ -38,7 +38,7 @@ async fn restore_dry(run: &Run<'_>, region: &Region, bucket: &Bucket) -> Result<
     }
     step.finish(format!(
         "The backup {name} in {} passes a dry-run restore",
-        bucket.name
+        bucket.name()
     ));
     Ok(())
 }

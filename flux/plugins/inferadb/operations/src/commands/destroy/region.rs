@@ -1,5 +1,6 @@
 //! Deletes the resources of one region.
 
+use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::{Deployment, kept_backups};
@@ -82,12 +83,12 @@ fn holds_data(kind: &str) -> bool {
 }
 
 fn protected(cluster: &Cluster) -> Error {
-    let Cluster {
+    let ClusterFile {
         name,
         environment,
         region,
         ..
-    } = cluster;
+    } = &cluster.file;
     Error::new(format!("{name} is protected from deletion")).next(format!(
         "Nothing was deleted. Set `deletion_protection: false` in \
          `environments/{environment}.yaml`, run `flux inferadb init {environment}`, push the \

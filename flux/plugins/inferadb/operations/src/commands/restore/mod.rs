@@ -3,6 +3,7 @@
 mod source;
 
 use clap::Args;
+use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_recovery::{Action, Limit, Request};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
@@ -125,9 +126,9 @@ async fn report(
     endpoint: &Target,
     has_standby: bool,
 ) -> Result<Status> {
-    let Cluster {
+    let ClusterFile {
         name, environment, ..
-    } = &region.cluster;
+    } = &region.cluster.file;
     let state = region.state().await?;
     let details = state.details.as_ref();
     let time = details.and_then(|it| it.restore.as_ref()?.time);

@@ -34,7 +34,7 @@ impl Selection<'_> {
         proposal: &mut Proposal,
     ) -> Result<Source> {
         let cluster = region.name();
-        let step = Step::start(format!("Reading {}", self.bucket.name));
+        let step = Step::start(format!("Reading {}", self.bucket.name()));
         let is_new = proposal.has(|action| matches!(action, Action::Begin(..)));
         let state = proposal.state(name)?;
         let stored = state.details.as_ref().and_then(|it| it.restore.clone());
@@ -102,7 +102,7 @@ impl Selection<'_> {
     /// Returns the point, and the size of its data.
     async fn find(&self, region: &Region, state: &State) -> Result<(RestorePoint, u64)> {
         let name = region.name();
-        let bucket = &self.bucket.name;
+        let bucket = self.bucket.name();
         let source = region
             .backups()
             .find(&self.bucket, self.backup, self.time)

@@ -50,7 +50,7 @@ pub(super) async fn apply_backup_keys(deployment: &Deployment) -> Result<()> {
 }
 
 async fn apply(project: &Project, store: &SecretStore, region: &Region) -> Result<()> {
-    // As in the module `gcp-account`, and in flux/components/fdb-backup-keys.
+    // As in the module `gcp-account`, and in flux/common/fdb-backup-keys.
     let account = format!("fdb-backup-{}", region.name);
     let store_key = format!("bucket-{}-backup", region.name);
     let stored = store.get_for_update(&store_key).await?;

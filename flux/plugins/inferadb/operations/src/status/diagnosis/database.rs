@@ -127,7 +127,7 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         .map(|lag| lag.saturating_add(since(sample.time)));
     database.backup_age_seconds = age.map(|age| age.as_secs());
     match age {
-        _ if cluster.setting("FDB_BACKUP_URL").is_none() => {}
+        _ if cluster.backup_bucket().is_none() => {}
         _ if !sample.is("fdb_backup_workers") => status.error("Backup", "no agent runs"),
         _ if is_standby => {}
         _ if !sample.is("fdb_backup_running") => status.error("Backup", "stopped"),

@@ -38,10 +38,7 @@ pub(super) fn diagnose(
     }
     gateway::diagnose(cluster, snapshot, status);
     controllers::diagnose_appliers(snapshot, status);
-    if cluster
-        .annotation(inferadb_environment::PAGES_NOBODY)
-        .is_some()
-    {
+    if cluster.pages_nobody {
         status.warning("Alerts", PAGES_NOBODY);
     }
     match &snapshot.monitoring {

@@ -21,8 +21,7 @@ fn roles(world: &World) -> Vec<(bool, bool)> {
 fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
     let world = World::replicating(2);
     let workspace = &world.fork.workspace;
-    workspace
-        .shell("echo '# draft' >>flux/clusters/prod-sfo1/cluster-settings.yaml && git add flux");
+    workspace.shell("echo '# draft' >>flux/clusters/prod-sfo1/role/settings.yaml && git add flux");
     world
         .run(SWITCH)
         .exits(0)
@@ -30,7 +29,7 @@ fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
         .says("Lost data  none");
     assert_eq!(world.fork.log(), "Fail over production to sfo1\nFork");
     let added =
-        workspace.shell("git -C home/fork.git show main | sed -n 's/^+ *\\([A-Za-z#]\\)/\\1/p'");
+        workspace.shell("git -C home/fork.git show main | sed -n 's/^+ *\\([-A-Za-z#]\\)/\\1/p'");
     let setting = |name: &str| world.fork.clusters[SFO1].setting(name);
     let images = [("engine", "ENGINE_TAG"), ("control", "CONTROL_TAG")]
         .map(|(name, tag)| format!("{}/{name}:{}", setting("IMAGE_REPOSITORY"), setting(tag)));
@@ -39,9 +38,11 @@ fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
         "active_region: sfo1",
         "# It verified these images as a standby, and starts them without the registry.",
         &format!("held_images: [{}]", images.join(", ")),
+        "- standby",
         r#"DATABASE_ROLE: "standby""#,
         dns,
         &format!(r#"HELD_IMAGES: "{}""#, images.join(",")),
+        "- active",
         r#"DATABASE_ROLE: "active""#,
         dns,
     ];

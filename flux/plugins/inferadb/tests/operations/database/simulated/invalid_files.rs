@@ -11,8 +11,8 @@ const EDITS: [&str; 8] = [
     "echo 'tags: [' >>environments/$name.yaml",
     "rm environments/$name.yaml",
     "for file in qa.yaml qa.roles.yaml; do echo '<<<<<<< HEAD' >environments/$file; done",
-    "mkdir flux/clusters/qa-fra1; echo '<<<<<<< HEAD' >flux/clusters/qa-fra1/cluster-settings.yaml",
-    "mkdir flux/clusters/qa-lon1; echo 'data: {}' >flux/clusters/qa-lon1/cluster-settings.yaml",
+    "mkdir flux/clusters/qa-fra1; echo '<<<<<<< HEAD' >flux/clusters/qa-fra1/cluster.yaml",
+    "mkdir flux/clusters/qa-lon1; echo 'name: qa-lon1' >flux/clusters/qa-lon1/cluster.yaml",
 ];
 
 fn edit(world: &World, environment: &str, edit: &str) {
@@ -72,8 +72,8 @@ fn no_edit_on_the_branch_keeps_the_roles_from_git() {
 #[test]
 fn a_region_with_invalid_settings_is_never_left_out() {
     let world = World::replicating(3);
-    let file = "flux/clusters/prod-lon1/cluster-settings.yaml";
-    for it in ["echo '<<<<<<< HEAD' >", "sed -i /DATABASE_ROLE/d "] {
+    let file = "flux/clusters/prod-lon1/cluster.yaml";
+    for it in ["echo '<<<<<<< HEAD' >", "sed -i /dns_address/d "] {
         edit(world, "production", &format!("{it}{file}"));
         world
             .run_without_changes(PROMOTE)
@@ -82,6 +82,22 @@ fn a_region_with_invalid_settings_is_never_left_out() {
             .says("Git's history");
         undo(world);
     }
+}
+
+#[test]
+fn roles_that_flux_has_not_got_stay_pinned() {
+    let world = World::replicating(2);
+    world.fork.protect_branch();
+    world.set_running(NYC1, false);
+    world.run(PROMOTE);
+    world.fork.workspace.shell(
+        "rm home/fork.git/hooks/update && echo 'active_region: sfo1' >environments/production.roles.yaml
+         git commit -qam 'Without init' && git push -q origin main",
+    );
+    world.set_running(NYC1, true);
+    world.run("replicate production --yes").exits(0);
+    let promoted = &world.fork.clusters[SFO1];
+    assert!(promoted.is_pinned() && promoted.runs_clients());
 }
 
 #[test]

@@ -145,7 +145,7 @@ fn removed_records<'a>(
     deployment: &Deployment,
     cluster: &'a Cluster,
 ) -> Result<Vec<DnsRecord<'a>>> {
-    let mut records = DnsRecord::of_apps(cluster)?;
+    let mut records = DnsRecord::of_apps(cluster);
     let settings = deployment.settings();
     let is_kept = |name: &str| {
         settings.app_records().any(|(kept, _)| kept == name)

@@ -6,6 +6,7 @@ mod programs;
 use std::process::{Command, Stdio};
 use std::sync::{Mutex, MutexGuard};
 
+use inferadb_environment::Environment;
 use serde_json::{Value, json};
 
 use crate::database::cluster::Backend;
@@ -145,17 +146,13 @@ impl World {
     /// Pushes roles by hand, as a revert does, and lets Flux apply them.
     pub(super) fn commit_roles(&self, active: usize) {
         self.fork.pull();
-        self.fork.workspace.shell(&format!(
-            r#"for file in flux/clusters/*/cluster-settings.yaml; do
-                 case $file in *{0}*) role=active ;; *) role=standby ;; esac
-                 sed -E "s/(DATABASE_ROLE: \")[a-z]+/\1$role/; s/(ACTIVE_REGION_DNS: \"10.2)./\1{1}/" $file >new
-                 mv new $file
-               done
-               sed -i 's/^active_region: .*/active_region: {0}/' environments/*.roles.yaml
-               git commit --allow-empty -qam Roles && git push -q origin main"#,
-            REGIONS[active],
-            active + 1
-        ));
+        let workspace = &self.fork.workspace;
+        let root = workspace.path("");
+        let name = workspace.shell("basename environments/*.roles.yaml .roles.yaml");
+        for file in Environment::with_active_region(&root, &name, REGIONS[active]).unwrap() {
+            file.write(&root).unwrap();
+        }
+        workspace.shell("git commit --allow-empty -qam Roles && git push -q origin main");
         for cluster in self.fork.clusters.iter().filter(|it| it.is_reachable()) {
             cluster.fetch();
         }

@@ -1,0 +1,30 @@
+# Generated from environments/production.yaml by `flux inferadb init production`. Do not edit.
+
+# What `flux inferadb` knows about this cluster. Flux does not read it.
+name: prod-sfo1
+environment: production
+region: sfo1
+profile: production
+provider_type: aws
+provider_region: us-west-2
+gcp_project: null
+home: aws
+account: "210987654321"
+home_region: us-west-2
+secrets_region: us-east-1
+permanent_clusters: [prod-nyc1, prod-sfo1]
+dns_address: 10.220.0.10
+domain: inferadb.com
+has_subnet_routers: true
+pages_nobody: false
+database:
+  backup_bucket:
+    name: inferadb-production-sfo1-fdb-backup
+    region: us-west-2
+    host: s3.us-west-2.amazonaws.com
+  backup_replica: inferadb-production-sfo1-fdb-backup-replica-use1
+inferadb:
+  dns_record: api
+  has_public_issuer: true
+  verified_images: [ghcr.io/inferadb/engine:v1.2.3, ghcr.io/inferadb/control:v1.2.3]
+apps: {}
