@@ -1,4 +1,4 @@
-# Gives FoundationDB's backup tools a credentials file with the session of an IAM role: components/fdb-backup-credentials/README.md
+# Gives FoundationDB's backup tools a credentials file with the session of an IAM role: common/fdb-backup-credentials/README.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

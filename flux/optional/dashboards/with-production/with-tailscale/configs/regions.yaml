@@ -1,5 +1,5 @@
 # One Service for the metrics of each region. Tailscale's operator points it to a proxy, again after each reconciliation by Flux.
-# The cluster's kustomization.yaml passes them to thanos-fleet, which drops the second copy of this region's series.
+# The cluster's operations.yaml passes them to thanos-fleet, which drops the second copy of this region's series.
 apiVersion: fluxcd.controlplane.io/v1
 kind: ResourceSet
 metadata:

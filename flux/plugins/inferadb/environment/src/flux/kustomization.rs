@@ -43,8 +43,7 @@ impl Patches {
 
 impl Kustomization {
     pub(super) fn text(&self, release: &Tree) -> Result<String> {
-        let metadata = "\nmetadata:\n".to_owned() + &entry("name", &json!(self.name));
-        let mut spec = format!("\nspec:\n  path: ./{}\n", self.path);
+        let mut spec = format!("  path: ./{}\n", self.path);
         if !self.components.is_empty() {
             let components = self.components.iter().map(|it| relative(&self.path, it));
             spec += "  components:\n";
@@ -53,10 +52,13 @@ impl Kustomization {
         spec.extend(self.spec.iter().map(|(key, value)| entry(key, value)));
 
         let file = format!("{TEMPLATES}/{}.yaml.tmpl", self.template);
-        let mut text = release
-            .text(&file)?
-            .replacen("\nmetadata:\n", &metadata, 1)
-            .replacen("\nspec:\n", &spec, 1);
+        let complete = |line| match line {
+            "metadata:" => format!("{line}\n{}", entry("name", &json!(self.name))),
+            "spec:" => format!("{line}\n{spec}"),
+            line => format!("{line}\n"),
+        };
+        let template = release.text(&file)?;
+        let mut text: String = template.lines().map(complete).collect();
         for (path, value) in &self.values {
             text = yaml_edit::set(&file, &text, path, value)?;
         }

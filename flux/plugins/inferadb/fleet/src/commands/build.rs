@@ -26,11 +26,15 @@ use crate::schemas::SchemaFolder;
 pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     let mut builder = FleetBuilder::new(&args.render)?;
     builder.renderer.records_origins = args.output == BuildOutput::Origins;
+    let by_default = match args.output {
+        BuildOutput::Origins => RenderReleases::Never,
+        BuildOutput::Yaml | BuildOutput::Json | BuildOutput::Images => RenderReleases::Auto,
+    };
     let releases = releases::renderer(
         &args.releases,
         SchemaFolder::of_user(&builder.repository),
         &builder,
-        RenderReleases::Auto,
+        by_default,
         false,
     )?;
     // Formatted while other clusters are still being built.

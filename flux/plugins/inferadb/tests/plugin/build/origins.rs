@@ -6,13 +6,13 @@ use crate::repo::Repo;
 const PATCH_OF_FLUX: &str = "  components: [../second, ../first]
   patches:
     - target: {name: a}
-      patch: '[{op: add, path: /data/last, value: x}]'
+      patch: '- {op: add, path: /data/last, value: x}'
 ";
 const FIRST: &str = "apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
   - target: {labelSelector: tier in (web)}
-    patch: '[{op: add, path: /data/web, value: x}]'
+    patch: '- {op: add, path: /data/web, value: x}'
 ";
 const SECOND: &str = "apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
