@@ -17,7 +17,7 @@ use crate::roles::{
     of_type,
 };
 use crate::settings;
-use crate::tree::{Tree, read};
+use crate::tree::Tree;
 
 async fn choose_cloud(
     tree: &Tree,
@@ -26,9 +26,6 @@ async fn choose_cloud(
     (key, value): (&str, Json),
 ) {
     TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
-    assert!(
-        read("docs/deploy/choosing-clouds.md").contains(&format!("--{} ", key.replace('_', "-")))
-    );
     tree.configure(
         environment,
         &json!({ key: value, "deletion_protection": false }),

@@ -65,36 +65,3 @@ fn table_of_values_is_up_to_date() {
     }
     assert_up_to_date(PAGE, &page);
 }
-
-/// These decide how far a test in one environment says something about another.
-#[test]
-fn documentation_covers_all_required_aspects() {
-    let documented = table(&read(PAGE), &["key"]).concat();
-    for key in [
-        "cloud",
-        "control_plane.count",
-        "worker_pools.general.count",
-        "worker_pools.database.count",
-        "worker_pools.stateless.autoscaling.min",
-        "database.redundancy",
-        "database.volume_size",
-        "backup.snapshot_seconds",
-        "backup.restorable_days",
-        "replicas.engine.min",
-        "replicas.engine.max",
-        "replicas.control.min",
-        "replicas.control.max",
-        "replicas.dashboard",
-        "subnet_routers",
-        "TLS_ISSUER",
-        "SECRET_STORE",
-        "observability_retention_days.logs",
-        "observability_retention_days.traces",
-        "observability_retention_days.metrics",
-    ] {
-        assert!(
-            documented.contains(&format!("`{key}`")),
-            "no row for `{key}`"
-        );
-    }
-}

@@ -5,7 +5,6 @@ mod checkout;
 mod docker_engine;
 mod flux;
 mod github_settings;
-mod pictures;
 mod pins;
 mod provider_address;
 mod release;

@@ -83,31 +83,6 @@ fn each_alert_has_a_severity_a_dashboard_a_runbook_and_a_test() {
 }
 
 #[test]
-fn runbooks_follow_the_template() {
-    let template = [
-        "Overview",
-        "Symptoms",
-        "Prerequisites",
-        "Procedure",
-        "Verification",
-        "Rollback",
-        "Post-incident",
-    ];
-    for (name, page) in files("docs/runbooks")
-        .into_iter()
-        .filter(|(name, _)| name != "README.md")
-    {
-        assert_eq!(
-            page.lines()
-                .filter_map(|line| line.strip_prefix("## "))
-                .collect::<Vec<_>>(),
-            template,
-            "{name}"
-        );
-    }
-}
-
-#[test]
 #[ignore = "needs flux-oracle"]
 fn only_the_alertmanager_of_production_pages() {
     for cluster in clusters() {

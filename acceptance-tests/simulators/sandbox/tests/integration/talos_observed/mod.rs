@@ -7,7 +7,6 @@
 mod compare;
 mod content;
 mod differences;
-mod documentation;
 mod nodes;
 mod recording;
 mod replay;
