@@ -25,14 +25,18 @@ const UNKNOWN_SETTINGS: &str = r#"provider "inferadb" {
 }
 "#;
 
-/// Returns all keys of the schema, without the names of regions and pools.
-pub(crate) fn schema_keys() -> BTreeSet<String> {
+/// Returns the keys of the schema, without the names of regions and pools. A key that is derived
+/// from an attribute needs no case of its own, because the same code passes all of these.
+fn schema_keys() -> BTreeSet<String> {
     fn collect(schema: &Json, prefix: &str, keys: &mut BTreeSet<String>) {
         assert!(
             schema["$ref"].is_null() && schema["anyOf"].is_null(),
             "{prefix}"
         );
         for (name, inner) in schema["properties"].as_object().into_iter().flatten() {
+            if inner["x-attribute"].is_string() {
+                continue;
+            }
             keys.insert(format!("{prefix}{name}"));
             collect(inner, &format!("{prefix}{name}."), keys);
         }

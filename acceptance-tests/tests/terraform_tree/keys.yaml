@@ -85,7 +85,7 @@ cases:
     regions.nyc1.region: [eu-west-2, inferadb_region/provider_region]
     regions.nyc1.registry_credentials: [false, inferadb_cluster/registry_credentials]
     regions.nyc1.restore_from: [{ bucket: acme-staging-old, key: a.snapshot, secrets_key: b.yaml }, inferadb_cluster/restore_from]
-    regions.nyc1.restore_from.expected_bucket_owner: ["456789012345", inferadb_cluster/restore_from/aws]
+    regions.nyc1.restore_from.aws.expected_bucket_owner: ["456789012345", inferadb_cluster/restore_from/aws]
     regions.nyc1.service_cidr: [10.93.0.0/16, inferadb_cluster/service_cidr]
     regions.nyc1.single_nat_gateway: [false, inferadb_region/single_nat_gateway]
     regions.nyc1.zones: [[eu-west-2a, eu-west-2b, eu-west-2c], inferadb_region/zones]
@@ -121,6 +121,7 @@ cases:
   docker:
     ca_certificates: ["-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", inferadb_cluster/config_patches, TrustedRootsConfig]
     registry_mirrors: [{ example.org: mirror.example.com/org }, inferadb_cluster/config_patches, mirror.example.com/v2/org]
+    health_check: [[{ api_version: postgresql.cnpg.io/v1, kind: Cluster, condition: Ready }], inferadb_cluster/health_check]
     regions.local.pod_encryption: [false, inferadb_cluster/control_plane/config_patches, but no encryption]
     regions.local.image: ["example.org/talos:own", inferadb_cluster/image]
     regions.local.kubernetes_version: [1.35.1, inferadb_cluster/kubernetes_version]

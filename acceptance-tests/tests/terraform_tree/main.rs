@@ -11,7 +11,6 @@
 mod access;
 mod account;
 mod adding_regions;
-mod attributes;
 mod bootstrap;
 mod ci_roles;
 mod clouds;
@@ -23,7 +22,6 @@ mod generated;
 mod hashicorp;
 mod imports;
 mod keys;
-mod layers;
 mod module_tests;
 mod modules;
 mod outage;

@@ -3,21 +3,14 @@ locals {
 }
 
 resource "inferadb_fdb_backup" "this" {
-  name          = coalesce(var.name, "${var.bucket_prefix}-${local.region.environment}-${local.region.name}-fdb-backup")
-  region_id     = var.region_id
-  cloud_region  = var.cloud_region
-  second_region = var.second_region
+  name      = coalesce(var.name, "${var.bucket_prefix}-${local.region.environment}-${local.region.name}-fdb-backup")
+  region_id = var.region_id
 
-  noncurrent_days       = var.noncurrent_days
-  lock_mode             = var.lock_mode
-  abort_incomplete_days = var.abort_incomplete_days
-  archive_after_days    = var.archive_after_days
-  retention_days        = var.retention_days
+  noncurrent_days = var.noncurrent_days
+  retention_days  = var.retention_days
 
   deletion_protection = var.deletion_protection
   force_destroy       = var.force_destroy
-  keep_backups        = var.keep_backups
-  tags                = var.tags
 
   dynamic "replica" {
     for_each = var.replica[*]
@@ -37,14 +30,24 @@ resource "inferadb_fdb_backup" "this" {
     }
   }
 
+  # BEGIN attributes, which `make docs` derives from the provider
+  abort_incomplete_days = var.abort_incomplete_days
+  archive_after_days    = var.archive_after_days
+  cloud_region          = var.cloud_region
+  keep_backups          = var.keep_backups
+  lock_mode             = var.lock_mode
+  second_region         = var.second_region
+  tags                  = var.tags
+
   dynamic "timeouts" {
     for_each = var.timeouts[*]
 
     content {
       create = timeouts.value.create
+      delete = timeouts.value.delete
       read   = timeouts.value.read
       update = timeouts.value.update
-      delete = timeouts.value.delete
     }
   }
+  # END attributes
 }

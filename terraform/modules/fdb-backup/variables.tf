@@ -34,18 +34,6 @@ variable "region_id" {
   }
 }
 
-variable "cloud_region" {
-  description = "Cloud and cloud region of the bucket, such as `aws/us-west-2`. Defaults to those of the region."
-  type        = string
-  default     = null
-}
-
-variable "second_region" {
-  description = "Second region of a dual-region bucket on Google Cloud, such as `us-west1`. Defaults to a bucket in one region."
-  type        = string
-  default     = null
-}
-
 ################################################################################
 # Retention
 ################################################################################
@@ -58,34 +46,6 @@ variable "noncurrent_days" {
   validation {
     condition     = var.noncurrent_days >= 1 && var.noncurrent_days <= 3650 && floor(var.noncurrent_days) == var.noncurrent_days
     error_message = "`noncurrent_days` must be a whole number from 1 to 3650."
-  }
-}
-
-variable "lock_mode" {
-  description = "Who can delete a locked version: in `governance` mode only who may bypass the lock, and in `compliance` mode nobody. Defaults to `governance` on clouds with locks."
-  type        = string
-  default     = null
-}
-
-variable "abort_incomplete_days" {
-  description = "Days until incomplete uploads are deleted."
-  type        = number
-  default     = 7
-
-  validation {
-    condition     = var.abort_incomplete_days >= 1 && var.abort_incomplete_days <= 3650 && floor(var.abort_incomplete_days) == var.abort_incomplete_days
-    error_message = "`abort_incomplete_days` must be a whole number from 1 to 3650."
-  }
-}
-
-variable "archive_after_days" {
-  description = "Days until objects move to the archive storage class (`GLACIER_IR` on AWS, which is billed for at least 90 days). Defaults to never."
-  type        = number
-  default     = null
-
-  validation {
-    condition     = var.archive_after_days == null || try(var.archive_after_days >= 1 && var.archive_after_days <= 3650 && floor(var.archive_after_days) == var.archive_after_days, false)
-    error_message = "`archive_after_days` must be a whole number from 1 to 3650."
   }
 }
 
@@ -152,25 +112,63 @@ variable "force_destroy" {
   }
 }
 
+################################################################################
+# Other attributes of the resource
+################################################################################
+
+# BEGIN attributes, which `make docs` derives from the provider
+
+variable "abort_incomplete_days" {
+  description = "Days to keep incomplete uploads, from 1 to 3650. Not supported on Docker. Defaults to `7`."
+  type        = number
+  default     = null
+}
+
+variable "archive_after_days" {
+  description = "Days after which objects move to an archive with instant access (`GLACIER_IR` on AWS), from 1 to 3650. Defaults to never. Only supported on AWS."
+  type        = number
+  default     = null
+}
+
+variable "cloud_region" {
+  description = "Cloud and region of the bucket, such as `aws/us-east-1`, to keep the backups in another region of the same cloud, or in S3. They are then in `id`, and decide which attributes are supported. Defaults to those of `region_id`. A change replaces the resource."
+  type        = string
+  default     = null
+}
+
 variable "keep_backups" {
-  description = "Keeps a backup store that contains objects when it is destroyed, even with `force_destroy`. The next apply adopts it. Apply it before you destroy the backup store."
+  description = "Whether a destroy keeps a backup store that contains objects, with its replicas, even with `force_destroy`. The next backup store with the same `name` and `region_id` adopts it. Apply this before the destroy. Only supported on AWS and Google Cloud. Defaults to `false`."
   type        = bool
-  default     = false
+  default     = null
+}
+
+variable "lock_mode" {
+  description = "Who can delete a locked version: in `governance` mode only who may bypass the lock, and in `compliance` mode nobody, including the account's root user. A change applies to new versions. Defaults to `governance` on AWS and Google Cloud. `compliance` is only supported on AWS."
+  type        = string
+  default     = null
+}
+
+variable "second_region" {
+  description = "Second region of a dual-region bucket, such as `us-west1`. The backups then stay available if either region is lost. Both must be in the same location, such as `US`. Defaults to a bucket in one region. Only supported on Google Cloud. A change replaces the resource."
+  type        = string
+  default     = null
 }
 
 variable "tags" {
-  description = "Tags for all objects of the backup store, in addition to the provider's `default_tags`."
+  description = "Tags for all cloud resources of the backup store. They override the provider's `default_tags`."
   type        = map(string)
-  default     = {}
+  default     = null
 }
 
 variable "timeouts" {
-  description = "Timeouts of the operations, such as `45m`. Defaults to the provider's timeouts."
+  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`."
   type = object({
     create = optional(string)
+    delete = optional(string)
     read   = optional(string)
     update = optional(string)
-    delete = optional(string)
   })
   default = null
 }
+
+# END attributes

@@ -1,29 +1,10 @@
 resource "inferadb_region" "this" {
-  name                   = var.name
-  provider_type          = var.provider_type
-  provider_region        = var.provider_region
-  cidr_block             = var.cidr_block
-  topology               = var.topology
-  single_nat_gateway     = var.single_nat_gateway
-  public_ingress         = var.public_ingress
-  zones                  = var.zones
-  ingress_allowed_cidrs  = var.ingress_allowed_cidrs
-  ingress_proxy_protocol = var.ingress_proxy_protocol
-  ports                  = var.ports
-  tags                   = var.tags
-
-  ingress_size_unit            = var.ingress_size_unit
-  ingress_idle_timeout_seconds = var.ingress_idle_timeout_seconds
-
-  dynamic "network" {
-    for_each = var.network[*]
-
-    content {
-      id                = network.value.id
-      subnet_ids        = network.value.subnet_ids
-      public_subnet_ids = network.value.public_subnet_ids
-    }
-  }
+  name                  = var.name
+  provider_type         = var.provider_type
+  cidr_block            = var.cidr_block
+  topology              = var.topology
+  zones                 = var.zones
+  ingress_allowed_cidrs = var.ingress_allowed_cidrs
 
   dynamic "dns" {
     for_each = var.dns
@@ -46,14 +27,35 @@ resource "inferadb_region" "this" {
     }
   }
 
+  # BEGIN attributes, which `make docs` derives from the provider
+  ingress_idle_timeout_seconds = var.ingress_idle_timeout_seconds
+  ingress_proxy_protocol       = var.ingress_proxy_protocol
+  ingress_size_unit            = var.ingress_size_unit
+  ports                        = var.ports
+  provider_region              = var.provider_region
+  public_ingress               = var.public_ingress
+  single_nat_gateway           = var.single_nat_gateway
+  tags                         = var.tags
+
+  dynamic "network" {
+    for_each = var.network[*]
+
+    content {
+      id                = network.value.id
+      public_subnet_ids = network.value.public_subnet_ids
+      subnet_ids        = network.value.subnet_ids
+    }
+  }
+
   dynamic "timeouts" {
     for_each = var.timeouts[*]
 
     content {
       create = timeouts.value.create
+      delete = timeouts.value.delete
       read   = timeouts.value.read
       update = timeouts.value.update
-      delete = timeouts.value.delete
     }
   }
+  # END attributes
 }

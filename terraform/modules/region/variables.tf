@@ -18,12 +18,6 @@ variable "provider_type" {
   default     = "aws"
 }
 
-variable "provider_region" {
-  description = "The cloud's name of the region, such as `us-east-1`. Defaults to the predefined region for `name`."
-  type        = string
-  default     = null
-}
-
 ################################################################################
 # Network
 ################################################################################
@@ -44,16 +38,6 @@ variable "cidr_block" {
   }
 }
 
-variable "network" {
-  description = "Existing network to use: its ID, and the ID of a subnet by availability zone. `public_subnet_ids` are for public load balancers of a private region. The region changes nothing in it that it does not remove."
-  type = object({
-    id                = string
-    subnet_ids        = map(string)
-    public_subnet_ids = optional(map(string))
-  })
-  default = null
-}
-
 variable "topology" {
   description = "`public`, or `private` for nodes without public addresses. Terraform then needs a route to the network, for example with the module `tailscale-subnet-router`, unless the cluster has a public endpoint. It cannot change later."
   type        = string
@@ -63,18 +47,6 @@ variable "topology" {
     condition     = contains(["public", "private"], coalesce(var.topology, "public"))
     error_message = "`topology` must be `public` or `private`."
   }
-}
-
-variable "single_nat_gateway" {
-  description = "Whether a private region has one NAT gateway instead of one in each availability zone."
-  type        = bool
-  default     = null
-}
-
-variable "public_ingress" {
-  description = "Whether the ingress load balancer has a public address. Defaults to `false` in a private region, otherwise to `true`."
-  type        = bool
-  default     = null
 }
 
 variable "zones" {
@@ -96,35 +68,6 @@ variable "ingress_allowed_cidrs" {
   validation {
     condition     = alltrue([for range in coalesce(var.ingress_allowed_cidrs, []) : can(cidrnetmask(range))])
     error_message = "`ingress_allowed_cidrs` must contain IPv4 CIDR blocks, such as `203.0.113.0/24`, or `203.0.113.7/32` for a single address."
-  }
-}
-
-variable "ingress_proxy_protocol" {
-  description = "Whether the ingress load balancer sends the address of each client with the PROXY protocol. The ingress controller must accept it first. Defaults to `false`. Not supported on `docker`."
-  type        = bool
-  default     = null
-}
-
-variable "ingress_size_unit" {
-  description = "Number of nodes of the ingress load balancer. Defaults to 1. Only supported on DigitalOcean."
-  type        = number
-  default     = null
-}
-
-variable "ingress_idle_timeout_seconds" {
-  description = "Seconds after which the ingress load balancer closes an idle connection. Defaults to 600. Only supported on DigitalOcean."
-  type        = number
-  default     = null
-}
-
-variable "ports" {
-  description = "Host ports for ports `80` and `443` of the ingress load balancer, such as `{ \"80\" = 8080, \"443\" = 8443 }`. Only supported on `docker`. Defaults to the provider's choice."
-  type        = map(number)
-  default     = null
-
-  validation {
-    condition     = alltrue([for port, host in coalesce(var.ports, {}) : contains(["80", "443"], port) && host >= 1 && host <= 65535 && floor(host) == host])
-    error_message = "`ports` must map `80` and `443` to host ports from 1 to 65535, such as `{ \"80\" = 8080, \"443\" = 8443 }`."
   }
 }
 
@@ -165,22 +108,78 @@ variable "dns" {
 }
 
 ################################################################################
-# General
+# Other attributes of the resource
 ################################################################################
 
-variable "tags" {
-  description = "Tags for all objects of the region, in addition to the provider's `default_tags`."
-  type        = map(string)
-  default     = {}
+# BEGIN attributes, which `make docs` derives from the provider
+
+variable "ingress_idle_timeout_seconds" {
+  description = "Seconds after which the ingress load balancer closes an idle connection, from 30 to 600. DigitalOcean documents it only for HTTP, so clients should also send keepalives. Defaults to 600. Only supported on DigitalOcean."
+  type        = number
+  default     = null
 }
 
-variable "timeouts" {
-  description = "Timeouts of the operations, such as `45m`. Defaults to the provider's timeouts."
+variable "ingress_proxy_protocol" {
+  description = "Whether the ingress load balancer sends the address of each client to the nodes, with the PROXY protocol: version 2 on AWS, and version 1 on other clouds. Your ingress controller must accept the protocol on both node ports before you enable it. A change applies to new connections. Defaults to `false`. Not supported on Docker."
+  type        = bool
+  default     = null
+}
+
+variable "ingress_size_unit" {
+  description = "Number of nodes of the ingress load balancer, from 1 to 100. Each is billed, and holds 10,000 connections. You can change it once an hour. Defaults to 1. Only supported on DigitalOcean."
+  type        = number
+  default     = null
+}
+
+variable "ports" {
+  description = "Host ports for ports `80` and `443` of the ingress load balancer. Defaults to `{ \"80\" = 8080, \"443\" = 8443 }`. Only supported on Docker."
+  type        = map(number)
+  default     = null
+}
+
+variable "provider_region" {
+  description = "Cloud region, such as `us-east-1`, or one of the provider's names, such as `nyc1`. Defaults to the one that `name` stands for. A change replaces the resource."
+  type        = string
+  default     = null
+}
+
+variable "public_ingress" {
+  description = "Whether the ingress load balancer has a public address. Defaults to `false` in a private region, otherwise to `true`. If you change it, the load balancer is replaced and gets a new address. Only supported on AWS and Google Cloud."
+  type        = bool
+  default     = null
+}
+
+variable "single_nat_gateway" {
+  description = "Whether a private region has one NAT gateway instead of one in each availability zone. This costs less, but an outage of that zone disconnects all nodes from the internet. Defaults to `false`."
+  type        = bool
+  default     = null
+}
+
+variable "tags" {
+  description = "Tags for all cloud resources of the region. They override the provider's `default_tags`."
+  type        = map(string)
+  default     = null
+}
+
+variable "network" {
+  description = "Existing network to use instead of a new one. The provider creates load balancers, nodes and security groups in it, and deletes them with the region and its clusters. It does not change routes or gateways. Only supported on AWS."
   type = object({
-    create = optional(string)
-    read   = optional(string)
-    update = optional(string)
-    delete = optional(string)
+    id                = string
+    public_subnet_ids = optional(map(string))
+    subnet_ids        = map(string)
   })
   default = null
 }
+
+variable "timeouts" {
+  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`."
+  type = object({
+    create = optional(string)
+    delete = optional(string)
+    read   = optional(string)
+    update = optional(string)
+  })
+  default = null
+}
+
+# END attributes

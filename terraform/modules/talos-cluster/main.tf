@@ -10,64 +10,14 @@ resource "inferadb_cluster" "this" {
   region_id          = var.region_id
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
-  image              = var.image
-  extensions         = var.extensions
-  schematic_id       = var.schematic_id
-  ingress            = var.ingress
-
-  cloud_integration    = var.cloud_integration
-  oidc_issuer_url      = var.oidc_issuer_url
-  delete_volumes       = var.delete_volumes
-  registry_credentials = var.registry_credentials
-
-  disk_encryption = var.disk_encryption
 
   pod_cidr                     = var.pod_cidr
   service_cidr                 = var.service_cidr
-  public_endpoint              = var.public_endpoint
-  api_hostname                 = var.api_hostname
   kubernetes_api_allowed_cidrs = var.kubernetes_api_allowed_cidrs
   talos_api_allowed_cidrs      = var.talos_api_allowed_cidrs
-  firewall_rules               = var.firewall_rules
-  cert_sans                    = var.cert_sans
 
-  config_patches       = var.config_patches
-  config_patches_wo    = var.config_patches_wo
-  secrets_in_state     = var.secrets_in_state
-  secrets_wo           = var.secrets_in_state == false ? var.secrets_wo : null
-  credentials_in_state = var.credentials_in_state
-  deletion_protection  = var.deletion_protection
-  tags                 = var.tags
-
-  node_generations             = var.node_generations
-  ca_generation                = var.ca_generation
-  max_disruption               = var.max_disruption
-  accept_config_loss           = var.accept_config_loss
-  accept_volume_loss           = var.accept_volume_loss
-  unchecked_disruption_budgets = var.unchecked_disruption_budgets
-  drain_timeout                = var.drain_timeout
-
-  dynamic "aws" {
-    for_each = var.aws[*]
-
-    content {
-      permissions_boundary           = aws.value.permissions_boundary
-      control_plane_instance_profile = aws.value.control_plane_instance_profile
-      worker_instance_profile        = aws.value.worker_instance_profile
-      autoscaling_role_arn           = aws.value.autoscaling_role_arn
-      disk_kms_key_arn               = aws.value.disk_kms_key_arn
-    }
-  }
-
-  dynamic "gcp" {
-    for_each = var.gcp[*]
-
-    content {
-      control_plane_service_account = gcp.value.control_plane_service_account
-      worker_service_account        = gcp.value.worker_service_account
-      disk_kms_key_name             = gcp.value.disk_kms_key_name
-    }
-  }
+  config_patches = var.config_patches
+  secrets_wo     = var.secrets_in_state == false ? var.secrets_wo : null
 
   dynamic "digitalocean" {
     for_each = nonsensitive(var.digitalocean_controller_token == null) && var.digitalocean_controller_token_wo_version == null ? [] : [true]
@@ -80,56 +30,59 @@ resource "inferadb_cluster" "this" {
   }
 
   control_plane {
-    count          = var.control_plane.count
-    machine_type   = var.control_plane.machine_type
+    count             = var.control_plane.count
+    machine_type      = var.control_plane.machine_type
+    config_patches_wo = var.control_plane_config_patches_wo
+
+    # BEGIN control_plane, which `make docs` derives from the provider
+    config_patches = var.control_plane.config_patches
     disk_size      = var.control_plane.disk_size
     disk_type      = var.control_plane.disk_type
     zones          = var.control_plane.zones
-    config_patches = var.control_plane.config_patches
-
-    config_patches_wo = var.control_plane_config_patches_wo
+    # END control_plane
   }
 
   dynamic "worker_pool" {
     for_each = local.pool_names
 
     content {
-      name           = worker_pool.value
-      count          = var.worker_pools[worker_pool.value].count
-      machine_type   = var.worker_pools[worker_pool.value].machine_type
-      disk_size      = var.worker_pools[worker_pool.value].disk_size
-      disk_type      = var.worker_pools[worker_pool.value].disk_type
-      zones          = var.worker_pools[worker_pool.value].zones
-      labels         = merge({ "inferadb.com/pool" = worker_pool.value }, var.worker_pools[worker_pool.value].labels)
-      annotations    = var.worker_pools[worker_pool.value].annotations
-      taints         = var.worker_pools[worker_pool.value].taints
-      config_patches = var.worker_pools[worker_pool.value].config_patches
-
+      name              = worker_pool.value
+      machine_type      = var.worker_pools[worker_pool.value].machine_type
+      labels            = merge({ "inferadb.com/pool" = worker_pool.value }, var.worker_pools[worker_pool.value].labels)
       config_patches_wo = lookup(var.worker_pool_config_patches_wo, worker_pool.value, null)
 
+      # BEGIN worker_pool, which `make docs` derives from the provider
+      annotations     = var.worker_pools[worker_pool.value].annotations
+      config_patches  = var.worker_pools[worker_pool.value].config_patches
+      count           = var.worker_pools[worker_pool.value].count
+      disk_size       = var.worker_pools[worker_pool.value].disk_size
+      disk_type       = var.worker_pools[worker_pool.value].disk_type
+      extensions      = var.worker_pools[worker_pool.value].extensions
       max_surge       = var.worker_pools[worker_pool.value].max_surge
       max_unavailable = var.worker_pools[worker_pool.value].max_unavailable
+      taints          = var.worker_pools[worker_pool.value].taints
       talos_version   = var.worker_pools[worker_pool.value].talos_version
-      extensions      = var.worker_pools[worker_pool.value].extensions
-
-      dynamic "spot" {
-        for_each = var.worker_pools[worker_pool.value].spot[*]
-
-        content {
-          on_demand_base = spot.value.on_demand_base
-          instance_types = spot.value.instance_types
-          max_price      = spot.value.max_price
-        }
-      }
+      zones           = var.worker_pools[worker_pool.value].zones
 
       dynamic "autoscaling" {
         for_each = var.worker_pools[worker_pool.value].autoscaling[*]
 
         content {
-          min = autoscaling.value.min
           max = autoscaling.value.max
+          min = autoscaling.value.min
         }
       }
+
+      dynamic "spot" {
+        for_each = var.worker_pools[worker_pool.value].spot[*]
+
+        content {
+          instance_types = spot.value.instance_types
+          max_price      = spot.value.max_price
+          on_demand_base = spot.value.on_demand_base
+        }
+      }
+      # END worker_pool
     }
   }
 
@@ -153,16 +106,65 @@ resource "inferadb_cluster" "this" {
     }
   }
 
+  # BEGIN attributes, which `make docs` derives from the provider
+  accept_config_loss           = var.accept_config_loss
+  accept_volume_loss           = var.accept_volume_loss
+  api_hostname                 = var.api_hostname
+  ca_generation                = var.ca_generation
+  cert_sans                    = var.cert_sans
+  cloud_integration            = var.cloud_integration
+  config_patches_wo            = var.config_patches_wo
+  credentials_in_state         = var.credentials_in_state
+  delete_volumes               = var.delete_volumes
+  deletion_protection          = var.deletion_protection
+  disk_encryption              = var.disk_encryption
+  drain_timeout                = var.drain_timeout
+  extensions                   = var.extensions
+  firewall_rules               = var.firewall_rules
+  image                        = var.image
+  ingress                      = var.ingress
+  max_disruption               = var.max_disruption
+  node_generations             = var.node_generations
+  oidc_issuer_url              = var.oidc_issuer_url
+  public_endpoint              = var.public_endpoint
+  registry_credentials         = var.registry_credentials
+  schematic_id                 = var.schematic_id
+  secrets_in_state             = var.secrets_in_state
+  tags                         = var.tags
+  unchecked_disruption_budgets = var.unchecked_disruption_budgets
+
+  dynamic "aws" {
+    for_each = var.aws[*]
+
+    content {
+      autoscaling_role_arn           = aws.value.autoscaling_role_arn
+      control_plane_instance_profile = aws.value.control_plane_instance_profile
+      disk_kms_key_arn               = aws.value.disk_kms_key_arn
+      permissions_boundary           = aws.value.permissions_boundary
+      worker_instance_profile        = aws.value.worker_instance_profile
+    }
+  }
+
+  dynamic "gcp" {
+    for_each = var.gcp[*]
+
+    content {
+      control_plane_service_account = gcp.value.control_plane_service_account
+      disk_kms_key_name             = gcp.value.disk_kms_key_name
+      worker_service_account        = gcp.value.worker_service_account
+    }
+  }
+
   dynamic "health_check" {
-    for_each = var.health_checks
+    for_each = var.health_check
 
     content {
       api_version = health_check.value.api_version
-      kind        = health_check.value.kind
-      namespace   = health_check.value.namespace
-      name        = health_check.value.name
       condition   = health_check.value.condition
       field       = health_check.value.field
+      kind        = health_check.value.kind
+      name        = health_check.value.name
+      namespace   = health_check.value.namespace
       values      = health_check.value.values
     }
   }
@@ -177,10 +179,10 @@ resource "inferadb_cluster" "this" {
       secrets_key  = restore_from.value.secrets_key
 
       dynamic "aws" {
-        for_each = restore_from.value.expected_bucket_owner[*]
+        for_each = restore_from.value.aws[*]
 
         content {
-          expected_bucket_owner = aws.value
+          expected_bucket_owner = aws.value.expected_bucket_owner
         }
       }
     }
@@ -191,9 +193,10 @@ resource "inferadb_cluster" "this" {
 
     content {
       create = timeouts.value.create
+      delete = timeouts.value.delete
       read   = timeouts.value.read
       update = timeouts.value.update
-      delete = timeouts.value.delete
     }
   }
+  # END attributes
 }

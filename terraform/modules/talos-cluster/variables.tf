@@ -22,12 +22,6 @@ variable "region_id" {
   }
 }
 
-variable "ingress" {
-  description = "Whether the region's ingress load balancer forwards to this cluster's workers. Several clusters of a region can set this."
-  type        = bool
-  default     = false
-}
-
 ################################################################################
 # Versions
 ################################################################################
@@ -54,24 +48,6 @@ variable "kubernetes_version" {
   }
 }
 
-variable "image" {
-  description = "Image to boot nodes from, such as an AMI ID on AWS. Defaults to the official Talos image of `talos_version`."
-  type        = string
-  default     = null
-}
-
-variable "extensions" {
-  description = "Names of Talos system extensions, such as `siderolabs/iscsi-tools`. Not supported on Docker."
-  type        = set(string)
-  default     = null
-}
-
-variable "schematic_id" {
-  description = "ID of an Image Factory schematic of your own. Set it instead of `extensions`."
-  type        = string
-  default     = null
-}
-
 ################################################################################
 # Nodes
 ################################################################################
@@ -79,12 +55,15 @@ variable "schematic_id" {
 variable "control_plane" {
   description = "Control-plane nodes: 1, 3, 5 or 7, distributed over the region's zones. `machine_type` is `small`, `medium`, `large` or the cloud's own name. `config_patches` are applied after the cluster's."
   type = object({
-    count          = optional(number, 3)
-    machine_type   = optional(string, "medium")
+    count        = optional(number, 3)
+    machine_type = optional(string, "medium")
+
+    # BEGIN control_plane, which `make docs` derives from the provider
+    config_patches = optional(list(string))
     disk_size      = optional(number)
     disk_type      = optional(string)
     zones          = optional(list(string))
-    config_patches = optional(list(string))
+    # END control_plane
   })
   default = {}
 
@@ -97,29 +76,32 @@ variable "control_plane" {
 variable "worker_pools" {
   description = "Worker pools by name. Nodes have the label `inferadb.com/pool=NAME`. `zones` defaults to the region's zones. `config_patches` are applied after the cluster's. With `spot` or `autoscaling`, the pool consists of the cloud's instance groups, and its nodes are not in the output `nodes`. Pools are sorted by `order`, then by name. Give new pools a higher `order`, so that the plan does not show existing pools as changed."
   type = map(object({
+    machine_type = optional(string, "medium")
+    labels       = optional(map(string), {})
+    order        = optional(number, 0)
+
+    # BEGIN worker_pool, which `make docs` derives from the provider
+    annotations     = optional(map(string))
+    config_patches  = optional(list(string))
     count           = optional(number)
-    machine_type    = optional(string, "medium")
     disk_size       = optional(number)
     disk_type       = optional(string)
-    zones           = optional(list(string))
-    labels          = optional(map(string), {})
-    annotations     = optional(map(string))
-    taints          = optional(list(string))
-    config_patches  = optional(list(string))
-    order           = optional(number, 0)
+    extensions      = optional(set(string))
     max_surge       = optional(number)
     max_unavailable = optional(number)
+    taints          = optional(list(string))
     talos_version   = optional(string)
-    extensions      = optional(set(string))
+    zones           = optional(list(string))
+    autoscaling = optional(object({
+      max = number
+      min = number
+    }))
     spot = optional(object({
-      on_demand_base = optional(number)
       instance_types = optional(list(string))
       max_price      = optional(string)
+      on_demand_base = optional(number)
     }))
-    autoscaling = optional(object({
-      min = number
-      max = number
-    }))
+    # END worker_pool
   }))
   default = {
     general = { count = 3 }
@@ -151,51 +133,6 @@ variable "worker_pools" {
   }
 }
 
-variable "accept_config_loss" {
-  description = "Paths of the settings that the nodes may lose in the first update after an import, as the plan lists them."
-  type        = set(string)
-  default     = null
-}
-
-variable "accept_volume_loss" {
-  description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node."
-  type        = set(string)
-  default     = null
-}
-
-variable "unchecked_disruption_budgets" {
-  description = "PodDisruptionBudgets that an apply does not wait for before it deletes nodes, as `NAMESPACE/NAME` or `NAMESPACE/*`. Drains still respect them."
-  type        = set(string)
-  default     = null
-}
-
-variable "max_disruption" {
-  description = "Most that an update may do to running nodes: `none`, `reboot` or `replace`. Defaults to `replace`."
-  type        = string
-  default     = null
-}
-
-variable "health_checks" {
-  description = "Kubernetes objects that must be healthy before a node is drained. Each has a `condition`, or a `field` and its `values`."
-  type = list(object({
-    api_version = string
-    kind        = string
-    namespace   = optional(string)
-    name        = optional(string)
-    condition   = optional(string)
-    field       = optional(string)
-    values      = optional(set(string))
-  }))
-  default  = []
-  nullable = false
-}
-
-variable "drain_timeout" {
-  description = "Maximum time to drain a node, such as `30m`. Defaults to `15m`."
-  type        = string
-  default     = null
-}
-
 variable "config_patches" {
   description = "Talos machine config patches for all nodes, as YAML. They are applied in order."
   type        = list(string)
@@ -205,14 +142,6 @@ variable "config_patches" {
     condition     = alltrue([for patch in var.config_patches : !can(regex("^[^\\n]*\\.ya?ml$", patch))])
     error_message = "`config_patches` must contain YAML, not file names. Use `file(\"…\")`."
   }
-}
-
-variable "config_patches_wo" {
-  description = "Patches with secrets for all nodes, such as registry credentials. Terraform does not store them. To remove them from the nodes, set `[]`."
-  type        = list(string)
-  default     = null
-  ephemeral   = true
-  sensitive   = true
 }
 
 variable "control_plane_config_patches_wo" {
@@ -269,18 +198,6 @@ variable "service_cidr" {
   }
 }
 
-variable "api_hostname" {
-  description = "DNS name of the Kubernetes API for clients. Create its record yourself, and point it to the output `talos_endpoint`."
-  type        = string
-  default     = null
-}
-
-variable "public_endpoint" {
-  description = "Whether the API load balancer has a public address. In a private region, it defaults to `false`, and `true` needs `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs`. Always `true` in a public region. It cannot change later."
-  type        = bool
-  default     = null
-}
-
 variable "kubernetes_api_allowed_cidrs" {
   description = "CIDR blocks allowed to reach the Kubernetes API (port 6443). Defaults to `0.0.0.0/0`. The API also requires a certificate or token."
   type        = list(string)
@@ -303,78 +220,9 @@ variable "talos_api_allowed_cidrs" {
   }
 }
 
-variable "firewall_rules" {
-  description = "Further inbound rules of all nodes. `protocol` is `tcp` or `udp`. An apply removes rules that were added out of band."
-  type = list(object({
-    protocol    = string
-    from_port   = number
-    to_port     = number
-    cidr_blocks = list(string)
-  }))
-  default = null
-}
-
-variable "cert_sans" {
-  description = "Additional DNS names and IP addresses for the certificates of the Kubernetes and Talos APIs."
-  type        = list(string)
-  default     = null
-}
-
 ################################################################################
 # Cloud integration
 ################################################################################
-
-variable "cloud_integration" {
-  description = "Whether the cluster has a cloud controller manager, and an issuer of tokens for pods. Defaults to the provider's choice. Not supported on Docker."
-  type        = bool
-  default     = null
-}
-
-variable "oidc_issuer_url" {
-  description = "URL of the issuer of service-account tokens, where you publish the output `oidc_documents`. On AWS, it defaults to a public bucket that the provider creates."
-  type        = string
-  default     = null
-}
-
-variable "delete_volumes" {
-  description = "Whether to delete the volumes of PersistentVolumes with the cluster. Apply it before you destroy the cluster. Defaults to `false`."
-  type        = bool
-  default     = null
-}
-
-variable "disk_encryption" {
-  description = "Whether Talos encrypts the disks of the nodes. Use it on DigitalOcean, which does not. It cannot be changed on an existing cluster. Defaults to `false`."
-  type        = bool
-  default     = null
-}
-
-variable "registry_credentials" {
-  description = "Whether kubelets pull images from the cloud's registry with the identity of their node. Defaults to the provider's choice."
-  type        = bool
-  default     = null
-}
-
-variable "aws" {
-  description = "Settings of a cluster on AWS: the block `aws` of `inferadb_cluster`."
-  type = object({
-    permissions_boundary           = optional(string)
-    control_plane_instance_profile = optional(string)
-    worker_instance_profile        = optional(string)
-    autoscaling_role_arn           = optional(string)
-    disk_kms_key_arn               = optional(string)
-  })
-  default = null
-}
-
-variable "gcp" {
-  description = "Settings of a cluster on Google Cloud: the block `gcp` of `inferadb_cluster`."
-  type = object({
-    control_plane_service_account = optional(string)
-    worker_service_account        = optional(string)
-    disk_kms_key_name             = optional(string)
-  })
-  default = null
-}
 
 variable "digitalocean_controller_token" {
   description = "API token for the cloud controller manager and the volume driver of a cluster on DigitalOcean. `cloud_integration` needs it there."
@@ -406,18 +254,6 @@ variable "digitalocean_controller_token_wo_version" {
 # Snapshots
 ################################################################################
 
-variable "node_generations" {
-  description = "Generations by node name, such as `{ general-0 = 1 }`. Each defaults to 0. Raise a number to replace that node."
-  type        = map(number)
-  default     = null
-}
-
-variable "ca_generation" {
-  description = "Generation of the Talos and Kubernetes CAs. Defaults to 0. Raise it to rotate them, which replaces all nodes and revokes all kubeconfigs and talosconfigs."
-  type        = number
-  default     = null
-}
-
 variable "etcd_snapshots" {
   description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`. For a bucket on another cloud, set `cloud_region`, such as `aws/us-west-2`."
   type = object({
@@ -431,27 +267,9 @@ variable "etcd_snapshots" {
   default = null
 }
 
-variable "restore_from" {
-  description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster."
-  type = object({
-    bucket                = string
-    cloud_region          = optional(string)
-    expected_bucket_owner = optional(string)
-    key                   = string
-    secrets_key           = optional(string)
-  })
-  default = null
-}
-
 ################################################################################
 # General
 ################################################################################
-
-variable "secrets_in_state" {
-  description = "Whether the state has the cluster's CA keys and tokens. With `false`, the cloud's secret store has them. Defaults to `true`."
-  type        = bool
-  default     = null
-}
 
 variable "secrets_wo" {
   description = "CA keys and tokens to create the cluster with, from `talosctl gen secrets`. Requires `secrets_in_state = false`."
@@ -466,31 +284,229 @@ variable "secrets_wo" {
   }
 }
 
+################################################################################
+# Other attributes of the resource
+################################################################################
+
+# BEGIN attributes, which `make docs` derives from the provider
+
+variable "accept_config_loss" {
+  description = "Paths of the settings that the nodes may lose in the first update after an import, as the plan lists them. For all other settings, such a plan fails."
+  type        = set(string)
+  default     = null
+}
+
+variable "accept_volume_loss" {
+  description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node. For all other claims, such a plan fails."
+  type        = set(string)
+  default     = null
+}
+
+variable "api_hostname" {
+  description = "DNS name of the Kubernetes API in `endpoint` and in kubeconfigs, such as `k8s.example.com`. Create its record yourself, and point it to `talos_endpoint`. Nodes and the provider do not depend on it. Defaults to the address of the load balancer. Not supported on Docker."
+  type        = string
+  default     = null
+}
+
+variable "ca_generation" {
+  description = "Generation of the Talos and Kubernetes CAs. Increase it to rotate them, which replaces all nodes and revokes all credentials. You cannot decrease it. Defaults to `0`."
+  type        = number
+  default     = null
+}
+
+variable "cert_sans" {
+  description = "Additional host names and IP addresses for the certificates of the Kubernetes API and the Talos API."
+  type        = list(string)
+  default     = null
+}
+
+variable "cloud_integration" {
+  description = "Whether the cluster can use its cloud: the cloud controller manager runs and, where the cloud has roles, nodes and pods can get them. Defaults to `true` for new clusters, on DigitalOcean only with a token in `digitalocean`. On AWS and DigitalOcean, you can enable it on a running cluster with Talos v1.13 or later. You cannot disable it. Not supported on Docker."
+  type        = bool
+  default     = null
+}
+
+variable "config_patches_wo" {
+  description = "Patches with secrets, such as registry credentials, which Terraform does not store. They are applied after `config_patches`. Each plan compares them with the nodes, so they need no version. To remove them from the nodes, set `[]`."
+  type        = list(string)
+  default     = null
+  ephemeral   = true
+  sensitive   = true
+}
+
 variable "credentials_in_state" {
   description = "Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`."
   type        = bool
   default     = null
 }
 
-variable "deletion_protection" {
-  description = "Prevents the cluster from being destroyed or replaced. Set it to `false` and apply before you destroy it."
+variable "delete_volumes" {
+  description = "Whether to delete the cloud's volumes of PersistentVolumes when the cluster is destroyed or replaced. Apply this setting before you destroy the cluster. Defaults to `false`, which keeps the volumes and lists them."
   type        = bool
-  default     = false
+  default     = null
+}
+
+variable "deletion_protection" {
+  description = "Whether to refuse to destroy or replace the cluster. The setting is stored in the cloud, as a tag. To destroy the cluster, set this to `false` and apply first. Defaults to `false`."
+  type        = bool
+  default     = null
+}
+
+variable "disk_encryption" {
+  description = "Whether Talos encrypts the volumes `STATE` and `EPHEMERAL` of all nodes, with a key from the UUID of each instance. Use it on DigitalOcean, which does not encrypt the disks of Droplets. You cannot change it on an existing cluster. Not supported on Docker. Defaults to `false`."
+  type        = bool
+  default     = null
+}
+
+variable "drain_timeout" {
+  description = "Maximum time to drain a node before it is rebooted, replaced or deleted. Pods that a PodDisruptionBudget protects can take that long. Defaults to `15m`."
+  type        = string
+  default     = null
+}
+
+variable "extensions" {
+  description = "Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the official images. If you change them, the nodes are upgraded in place, which reboots them. Not supported on Docker."
+  type        = set(string)
+  default     = null
+}
+
+variable "firewall_rules" {
+  description = "Further inbound rules of all nodes, for example for node ports. Each has a `protocol` (`tcp` or `udp`), a `from_port`, a `to_port` and IPv4 `cidr_blocks`. TCP rules cannot include the ports 6443 and 50000. An apply removes rules that were added out of band. Not supported on Docker."
+  type = list(object({
+    cidr_blocks = list(string)
+    from_port   = number
+    protocol    = string
+    to_port     = number
+  }))
+  default = null
+}
+
+variable "image" {
+  description = "Image for new nodes: an AMI ID on AWS, `projects/PROJECT/global/images/NAME` on Google Cloud, the ID of a custom image on DigitalOcean, or an image reference such as `ghcr.io/siderolabs/talos:v1.14.1` on Docker. Defaults to the official image of `talos_version`."
+  type        = string
+  default     = null
+}
+
+variable "ingress" {
+  description = "Whether the region's ingress load balancer forwards traffic to this cluster. Several clusters can share it, so traffic can move from one to another without an outage. Defaults to `false`."
+  type        = bool
+  default     = null
+}
+
+variable "max_disruption" {
+  description = "Most that an update may do to running nodes: `none`, `reboot`, or `replace`, which also allows deleting them. An update that needs more fails before it changes the cluster. The environment variable `INFERADB_MAX_DISRUPTION` can lower it. Defaults to `replace`."
+  type        = string
+  default     = null
+}
+
+variable "node_generations" {
+  description = "Generations of nodes by name, such as `{ \"general-0\" = 1 }`. Each defaults to 0. Increase the number of a node to replace it. Decreasing or removing one has no effect."
+  type        = map(number)
+  default     = null
+}
+
+variable "oidc_issuer_url" {
+  description = "URL of the issuer of service-account tokens. On AWS, it defaults to a public S3 bucket that the provider creates. If your account blocks public buckets, or if pods on another cloud need AWS roles, set it to an `https` URL where you publish `oidc_documents`. You cannot change it once the cluster has `cloud_integration`."
+  type        = string
+  default     = null
+}
+
+variable "public_endpoint" {
+  description = "Whether the API load balancer has a public address. Always `true` in a region with `topology = \"public\"`. Defaults to `false` in a private region. To set it to `true` there, also set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs`. Without a public address, Terraform needs a route to the region's network. You cannot change this attribute on an existing cluster. Only supported on AWS and Google Cloud."
+  type        = bool
+  default     = null
+}
+
+variable "registry_credentials" {
+  description = "Whether kubelets pull images from the cloud's registry with the role of their node. Only supported on AWS. Requires the extension `siderolabs/ecr-credential-provider`, which the official images have since Talos v1.12. Defaults to `true` for new clusters with `cloud_integration` and such an image."
+  type        = bool
+  default     = null
+}
+
+variable "schematic_id" {
+  description = "ID of the Image Factory's schematic for all nodes. Set it instead of `extensions` for a schematic of your own. Null for the official images. Not supported on Docker."
+  type        = string
+  default     = null
+}
+
+variable "secrets_in_state" {
+  description = "Whether the state has the cluster's CA keys and tokens. With `false`, the cloud's secret store has them, and plans also work for those who cannot read it. `false` is not supported on Docker. Defaults to `true`."
+  type        = bool
+  default     = null
 }
 
 variable "tags" {
-  description = "Tags for all objects of the cluster, in addition to the provider's `default_tags`."
+  description = "Tags for all cloud resources of the cluster. They override the provider's `default_tags`."
   type        = map(string)
-  default     = {}
+  default     = null
 }
 
-variable "timeouts" {
-  description = "Timeouts of the operations, such as `90m`. Defaults to the provider's timeouts."
+variable "unchecked_disruption_budgets" {
+  description = "PodDisruptionBudgets that an apply does not wait for before it deletes nodes or takes a step that cannot be undone, as `NAMESPACE/NAME` or `NAMESPACE/*`. List those that an operator relaxes only when a node is cordoned. Drains still respect them."
+  type        = set(string)
+  default     = null
+}
+
+variable "aws" {
+  description = "Settings for a cluster on AWS."
   type = object({
-    create = optional(string)
-    read   = optional(string)
-    update = optional(string)
-    delete = optional(string)
+    autoscaling_role_arn           = optional(string)
+    control_plane_instance_profile = optional(string)
+    disk_kms_key_arn               = optional(string)
+    permissions_boundary           = optional(string)
+    worker_instance_profile        = optional(string)
   })
   default = null
 }
+
+variable "gcp" {
+  description = "Settings for a cluster on Google Cloud."
+  type = object({
+    control_plane_service_account = optional(string)
+    disk_kms_key_name             = optional(string)
+    worker_service_account        = optional(string)
+  })
+  default = null
+}
+
+variable "health_check" {
+  description = "Kubernetes objects that must be healthy before an update drains a node that is in service. The apply waits for them for `drain_timeout`."
+  type = list(object({
+    api_version = string
+    condition   = optional(string)
+    field       = optional(string)
+    kind        = string
+    name        = optional(string)
+    namespace   = optional(string)
+    values      = optional(set(string))
+  }))
+  default  = []
+  nullable = false
+}
+
+variable "restore_from" {
+  description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster."
+  type = object({
+    bucket       = string
+    cloud_region = optional(string)
+    key          = string
+    secrets_key  = optional(string)
+    aws = optional(object({
+      expected_bucket_owner = optional(string)
+    }))
+  })
+  default = null
+}
+
+variable "timeouts" {
+  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`."
+  type = object({
+    create = optional(string)
+    delete = optional(string)
+    read   = optional(string)
+    update = optional(string)
+  })
+  default = null
+}
+
+# END attributes

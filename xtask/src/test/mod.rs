@@ -73,6 +73,8 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
 /// Runs the tests that compare generated pages and tables, and lets them write these instead.
 pub(crate) fn update_generated_files(sh: &Shell) -> Result<()> {
     sh.set_var("UPDATE_DOCS", "1");
+    // The plugin is compiled with these files, and the modules' pages describe them.
+    run(sh, &Selection::of(&["main"], "matches_its_attribute"))?;
     run(
         sh,
         &Selection::of(&["main", "go-oracles", "other-tools"], "is_up_to_date"),

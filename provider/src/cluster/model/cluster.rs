@@ -27,7 +27,7 @@ const DEFAULT_DRAIN_TIMEOUT: Duration = Duration::from_mins(15);
 ///
 /// The control plane and worker pools scale in place. Changes to `config_patches` update running
 /// nodes in place, or reboot them one at a time.
-#[derive(Model, Clone, PartialEq)]
+#[derive(Model, Clone, Default, PartialEq)]
 pub(crate) struct ClusterModel {
     /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/prod-nyc1`.

@@ -9,7 +9,7 @@ use super::listed::MachineBlock;
 use super::validators;
 
 /// Control-plane nodes.
-#[derive(Model, Clone, PartialEq)]
+#[derive(Model, Clone, Default, PartialEq)]
 pub(crate) struct ControlPlane {
     /// Number of nodes: 1, 3, 5 or 7. If you change it, nodes join or leave etcd one at a time.
     /// Required, except on `metal`.
@@ -47,7 +47,7 @@ pub(crate) struct ControlPlane {
 }
 
 /// A pool of worker nodes.
-#[derive(Model, Clone, PartialEq)]
+#[derive(Model, Clone, Default, PartialEq)]
 pub(crate) struct WorkerPool {
     /// Name of the pool, and prefix of its nodes' names: lower-case letters, digits and hyphens, at
     /// most 32 characters. If you change it, new nodes replace those of the pool.

@@ -115,8 +115,8 @@ module "cluster" {
     stateless = {
       machine_type = "t3.xlarge"
       order        = 1
-      spot         = { instance_types = ["t3a.xlarge", "m5.xlarge", "m5a.xlarge"] }
       autoscaling  = { min = 3, max = 9 }
+      spot         = { instance_types = ["t3a.xlarge", "m5.xlarge", "m5a.xlarge"] }
     }
   }
 

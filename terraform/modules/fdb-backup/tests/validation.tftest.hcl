@@ -28,10 +28,9 @@ run "refuses_region_name_as_id" {
 run "refuses_invalid_days" {
   command = plan
   variables {
-    noncurrent_days       = 0
-    abort_incomplete_days = 0.5
+    noncurrent_days = 0
   }
-  expect_failures = [var.noncurrent_days, var.abort_incomplete_days]
+  expect_failures = [var.noncurrent_days]
 }
 
 run "refuses_deletion_before_archiving" {
@@ -58,14 +57,6 @@ run "refuses_long_bucket_prefix" {
     bucket_prefix = "the-databases-of-our-company"
   }
   expect_failures = [var.bucket_prefix]
-}
-
-run "refuses_archiving_after_zero_days" {
-  command = plan
-  variables {
-    archive_after_days = 0
-  }
-  expect_failures = [var.archive_after_days]
 }
 
 run "refuses_long_retention" {

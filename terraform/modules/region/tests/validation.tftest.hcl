@@ -49,14 +49,6 @@ run "refuses_address_without_prefix" {
   expect_failures = [var.ingress_allowed_cidrs]
 }
 
-run "refuses_unknown_port" {
-  command = plan
-  variables {
-    ports = { "8080" = 80 }
-  }
-  expect_failures = [var.ports]
-}
-
 run "refuses_invalid_failover" {
   command = plan
   variables {

@@ -1,13 +1,13 @@
 //! What an environment has besides its clusters: CI, a budget and buckets.
 
 use inferadb_environment_macros::keys;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
+use super::attributes::{self, Attributes};
 use super::change::{Change, Way};
 use super::component::Component;
 use super::formats;
-use super::options::Timeouts;
 use super::scope::Scope;
 
 /// The generated workflows.
@@ -112,19 +112,6 @@ pub struct Backup {
     /// Days for which the bucket keeps deleted objects. At least `restorable_days`.
     #[change(Free)]
     pub noncurrent_days: u32,
-    /// Mode of S3 Object Lock. See the module `fdb-backup`.
-    #[schemars(extend("enum" = ["compliance", "governance"]))]
-    #[schemars(extend("x-scope" = [Scope::HomeAws]))]
-    #[change(Free)]
-    pub lock_mode: Option<String>,
-    /// Days after which objects move to the archive. Defaults to never.
-    #[schemars(example = 90)]
-    #[schemars(extend("x-scope" = [Scope::HomeAwsOrGcp]))]
-    #[change(Free)]
-    pub archive_after_days: Option<u32>,
-    /// Days after which incomplete uploads are deleted. Defaults to 7.
-    #[change(Free)]
-    pub abort_incomplete_days: Option<u32>,
     /// Whether backups are copied to each region's `backup_replica_region`. Defaults to `true`.
     #[serde(default = "enabled", skip_serializing)]
     #[schemars(extend("default" = true))]
@@ -137,9 +124,14 @@ pub struct Backup {
     #[schemars(extend("x-scope" = [Scope::HomeAws]))]
     #[change(Free)]
     pub replica_account_id: Option<String>,
-    /// Timeouts of the operations on a backup store.
-    #[change(Free)]
-    pub timeouts: Option<Timeouts>,
+    /// The keys that only pass through to the provider.
+    #[serde(flatten)]
+    #[schemars(schema_with = "backup_attributes")]
+    pub attributes: Attributes,
+}
+
+fn backup_attributes(_: &mut SchemaGenerator) -> Schema {
+    attributes::schema(attributes::backup())
 }
 
 /// A bucket for snapshots of etcd.

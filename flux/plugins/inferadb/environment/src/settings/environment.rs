@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use clouds::ProviderType;
 use inferadb_environment_macros::keys;
 use ipnet::Ipv4Net;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Deserialize;
 
 use super::alerts::Alerts;
 use super::app::{App, health_path, name_for, record_name};
+use super::attributes::{self, Attributes};
 use super::change::{Change, Order, Way};
 use super::cloud::{Backup, Ci, Costs, EtcdSnapshots, RetentionDays, enabled};
 use super::component::Component;
@@ -17,7 +18,6 @@ use super::formats;
 use super::home::Home;
 use super::network::PrivateNetwork;
 use super::oidc::Oidc;
-use super::options::SharedOptions;
 use super::profile::Profile;
 use super::region::{self, Region};
 use super::release::Release;
@@ -298,9 +298,13 @@ pub struct Settings {
     #[schemars(pattern(formats::VERSION), example = &"1.36.0")]
     #[change(Upwards(Way::NewRegion))]
     pub kubernetes_version: String,
-    /// The keys that go to the modules of each region unchanged.
+    /// Tags for the objects of regions, clusters and backup stores.
+    #[change(Free)]
+    pub tags: Option<BTreeMap<String, String>>,
+    /// The keys that only pass through to the provider.
     #[serde(flatten)]
-    pub options: SharedOptions,
+    #[schemars(schema_with = "shared_attributes")]
+    pub attributes: Attributes,
     /// Regions by name. In a new environment, the first is the active one.
     #[serde(deserialize_with = "region::in_order")]
     #[schemars(with = "BTreeMap<String, Region>")]
@@ -308,6 +312,10 @@ pub struct Settings {
     #[schemars(extend("propertyNames" = {"pattern": formats::NAME, "maxLength": 16}))]
     #[change(Ordered(Order::Regions))]
     pub regions: Vec<Region>,
+}
+
+fn shared_attributes(_: &mut SchemaGenerator) -> Schema {
+    attributes::schema(attributes::shared())
 }
 
 fn default_dns_record() -> String {

@@ -1,10 +1,12 @@
 //! The file `environments/NAME.yaml`.
 //!
 //! Start with [`Settings`] and [`Region`]. The comments and attributes of their fields are the JSON
-//! Schema. Each key also declares how it may [`Change`].
+//! Schema. Each key also declares how it may [`Change`]. `attributes` lists the keys that the
+//! provider describes.
 
 mod alerts;
 mod app;
+pub(crate) mod attributes;
 mod change;
 mod cloud;
 mod component;
@@ -25,17 +27,16 @@ mod workload;
 
 pub use alerts::{Alerts, Email};
 pub use app::{App, health_path, listener_of, name_for, record_name, secret_of};
+pub use attributes::Attributes;
 pub use change::{Change, Order, Way};
 pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
 pub use component::Component;
 pub use environment::Settings;
 pub use home::Home;
 pub use network::{Nat, PrivateNetwork};
-pub use nodes::{Autoscaling, ControlPlane, Spot, WorkerPool};
+pub use nodes::{Autoscaling, ControlPlane, WorkerPool};
 pub use oidc::{Oidc, OidcRoles};
-pub use options::{
-    AwsOptions, FirewallRule, GcpOptions, RegionOptions, RestoreFrom, SharedOptions, Timeouts,
-};
+pub use options::RegionOptions;
 pub use profile::Profile;
 pub use region::{Failover, Region};
 pub use release::{PinnedRelease, Release};

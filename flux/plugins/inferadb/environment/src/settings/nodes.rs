@@ -1,11 +1,10 @@
 //! The nodes of a region. The keys are those of the module `talos-cluster`.
 
-use std::collections::BTreeMap;
-
 use inferadb_environment_macros::keys;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
+use super::attributes::{self, Attributes};
 use super::change::{Change, Order, Way};
 use super::formats;
 
@@ -27,10 +26,14 @@ pub struct ControlPlane {
     #[schemars(extend("default" = 50))]
     #[change(Upwards(Way::NewRegion))]
     pub disk_size: Option<u32>,
-    /// Type of the root disks. Defaults to the provider's choice.
-    #[schemars(example = &"gp2")]
-    #[change(Free)]
-    pub disk_type: Option<String>,
+    /// The keys that only pass through to the provider.
+    #[serde(flatten)]
+    #[schemars(schema_with = "control_plane_attributes")]
+    pub attributes: Attributes,
+}
+
+fn control_plane_attributes(_: &mut SchemaGenerator) -> Schema {
+    attributes::schema(attributes::control_plane())
 }
 
 /// Workers of one size.
@@ -50,16 +53,6 @@ pub struct WorkerPool {
     #[schemars(extend("default" = 50))]
     #[change(Upwards(Way::NewPool))]
     pub disk_size: Option<u32>,
-    /// Type of the root disks. Defaults to the provider's choice.
-    #[schemars(example = &"gp2")]
-    #[change(Free)]
-    pub disk_type: Option<String>,
-    /// Labels of the nodes.
-    #[change(Free)]
-    pub labels: Option<BTreeMap<String, String>>,
-    /// Annotations of the nodes.
-    #[change(Free)]
-    pub annotations: Option<BTreeMap<String, String>>,
     /// Taints of the nodes, as `KEY=VALUE:EFFECT`.
     #[schemars(example = ["team=search:NoSchedule"])]
     #[change(Free)]
@@ -67,47 +60,28 @@ pub struct WorkerPool {
     /// Position in updates. Give new pools a higher one than existing pools. Defaults to 0.
     #[change(Free)]
     pub order: Option<u32>,
-    /// Talos machine config patches for this pool, as YAML.
-    #[change(Free)]
-    pub config_patches: Option<Vec<String>>,
-    /// Number of extra nodes during a replacement.
-    #[change(Free)]
-    pub max_surge: Option<u32>,
-    /// Number of nodes that an update takes down at a time.
-    #[change(Free)]
-    pub max_unavailable: Option<u32>,
     /// Talos version of this pool. Defaults to that of the region.
     #[schemars(pattern(formats::TALOS_VERSION), example = &"v1.14.0")]
     #[change(Upwards(Way::NewPool))]
     pub talos_version: Option<String>,
-    /// Talos system extensions of this pool.
-    #[schemars(example = ["siderolabs/iscsi-tools"])]
-    #[change(Free)]
-    pub extensions: Option<Vec<String>>,
-    /// Spot Instances. Defaults to On-Demand Instances.
-    #[change(Free)]
-    pub spot: Option<Spot>,
     /// Limits for the cluster autoscaler.
     #[change(Free)]
     pub autoscaling: Option<Autoscaling>,
+    /// The keys that only pass through to the provider.
+    #[serde(flatten)]
+    #[schemars(schema_with = "worker_pool_attributes")]
+    pub attributes: Attributes,
 }
 
-/// How a pool uses Spot Instances.
-#[keys]
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Spot {
-    /// Number of On-Demand Instances. Defaults to 0.
-    #[change(Free)]
-    pub on_demand_base: Option<u32>,
-    /// Further instance types.
-    #[schemars(example = ["m6i.xlarge"])]
-    #[change(Free)]
-    pub instance_types: Option<Vec<String>>,
-    /// Highest price of an hour in US dollars.
-    #[schemars(example = &"0.10")]
-    #[change(Free)]
-    pub max_price: Option<String>,
+fn worker_pool_attributes(_: &mut SchemaGenerator) -> Schema {
+    attributes::schema(attributes::worker_pool())
+}
+
+impl WorkerPool {
+    /// Returns whether the pool has Spot Instances.
+    pub fn has_spot(&self) -> bool {
+        self.attributes.contains_key("spot")
+    }
 }
 
 /// The limits of a pool.

@@ -7,11 +7,12 @@ use clouds::ProviderType;
 use inferadb_environment_macros::keys;
 use inferadb_terminal::PAGES;
 use ipnet::Ipv4Net;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value as Json};
 
+use super::attributes::{self, Attributes};
 use super::change::{Change, Way};
 use super::cloud::enabled;
 use super::formats;
@@ -134,9 +135,17 @@ pub struct Region {
     #[schemars(extend("propertyNames" = {"pattern": formats::NAME}))]
     #[change(Free)]
     pub worker_pools: BTreeMap<String, WorkerPool>,
-    /// The keys that go to the modules unchanged.
+    /// The keys that both the provider and the plugin read.
     #[serde(flatten)]
     pub options: RegionOptions,
+    /// The keys that only pass through to the provider.
+    #[serde(flatten)]
+    #[schemars(schema_with = "region_attributes")]
+    pub attributes: Attributes,
+}
+
+fn region_attributes(_: &mut SchemaGenerator) -> Schema {
+    attributes::schema(attributes::region())
 }
 
 /// The role of a DNS record.

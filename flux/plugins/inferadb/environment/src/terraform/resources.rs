@@ -9,15 +9,7 @@ use super::registries;
 use crate::environment::Environment;
 use crate::hcl::Body;
 use crate::homes::Dns;
-use crate::settings::{Failover, Nat, Profile, Region};
-
-/// The options in the file that are not for the cluster.
-const NETWORK_OPTIONS: [&str; 4] = [
-    "ingress_idle_timeout_seconds",
-    "ingress_size_unit",
-    "ports",
-    "region_timeouts",
-];
+use crate::settings::{Failover, Nat, Profile, Region, Settings, attributes};
 
 pub(super) fn region(environment: &Environment, region: &Region) -> Body {
     let settings = environment.settings();
@@ -51,18 +43,20 @@ pub(super) fn region(environment: &Environment, region: &Region) -> Body {
             })
         }
     };
-    let options = json!({
-        "ingress_idle_timeout_seconds": region.options.ingress_idle_timeout_seconds,
-        "ingress_size_unit": region.options.ingress_size_unit,
-        "ports": region.options.ports,
-        "tags": settings.options.tags,
-        "timeouts": settings.options.region_timeouts,
-    });
+    let options = json!({ "ports": region.options.ports, "tags": settings.tags });
     Body::of(&placement)
         .gap()
         .values(&access)
         .gap()
+        .values(&passed_through(settings, region, attributes::REGION))
         .values(&options)
+}
+
+/// Returns the values of the keys that only pass through to a resource.
+fn passed_through(settings: &Settings, region: &Region, resource: &str) -> Json {
+    let shared = attributes::arguments(attributes::shared(), &settings.attributes, resource);
+    let own = attributes::arguments(attributes::region(), &region.attributes, resource);
+    shared.chain(own).collect()
 }
 
 /// All regions share each name. The health of its app decides where it points, so a promotion
@@ -171,7 +165,10 @@ fn api_access(environment: &Environment, region: &Region) -> Json {
 fn cluster_options(environment: &Environment, region: &Region) -> Body {
     let settings = environment.settings();
     let mut body = Body::new();
-    let mut options = json!(region.options);
+    let mut options = passed_through(settings, region, attributes::CLUSTER);
+    options["tags"] = json!(settings.tags);
+    options["image"] = json!(region.options.image);
+    options["oidc_issuer_url"] = json!(region.options.oidc_issuer_url);
     options["restore_from"] = in_home(options["restore_from"].take(), environment, region);
     if let Some(home) = environment.home() {
         body = body
@@ -202,14 +199,7 @@ fn cluster_options(environment: &Environment, region: &Region) -> Body {
         }
         ProviderType::Gcp | ProviderType::Metal => {}
     }
-    let without_network = |mut options: Json| {
-        if let Some(options) = options.as_object_mut() {
-            options.retain(|key, _| !NETWORK_OPTIONS.contains(&key.as_str()));
-        }
-        options
-    };
-    body.values(&without_network(json!(settings.options)))
-        .values(&without_network(options))
+    body.values(&options)
 }
 
 /// Returns `None` if the environment has no backups.
@@ -220,7 +210,7 @@ pub(super) fn backup(environment: &Environment, region: &Region) -> Option<Body>
     let name = json!({ "name": environment.backup_bucket(region)?.name });
     let options = json!({
         "deletion_protection": is_protected(environment, region),
-        "tags": settings.options.tags,
+        "tags": settings.tags,
     });
     let arguments = Body::of(&in_home(name, environment, region))
         .expression("region_id", "module.region.id")

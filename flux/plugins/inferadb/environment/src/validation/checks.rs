@@ -323,7 +323,7 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
         )?;
         require(
             region.cloud.descriptor().capabilities.groups.is_supported()
-                || (pool.spot.is_none() && pool.autoscaling.is_none()),
+                || (!pool.has_spot() && pool.autoscaling.is_none()),
             &path,
             format!(
                 "`spot` and `autoscaling` are not supported on `{}`. Remove them, and set `count`.",
@@ -336,7 +336,7 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
             .is_none_or(|range| range.min <= range.max);
         require(is_range, &path, "`min` exceeds `max`. Raise `max`.")?;
     }
-    let admits_pods = |pool: &WorkerPool| pool.spot.is_none() && repelling(pool).next().is_none();
+    let admits_pods = |pool: &WorkerPool| !pool.has_spot() && repelling(pool).next().is_none();
     require(
         region.worker_pools.values().any(admits_pods),
         &["regions", &region.name, "worker_pools"],
@@ -351,7 +351,7 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
             "without the component `foundationdb`, nothing runs in the pool `database`. Remove it.",
         )?;
         require(
-            pool.spot.is_none() && pool.autoscaling.is_none(),
+            !pool.has_spot() && pool.autoscaling.is_none(),
             &path,
             "FoundationDB needs a fixed number of On-Demand Instances. Remove `spot` and \
              `autoscaling`.",

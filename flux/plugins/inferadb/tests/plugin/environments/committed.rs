@@ -44,9 +44,12 @@ impl<'s> Section<'s> {
         ]
         .into_iter()
         .find_map(|(suffix, schema)| {
-            Some(Self {
+            let keys = schema["properties"].as_object()?;
+            // The provider describes the fields of an object in the attribute's own description.
+            let has_descriptions = keys.values().any(|key| key["description"].is_string());
+            has_descriptions.then(|| Self {
                 path: format!("{path}{suffix}"),
-                keys: schema["properties"].as_object()?,
+                keys,
             })
         })
     }

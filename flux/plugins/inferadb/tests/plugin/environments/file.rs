@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use inferadb_environment::settings::schema;
+use inferadb_environment::settings::{Change, schema};
 use inferadb_environment::{Draft, Environment, EnvironmentError};
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value, json};
@@ -44,6 +44,51 @@ fn no_mapping_accepts_unknown_keys_and_every_example_is_valid() {
             assert!(jsonschema::draft7::is_valid(schema, example), "{path}");
         }
     });
+}
+
+#[test]
+fn each_key_that_passes_through_has_an_attribute_and_a_rule_for_changes() {
+    let mut count = 0;
+    visit(schema(), "", &mut |path, schema| {
+        if schema["x-attribute"].is_string() {
+            count += 1;
+            assert!(Change::in_schema(schema).is_some(), "{path}");
+            visit(schema, path, &mut |path, schema| {
+                assert!(schema["type"].is_string(), "the provider lacks {path}");
+            });
+        }
+    });
+    assert!(count > 30, "{count}");
+}
+
+/// ADR 0019 has the reasons.
+#[test]
+fn refuses_the_attributes_that_it_withholds() {
+    let at_the_top = [
+        "cloud_integration: false",
+        "config_patches: []",
+        "credentials_in_state: true",
+        "secrets_in_state: true",
+        "secrets_wo: secret",
+    ];
+    let in_a_region = [
+        "aws: { permissions_boundary: other }",
+        "ingress_allowed_cidrs: []",
+        "restore_from: { bucket: old, key: a, cloud_region: aws/us-east-1 }",
+        "topology: public",
+    ];
+    let cases = [
+        ("\nregions:", "\n", at_the_top.as_slice()),
+        ("\n    pod_cidr:", "\n    ", &in_a_region),
+        ("\n  noncurrent_days:", "\n  ", &["retention_days: 9"]),
+    ];
+    for (old, margin, entries) in cases {
+        for entry in entries {
+            let (line, message) = refusal("production", old, &format!("{margin}{entry}{old}"));
+            assert_eq!(line.trim(), *entry);
+            assert!(message.starts_with("unknown key"), "{message}");
+        }
+    }
 }
 
 #[test]

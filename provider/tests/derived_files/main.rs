@@ -1,0 +1,51 @@
+//! What is derived from the provider's schema, so that an attribute is described only once
+//! (ADR 0019). `make docs` writes the files.
+
+#![allow(
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "a failed assumption fails the test and names the line"
+)]
+
+mod json_schema;
+mod modules;
+
+use std::fs;
+
+use test_support::repository;
+use tf_provider::__private::Block;
+
+fn schema_of(resource: &str) -> Block {
+    let resources = terraform_provider_inferadb::resources();
+    let name = resource.strip_prefix("inferadb_").unwrap();
+    let resource = resources.iter().find(|it| it.name() == name);
+    resource.unwrap().block().clone()
+}
+
+/// Returns a schema without what no variable and no key can set: computed attributes, and the
+/// blocks for existing machines, which only the provider supports.
+fn arguments(mut block: Block) -> Block {
+    block.attributes.retain(|_, it| it.required || it.optional);
+    block
+        .blocks
+        .retain(|name, _| name != "metal" && name != "machine");
+    for nested in block.blocks.values_mut() {
+        nested.block = arguments(nested.block.clone());
+    }
+    block
+}
+
+fn read(path: &str) -> String {
+    fs::read_to_string(repository().join(path)).unwrap()
+}
+
+#[track_caller]
+fn assert_up_to_date(path: &str, content: &str) {
+    if std::env::var_os("UPDATE_DOCS").is_some() && read(path) != content {
+        fs::write(repository().join(path), content).unwrap();
+    }
+    assert!(
+        read(path) == content,
+        "{path} is out of date. Run `make docs`."
+    );
+}
