@@ -3,8 +3,8 @@
 # Terraform must reach the private network, for example through a VPN.
 # Read docs/guides/existing-machines.md first.
 
-variable "records" {
-  description = "Bucket for the provider's records and the cluster's secrets, as s3://NAME."
+variable "inventory" {
+  description = "Bucket for the provider's inventory and the cluster's secrets, as s3://NAME."
   type        = string
 }
 
@@ -30,7 +30,7 @@ provider "inferadb" {
   environment = "lab"
 
   metal {
-    records     = var.records
+    inventory   = var.inventory
     s3_endpoint = "https://${local.location}.your-objectstorage.com"
     s3_region   = local.location
   }

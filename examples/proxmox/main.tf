@@ -2,8 +2,8 @@
 # bpg/proxmox 0.111. That provider has never run it, not even with `terraform validate`.
 # Read docs/guides/existing-machines.md first.
 
-variable "records" {
-  description = "Absolute path of an existing directory for the provider's records and the cluster's secrets."
+variable "inventory" {
+  description = "Absolute path of an existing directory for the provider's inventory and the cluster's secrets."
   type        = string
 }
 
@@ -29,7 +29,7 @@ provider "inferadb" {
   environment = "lab"
 
   metal {
-    records = var.records
+    inventory = var.inventory
   }
 }
 

@@ -85,7 +85,7 @@ pub trait Cloud:
     }
 
     /// Returns the API that only a cloud of listed machines has.
-    fn records(&self) -> Option<&dyn crate::RecordsApi> {
+    fn inventory(&self) -> Option<&dyn crate::InventoryApi> {
         None
     }
 
@@ -155,8 +155,8 @@ pub fn capability_mismatches(cloud: &dyn Cloud) -> Vec<&'static str> {
             capabilities.rebuilds_machines,
         ),
         (
-            "records",
-            cloud.records().is_some(),
+            "inventory",
+            cloud.inventory().is_some(),
             !capabilities.new_machines.is_supported(),
         ),
     ];

@@ -147,7 +147,7 @@ pub struct ClusterSpec {
 /// Actual state of a cluster, without its machines. Missing parts are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterState {
-    /// ID of the anchor: on AWS the nodes' security group, on DigitalOcean a record in Spaces, on
+    /// ID of the anchor: on AWS the nodes' security group, on DigitalOcean a file in Spaces, on
     /// Docker a volume.
     pub anchor_id: String,
     /// Firewall of the API load balancer, if that is an object of its own.

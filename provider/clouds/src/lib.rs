@@ -33,6 +33,7 @@ pub mod gcp;
 mod group;
 mod home;
 mod integration;
+mod inventory;
 mod machine;
 pub mod metal;
 mod objects;
@@ -40,7 +41,6 @@ pub mod policy;
 pub mod poll;
 mod project;
 mod quota;
-mod records;
 mod region;
 mod resource_kind;
 mod secrets;
@@ -80,6 +80,7 @@ pub use integration::{
     CloudController, ControllerInput, CredentialProvider, IntegrationApi, IntegrationSpec,
     IntegrationState, LateIntegrationApi, NodeIdentity, TokenSecret, Volume, VolumePolicy,
 };
+pub use inventory::{Endpoints, InventoryApi};
 pub use machine::{
     ClusterRef, Image, Machine, MachineApi, MachineCopy, MachineRole, MachineSpec, MachineStatus,
     MachineType, Pricing, RootDisk, RootDiskApi, StatusCheckApi, machine_name,
@@ -87,7 +88,6 @@ pub use machine::{
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use project::ProjectApi;
 pub use quota::{Demand, MachineDemand, Need, Quota, QuotaApi, QuotaTotals};
-pub use records::{Endpoints, RecordsApi};
 pub use region::{
     BalancerSizing, ExistingNetwork, ExistingNetworkApi, IngressState, NetworkCheck,
     NetworkProblem, NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet, Topology,

@@ -9,10 +9,10 @@ pub enum ResourceKind {
     /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress
     /// load balancer in an existing network.
     Region,
-    /// A cluster. Its anchor is the nodes' security group on AWS, a record in Spaces on
+    /// A cluster. Its anchor is the nodes' security group on AWS, a file in Spaces on
     /// DigitalOcean, and a volume on Docker.
     Cluster,
-    /// A backup store. Its anchor is the bucket on AWS, a record in Spaces on DigitalOcean, and a
+    /// A backup store. Its anchor is the bucket on AWS, a file in Spaces on DigitalOcean, and a
     /// volume on Docker.
     Backup,
 }

@@ -200,6 +200,12 @@ fn only_the_program_depends_on_a_cloud() {
 }
 
 #[test]
+fn existing_machines_need_no_cloud() {
+    let graph = Graph::of("-p clouds-metal");
+    assert!(graph.contains("s3-client") && !graph.contains("clouds-digitalocean"));
+}
+
+#[test]
 fn features_select_the_clouds_of_the_program() {
     let clouds = |arguments: &str| {
         let graph = Graph::of(&format!("-p terraform-provider-inferadb{arguments}"));

@@ -42,7 +42,7 @@ pub struct Observation {
     pub has_leftovers: bool,
     /// The unhealthy machines that the plan of the running apply has left alone.
     pub deferred_repairs: BTreeSet<MachineId>,
-    /// The listed machines that may leave without a reset. See [`crate::listed::Record::may_skip_reset`].
+    /// The listed machines that may leave without a reset. See [`crate::listed::InventoryEntry::may_skip_reset`].
     pub released: BTreeSet<MachineId>,
     /// The listed machines at whose address another machine of the cluster responds.
     pub misplaced: BTreeSet<MachineId>,

@@ -45,7 +45,7 @@ pub struct Connectors {
     pub docker: Option<Connector<DockerSettings>>,
     /// Connects to Google Cloud.
     pub gcp: Option<Connector<GcpSettings>>,
-    /// Opens the records of machines that already exist.
+    /// Opens the inventory of machines that already exist.
     pub metal: Option<Connector<MetalSettings>>,
 }
 

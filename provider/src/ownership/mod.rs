@@ -226,7 +226,7 @@ pub(crate) fn missing(kind: ResourceKind, id: &str) -> Diagnostic {
 /// Returns the error for a resource that has lost what identifies it. `object` starts a sentence.
 pub(crate) fn unrecognized(id: &str, object: &str) -> Diagnostic {
     Diagnostic::error(format!("`{id}` still exists, but is no longer recognized")).detail(format!(
-        "{object} exists. But a tag, name or record by which the provider finds the resource was \
+        "{object} exists. But a tag, name or file by which the provider finds the resource was \
          changed or deleted. Nothing was changed.\n\n\
          Revert that change, as \
          https://github.com/inferadb/deploy/blob/main/docs/guides/drift.md#restore-an-anchor-resource \

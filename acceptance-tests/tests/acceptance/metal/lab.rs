@@ -14,7 +14,7 @@ use crate::harness::assertions::cluster;
 use crate::harness::world::World;
 
 pub(super) const SIZE: u64 = 64 << 30;
-pub(super) const BUCKET: &str = "lab-records";
+pub(super) const BUCKET: &str = "lab-inventory";
 const VIP: u8 = 250;
 
 /// The sandbox, and a workspace. Machine N is `mN`, with the address `NETWORK.N`.
@@ -86,14 +86,14 @@ pub(super) fn suggested_adoption(refused: &Outcome) -> String {
 }
 
 impl Lab {
-    /// Starts without machines, and with the records in a directory.
+    /// Starts without machines, and with the inventory in a directory.
     pub(super) async fn start(kind: Kind) -> Self {
         let world = World::start().await;
         let mut workspace = world.workspace(kind, &world.region());
-        std::fs::create_dir(workspace.path().join("records")).unwrap();
+        std::fs::create_dir(workspace.path().join("inventory")).unwrap();
         workspace.set(
-            "INFERADB_METAL_RECORDS",
-            workspace.path().join("records").to_str().unwrap(),
+            "INFERADB_METAL_INVENTORY",
+            workspace.path().join("inventory").to_str().unwrap(),
         );
         let network = world.cidr().replace("0/16", "");
         let cluster = Cluster {
@@ -137,7 +137,7 @@ impl Lab {
         lab
     }
 
-    /// Keeps the records in a bucket, which also makes each write a call in the ledger.
+    /// Keeps the inventory in a bucket, which also makes each write a call in the ledger.
     pub(super) fn use_bucket(&mut self) {
         self.world.digitalocean().put_bucket(BUCKET, false);
         for (name, value) in self.world.env() {
@@ -153,11 +153,11 @@ impl Lab {
             }
         }
         self.workspace
-            .set("INFERADB_METAL_RECORDS", format!("s3://{BUCKET}"));
+            .set("INFERADB_METAL_INVENTORY", format!("s3://{BUCKET}"));
     }
 
-    pub(super) fn records(&self) -> PathBuf {
-        self.workspace.path().join("records")
+    pub(super) fn inventory(&self) -> PathBuf {
+        self.workspace.path().join("inventory")
     }
 
     pub(super) fn nodes(&self) -> &NodeHost {

@@ -45,7 +45,7 @@ async fn run_with_kills(lab: &mut Lab, command: &str) {
                 return false;
             }
             let mut changes_of_nodes = changes_of_nodes.lock().unwrap();
-            // All records have the same key, so a write is known by what has happened before it.
+            // All entries have the same key, so a write is known by what has happened before it.
             let name = if call.plane == Plane::Cloud {
                 writes += 1;
                 format!("write {writes} after {} changes", changes_of_nodes.len())
@@ -164,7 +164,7 @@ async fn resumes_after_a_kill_at_each_change(kind: Kind) {
 async fn restores_a_snapshot_on_the_same_machines(kind: Kind) {
     let mut lab = Lab::start(kind).await;
     lab.list(1, 1).await;
-    let bucket = lab.records().to_str().unwrap().to_owned();
+    let bucket = lab.inventory().to_str().unwrap().to_owned();
     lab.cluster.metal = WIPE.to_owned();
     lab.cluster.extra = format!("etcd_snapshots {{\nbucket = \"{bucket}\"\n}}");
     lab.cluster.kubernetes_version = test_support::versions::PREVIOUS_KUBERNETES.to_owned();
@@ -189,7 +189,7 @@ async fn restores_a_snapshot_on_the_same_machines(kind: Kind) {
         .fails()
         .says(&["cannot be replaced"]);
 
-    let snapshots = super::records::files(&lab.records());
+    let snapshots = super::inventory::files(&lab.inventory());
     let key = snapshots
         .iter()
         .find(|it| it.contains("test/metal") && !it.ends_with("secrets.yaml"))

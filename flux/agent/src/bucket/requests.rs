@@ -4,22 +4,16 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use aws_credential_types::Credentials;
-use aws_sigv4::http_request::{
-    PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SigningSettings,
-    UriPathNormalizationMode, sign,
-};
-use aws_sigv4::sign::v4::SigningParams;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::BytesMut;
 use http::header::CONTENT_LENGTH;
-use http::{HeaderValue, Method, StatusCode};
+use http::{Method, StatusCode};
 use http_body_util::StreamBody;
 use hyper::body::Frame;
 use md5::{Digest as _, Md5};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Body, Certificate, Client, Request, Response};
+use s3_client::{AccessKey, Payload};
 use serde::Deserialize;
 use tokio::fs::File;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
@@ -29,11 +23,6 @@ use super::listing::{Listing, Original};
 use super::url::BackupUrl;
 use crate::context::Context;
 
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
-    .remove(b'.')
-    .remove(b'_')
-    .remove(b'~')
-    .remove(b'-');
 const MAX_RETRIES: u32 = 3;
 /// A transfer ends after this time without progress.
 const MAX_STALL: Duration = Duration::from_mins(1);
@@ -215,30 +204,22 @@ impl<'a> Bucket<'a> {
     }
 
     fn request(&self, method: &Method, key: &str, query: &[(&str, String)]) -> Result<Request> {
-        let escape = |text: &str| utf8_percent_encode(text, RESERVED).to_string();
         // A URL would resolve them, and so name another object.
         if key.split('/').any(|part| part == "." || part == "..") {
             bail!("the key {key} is no plain path");
         }
-        let parts = key.split('/').filter(|_| !key.is_empty());
-        let path: Vec<String> = [&*self.url.bucket]
-            .into_iter()
-            .chain(parts)
-            .map(escape)
-            .collect();
+        let path = match key {
+            "" => self.url.bucket.clone(),
+            key => format!("{}/{key}", self.url.bucket),
+        };
         let scheme = if self.url.is_secure() {
             "https"
         } else {
             "http"
         };
-        let mut url: reqwest::Url =
-            format!("{scheme}://{}/{}", self.host, path.join("/")).parse()?;
-        let pairs = query
-            .iter()
-            .map(|(name, value)| format!("{name}={}", escape(value)));
-        let query = pairs.collect::<Vec<_>>().join("&");
-        url.set_query(Some(&*query).filter(|query| !query.is_empty()));
-        Ok(Request::new(method.clone(), url))
+        let query = query.iter().map(|(name, value)| (*name, &**value));
+        let url = s3_client::url(&format!("{scheme}://{}", self.host), &path, query);
+        Ok(Request::new(method.clone(), url.parse()?))
     }
 
     async fn send(&self, mut request: Request, size: u64) -> Result<Response> {
@@ -254,39 +235,20 @@ impl<'a> Bucket<'a> {
     }
 
     async fn sign(&self, request: &mut Request) -> Result<()> {
-        let identity = self.credentials().await?.into();
-        let mut settings = SigningSettings::default();
-        settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
-        settings.percent_encoding_mode = PercentEncodingMode::Single;
-        settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
-        let parameters = SigningParams::builder()
-            .identity(&identity)
-            .region(&self.region)
-            .name("s3")
-            .time(SystemTime::now())
-            .settings(settings)
-            .build()?;
-        let md5 = request
-            .headers()
-            .get("content-md5")
-            .map(HeaderValue::to_str);
-        let signable = SignableRequest::new(
-            request.method().as_str(),
-            request.url().as_str(),
-            md5.transpose()?.map(|md5| ("content-md5", md5)).into_iter(),
-            SignableBody::UnsignedPayload,
-        )?;
-        let (instructions, _) = sign(signable, &parameters.into())?.into_parts();
-        for header in instructions.into_parts().0 {
-            let mut value = HeaderValue::from_str(header.value())?;
-            value.set_sensitive(true);
-            request.headers_mut().insert(header.name(), value);
-        }
-        Ok(())
+        let key = self.access_key().await?;
+        let (method, url) = (request.method().clone(), request.url().to_string());
+        let headers = request.headers_mut();
+        key.sign(
+            (&method, &url),
+            headers,
+            Payload::Unsigned,
+            SystemTime::now(),
+        )
+        .map_err(|error| anyhow!(error))
     }
 
     /// Reads the file for each request, because a sidecar renews it.
-    async fn credentials(&self) -> Result<Credentials> {
+    async fn access_key(&self) -> Result<AccessKey> {
         let path = self.context.require("FDB_BLOB_CREDENTIALS")?;
         let text = tokio::fs::read(&path).await.map(Zeroizing::new);
         let text = text.with_context(|| format!("cannot read {path}"))?;
@@ -296,19 +258,12 @@ impl<'a> Bucket<'a> {
         let name = self.url.account();
         let account = file.accounts.get(&name);
         let account = account.with_context(|| format!("there are no credentials for {name}"))?;
-        let token = account.token.as_ref().map(|token| token.to_string());
-        let token = token.filter(|token| !token.is_empty());
-        // aws-sigv4 panics if they do not fit into a header.
-        for text in token.iter().chain([&account.api_key]) {
-            HeaderValue::from_str(text)?;
-        }
-        Ok(Credentials::new(
-            &account.api_key,
-            &*account.secret,
-            token,
-            None,
-            "file",
-        ))
+        Ok(AccessKey {
+            id: account.api_key.clone(),
+            secret: account.secret.clone(),
+            token: account.token.clone().filter(|token| !token.is_empty()),
+            region: self.region.clone(),
+        })
     }
 }
 

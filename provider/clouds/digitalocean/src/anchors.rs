@@ -1,4 +1,4 @@
-//! Anchor resources: the VPC of a region, whose description has its owner, and the record of a
+//! Anchor resources: the VPC of a region, whose description has its owner, and the JSON file of a
 //! cluster. Those of backup stores are in `backup_anchors`.
 
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::api::{CACHED, FRESH};
 use crate::backup_anchors::BackupAnchor;
 use crate::client::DigitalOcean;
 use crate::naming;
-use crate::records::Record;
+use crate::private_buckets::AnchorData;
 
 const MAX_DESCRIPTION: usize = 255;
 
@@ -26,7 +26,7 @@ pub(crate) struct Anchor {
     pub(crate) scope: Scope,
     /// The VPC of the region.
     pub(crate) vpc: Vpc,
-    pub(crate) record: Record,
+    pub(crate) data: AnchorData,
 }
 
 impl Anchor {
@@ -40,7 +40,7 @@ impl Anchor {
         let mut fields: Tags = fields
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .collect();
-        let record = Record {
+        let data = AnchorData {
             id: vpc.id.clone(),
             name: scope.region.clone(),
             ownership_id: fields.remove(tags::OWNERSHIP_ID),
@@ -58,7 +58,7 @@ impl Anchor {
             kind: ResourceKind::Region,
             scope,
             vpc: vpc.clone(),
-            record,
+            data,
         })
     }
 
@@ -66,12 +66,12 @@ impl Anchor {
         AnchorResource {
             network_id: Some(self.vpc.id.clone()),
             cidr: (self.kind == ResourceKind::Region).then_some(self.vpc.ip_range),
-            ..self.record.resource(self.kind, &self.scope)
+            ..self.data.resource(self.kind, &self.scope)
         }
     }
 
     pub(crate) fn owned_by(self, owner: &OwnershipId) -> Result<Self> {
-        if self.record.ownership_id.as_ref() == Some(&owner.0) {
+        if self.data.ownership_id.as_ref() == Some(&owner.0) {
             Ok(self)
         } else {
             Err(self.resource().ownership_mismatch())
@@ -110,10 +110,13 @@ pub(crate) async fn list(
     }
     let mut anchors = Vec::new();
     for region in regions {
-        let records = cloud.records.list(&region.vpc.id, kind, max_age).await?;
-        anchors.extend(records.iter().map(|record| Anchor {
+        let found = cloud
+            .private_buckets
+            .list(&region.vpc.id, kind, max_age)
+            .await?;
+        anchors.extend(found.iter().map(|data| Anchor {
             kind,
-            record: record.clone(),
+            data: data.clone(),
             ..region.clone()
         }));
     }
@@ -129,7 +132,7 @@ pub(crate) async fn find(
     Ok(list(cloud, kind, max_age)
         .await?
         .into_iter()
-        .find(|anchor| anchor.record.id == id))
+        .find(|anchor| anchor.data.id == id))
 }
 
 pub(crate) async fn named(
@@ -141,7 +144,7 @@ pub(crate) async fn named(
     Ok(list(cloud, kind, FRESH)
         .await?
         .into_iter()
-        .find(|anchor| anchor.scope == *scope && anchor.record.name == name))
+        .find(|anchor| anchor.scope == *scope && anchor.data.name == name))
 }
 
 /// Returns the current anchor. Fails if it has another owner.
@@ -181,20 +184,20 @@ pub(crate) fn deleted(kind: &str, id: &str) -> Error {
 pub(crate) async fn update(
     cloud: &DigitalOcean,
     mut anchor: Anchor,
-    change: impl FnOnce(&mut Record),
+    change: impl FnOnce(&mut AnchorData),
 ) -> Result<Anchor> {
-    let before = anchor.record.clone();
-    change(&mut anchor.record);
-    if anchor.record == before {
+    let before = anchor.data.clone();
+    change(&mut anchor.data);
+    if anchor.data == before {
         return Ok(anchor);
     }
     if anchor.kind == ResourceKind::Region {
         let description = description(
-            anchor.record.ownership_id.as_deref().unwrap_or_default(),
-            &anchor.record.completion,
+            anchor.data.ownership_id.as_deref().unwrap_or_default(),
+            &anchor.data.completion,
         );
         let description = anchor
-            .record
+            .data
             .notes
             .iter()
             .fold(description, |text, (key, value)| {
@@ -224,8 +227,8 @@ pub(crate) async fn update(
             .await?;
     } else {
         cloud
-            .records
-            .write(&anchor.vpc.id, anchor.kind, &anchor.record)
+            .private_buckets
+            .write(&anchor.vpc.id, anchor.kind, &anchor.data)
             .await?;
     }
     Ok(anchor)
@@ -247,7 +250,7 @@ impl AnchorApi for DigitalOcean {
 
     async fn tag_anchor(&self, anchor: &AnchorResource, tag: &AnchorTag) -> Result<()> {
         let is_gone = || deleted(tags::kind_name(anchor.kind), &anchor.id);
-        let change = |record: &mut Record| record.set(tag);
+        let change = |data: &mut AnchorData| data.set(tag);
         if anchor.kind == ResourceKind::Backup {
             let current = BackupAnchor::find(self, &anchor.id, FRESH).await?;
             let current = current.ok_or_else(is_gone)?;

@@ -4,12 +4,12 @@ use clouds::{
     ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Error, ObjectApi, OwnershipId, Result,
 };
 use clouds_macros::async_trait;
+use s3_client::{Retention, S3Bucket};
 
 use crate::anchors::deleted;
 use crate::api::{CACHED, FRESH};
 use crate::backup_anchors::BackupAnchor;
 use crate::client::DigitalOcean;
-use crate::spaces::{Retention, Space};
 
 #[async_trait]
 impl BackupApi for DigitalOcean {
@@ -25,12 +25,12 @@ impl BackupApi for DigitalOcean {
         let anchor = BackupAnchor::owned(self, &spec.name, cx.ownership_id)
             .await?
             .ok_or_else(|| deleted("backup store", &spec.name))?
-            .update(self, |record| record.tags.clone_from(&spec.tags))
+            .update(self, |data| data.tags.clone_from(&spec.tags))
             .await?;
         let current = describe(self, &anchor).await?;
         cx.observer.observe(&current);
         bucket.make_private().await?;
-        anchor.bucket(self).protect_records().await?;
+        anchor.bucket(self).protect().await?;
         if !current.versioning {
             bucket.enable_versioning().await?;
         }
@@ -114,11 +114,11 @@ impl ObjectApi for DigitalOcean {
     }
 }
 
-/// Writes the record first. Otherwise, the bucket of a killed apply would look like one of the
+/// Writes the anchor first. Otherwise, the bucket of a killed apply would look like one of the
 /// user.
 async fn create(
     cloud: &DigitalOcean,
-    bucket: &Space,
+    bucket: &S3Bucket,
     spec: &BackupSpec,
     owner: &OwnershipId,
 ) -> Result<()> {
@@ -137,12 +137,12 @@ async fn create(
 }
 
 async fn describe(cloud: &DigitalOcean, anchor: &BackupAnchor) -> Result<BackupState> {
-    let bucket = cloud.spaces.bucket(&anchor.record.id);
+    let bucket = cloud.spaces.bucket(&anchor.data.id);
     let versioning = bucket.is_versioned().await?;
     let (retention, has_foreign_rule) = bucket.retention().await?;
     let mut drift = bucket.access_drift().await?;
     let is_private = drift.is_empty();
-    drift.extend(anchor.bucket(cloud).record_drift().await?);
+    drift.extend(anchor.bucket(cloud).privacy_drift().await?);
     if has_foreign_rule {
         drift.push(format!(
             "bucket `{}` has a foreign lifecycle rule",
@@ -158,7 +158,7 @@ async fn describe(cloud: &DigitalOcean, anchor: &BackupAnchor) -> Result<BackupS
         noncurrent_days: retention.noncurrent,
         abort_incomplete_days: retention.incomplete,
         retention_days: retention.current,
-        tags: anchor.record.tags.clone(),
+        tags: anchor.data.tags.clone(),
         ..BackupState::default()
     })
 }

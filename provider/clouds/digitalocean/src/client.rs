@@ -6,21 +6,24 @@ use std::time::Duration;
 
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{CloudRegion, Error, ProviderType, Result};
+use s3_client::{AccessKey, S3Client, Sender};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use crate::api::Api;
-use crate::pacing::Pacing;
-use crate::records::Records;
-use crate::requests::Sender;
-use crate::spaces::{AccessKey, Spaces};
+use crate::limits;
+use crate::private_buckets::PrivateBuckets;
+
+/// The region in signatures. The endpoint selects the real one, and `digitalocean/digitalocean`
+/// also signs for this one everywhere.
+const SIGNING_REGION: &str = "us-east-1";
 
 pub(crate) struct DigitalOcean {
     pub(crate) cloud_region: CloudRegion,
     pub(crate) api: Api,
-    pub(crate) spaces: Spaces,
-    pub(crate) records: Records,
+    pub(crate) spaces: S3Client,
+    pub(crate) private_buckets: PrivateBuckets,
     /// The Droplets that this process has added to a load balancer, and when they count as healthy.
     pub(crate) new_targets: Mutex<BTreeMap<u64, Instant>>,
     pub(crate) connected_at: Instant,
@@ -50,7 +53,7 @@ fn deregistration_delay(settings: &DigitalOceanSettings) -> Result<Duration> {
 
 impl DigitalOcean {
     pub(crate) fn new(region: &str, settings: DigitalOceanSettings) -> Result<Self> {
-        let sender = Arc::new(Sender::new(Pacing::new(&settings, variable)?));
+        let sender = Arc::new(Sender::new(limits::read(&settings, variable)?));
         let deregistration_delay = deregistration_delay(&settings)?;
         let token = settings.token.or_else(|| {
             variable("DIGITALOCEAN_TOKEN")
@@ -109,23 +112,24 @@ impl DigitalOcean {
             .as_deref()
             .unwrap_or("https://{{.Region}}.digitaloceanspaces.com");
         let bucket_region = (cloud_region.descriptor().bucket_region)(region);
-        let spaces = Spaces::new(
+        let spaces = S3Client::new(
             sender,
-            url,
+            ("spaces_endpoint", url),
             bucket_region,
             Arc::new(AccessKey {
                 id,
                 secret,
-                region: crate::spaces::SIGNING_REGION.to_owned(),
+                token: None,
+                region: SIGNING_REGION.to_owned(),
             }),
         )?;
 
-        let records = Records::new(spaces.clone());
+        let private_buckets = PrivateBuckets::new(spaces.clone());
         Ok(Self {
             cloud_region,
             api,
             spaces,
-            records,
+            private_buckets,
             new_targets: Mutex::default(),
             connected_at: Instant::now(),
             deregistration_delay,

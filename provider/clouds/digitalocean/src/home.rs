@@ -8,6 +8,7 @@ use clouds::{
 use clouds_macros::async_trait;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use s3_client::{Retention, if_exists};
 use serde::Deserialize;
 use serde_json::json;
 use zeroize::Zeroizing;
@@ -17,8 +18,6 @@ use crate::api::CACHED;
 use crate::client::DigitalOcean;
 use crate::load_balancer::Balancer;
 use crate::region::dns::{path, records_named};
-use crate::requests::if_exists;
-use crate::spaces::Retention;
 
 const KEYS: &str = "/v2/spaces/keys";
 /// The lowest TTL that DigitalOcean allows. After a failover, clients use the old address for this

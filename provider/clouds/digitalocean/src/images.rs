@@ -9,13 +9,12 @@ use clouds::ResourceKind::Cluster;
 use clouds::poll::Poll;
 use clouds::{Bucket, ClusterRef, DiskImageApi, DiskImageSource, DiskImageSpec, Error, Result};
 use clouds_macros::async_trait;
+use s3_client::{S3Bucket, if_exists};
 use serde_json::json;
 
 use crate::api::types::{Droplet, Image, Resource};
 use crate::api::{Api, CACHED, FRESH, LISTING_DELAY};
 use crate::client::DigitalOcean;
-use crate::requests::if_exists;
-use crate::spaces::Space;
 use crate::{anchors, naming};
 
 /// The only architecture of Droplets.
@@ -26,7 +25,7 @@ const AVAILABLE: &str = "available";
 /// The status after a failed import.
 const FAILED: &str = "deleted";
 
-/// The record of an image that the provider has requested.
+/// The marker of an image that the provider has requested.
 struct Import {
     /// Ends with a random number, which nobody knows before the request.
     name: String,
@@ -46,9 +45,9 @@ impl Import {
     }
 }
 
-/// The folder with the records of a cluster's images.
+/// The folder with the markers of a cluster's images.
 struct Imports {
-    bucket: Space,
+    bucket: S3Bucket,
     folder: String,
 }
 
@@ -57,7 +56,7 @@ impl Imports {
         let cluster = anchors::find(cloud, Cluster, cluster_id, CACHED).await?;
         let cluster = cluster.ok_or_else(|| anchors::deleted("cluster", cluster_id))?;
         Ok(Self {
-            bucket: cloud.records.bucket(&cluster.vpc.id),
+            bucket: cloud.private_buckets.bucket(&cluster.vpc.id),
             folder: format!("images/{cluster_id}/"),
         })
     }
@@ -85,7 +84,7 @@ impl Imports {
             .await
     }
 
-    /// Returns the images that exist, each with its record.
+    /// Returns the images that exist, each with its marker.
     async fn images(&self, api: &Api) -> Result<Vec<(Import, Image)>> {
         let images = api.list::<Image>(CACHED).await?;
         let with_image = |import: Import| {

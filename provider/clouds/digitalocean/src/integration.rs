@@ -13,7 +13,7 @@ use crate::anchors::{self, Anchor};
 use crate::api::types::{Droplet, Volume};
 use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
-use crate::records::Integration;
+use crate::private_buckets::Integration;
 
 /// The issuer of service-account tokens, which is kubeadm's default. Nothing outside of the cluster
 /// verifies its tokens.
@@ -105,8 +105,8 @@ async fn record(
 ) -> Result<()> {
     let anchor = anchors::find(cloud, Cluster, &cluster.anchor_id, FRESH).await?;
     let anchor = anchor.ok_or_else(|| anchors::deleted("cluster", &cluster.anchor_id))?;
-    anchors::update(cloud, anchor, |record| {
-        change(record.integration.get_or_insert_default());
+    anchors::update(cloud, anchor, |data| {
+        change(data.integration.get_or_insert_default());
     })
     .await
     .map(drop)
@@ -118,8 +118,8 @@ pub(crate) fn state(cluster: &Anchor) -> Option<IntegrationState> {
         is_managed: true,
     };
     Some(IntegrationState {
-        previous_issuer: cluster.record.integration.as_ref()?.previous_issuer.clone(),
-        cluster_id: cluster_id(&cluster.scope, &cluster.record.name),
+        previous_issuer: cluster.data.integration.as_ref()?.previous_issuer.clone(),
+        cluster_id: cluster_id(&cluster.scope, &cluster.data.name),
         cluster_tag: String::new(),
         control_plane_identity: none.clone(),
         worker_identity: none,
@@ -128,7 +128,7 @@ pub(crate) fn state(cluster: &Anchor) -> Option<IntegrationState> {
 
 pub(crate) fn token_issuer(cluster: &Anchor) -> Option<TokenIssuer> {
     Some(TokenIssuer {
-        url: cluster.record.integration.as_ref()?.issuer.clone()?,
+        url: cluster.data.integration.as_ref()?.issuer.clone()?,
         provider_id: None,
     })
 }

@@ -1,11 +1,11 @@
 //! DigitalOcean as a cloud.
 //!
-//! A region is a VPC, an ingress load balancer, and a private bucket for [`records`]. A cluster is
-//! a record, a firewall, an API load balancer, imported images and Droplets. A backup store is a
-//! record and a bucket.
+//! A region is a VPC, an ingress load balancer, and one of the [`private_buckets`]. A cluster is
+//! a file in that bucket, a firewall, an API load balancer, imported images and Droplets. A backup
+//! store is a bucket, and a private one with its anchor.
 //!
 //! Start reading in [`region`], [`cluster`], [`machines`] and [`backup`]. They use, from top to
-//! bottom: [`anchors`], [`records`], [`api`] and [`spaces`], and [`requests`].
+//! bottom: [`anchors`], [`private_buckets`], and [`api`] and [`s3_client`].
 
 mod anchors;
 mod api;
@@ -16,15 +16,13 @@ mod cluster;
 mod home;
 mod images;
 mod integration;
+mod limits;
 mod load_balancer;
 mod machines;
 mod naming;
-mod pacing;
+mod private_buckets;
 mod quotas;
-mod records;
 mod region;
-mod requests;
-mod spaces;
 mod tags;
 
 use std::sync::Arc;
@@ -39,7 +37,6 @@ use clouds_macros::async_trait;
 
 use self::api::types::Account;
 use self::client::DigitalOcean;
-pub use self::spaces::{S3Service, s3_bucket};
 
 /// Returns a client for a region. Its first call connects.
 ///

@@ -4,12 +4,12 @@
 use clouds::Result;
 use clouds::tags::{PREFIX, Tags};
 use http::Method;
+use s3_client::if_exists;
 use serde_json::{Value as Json, json};
 
 use crate::api::types::{Droplet, Tag};
 use crate::api::{Api, parse};
 use crate::naming;
-use crate::requests::if_exists;
 
 /// A key and a value of the provider on a Droplet: `inferadb:CLUSTER_ID:KEY:VERSION:VALUE`.
 ///
@@ -80,7 +80,7 @@ fn unescape(text: &str) -> Option<String> {
 }
 
 /// Returns the user's tags as `key:value`, with `_` for other characters. Only people read them:
-/// records have the exact ones.
+/// anchors have the exact ones.
 pub(crate) fn of_user(tags: &Tags) -> Vec<String> {
     let plain = |text: &str| {
         text.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_")

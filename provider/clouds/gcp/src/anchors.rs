@@ -1,4 +1,4 @@
-//! Anchor resources: a secret without a value, with a [`Record`] in an annotation. Its labels are
+//! Anchor resources: a secret without a value, with [`AnchorData`] in an annotation. Its labels are
 //! the user's tags.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,11 +20,11 @@ use crate::failure::{deleted, while_stale};
 use crate::secrets::{Secret, unreadable};
 use crate::storage::StorageBucket;
 
-const ANNOTATION: &str = "inferadb-record";
+const ANNOTATION: &str = "inferadb-anchor";
 
 /// Who owns a resource, and those of its settings that no other object has.
 #[derive(Clone, Default, Deserialize, Serialize)]
-pub(crate) struct Record {
+pub(crate) struct AnchorData {
     /// The prefix of the names of the resource's objects.
     pub(crate) id: String,
     pub(crate) name: String,
@@ -35,7 +35,7 @@ pub(crate) struct Record {
     pub(crate) nonce: String,
     /// The provider's own tags.
     tags: Tags,
-    pub(crate) network: NetworkRecord,
+    pub(crate) network: NetworkData,
     /// Whether the load balancer has a public address.
     pub(crate) public: bool,
     /// The configured CIDR blocks by port of an internal load balancer.
@@ -49,7 +49,7 @@ pub(crate) struct Record {
 
 /// The network that a region has, or that a cluster is in.
 #[derive(Clone, Default, Deserialize, Serialize)]
-pub(crate) struct NetworkRecord {
+pub(crate) struct NetworkData {
     pub(crate) name: String,
     pub(crate) cidr: Ipv4Net,
     pub(crate) private: bool,
@@ -85,7 +85,7 @@ pub(crate) struct GroupLimits {
     pub(crate) autoscaled: bool,
 }
 
-impl Record {
+impl AnchorData {
     pub(crate) fn new(
         cloud: &Gcp,
         id: &str,
@@ -139,7 +139,7 @@ impl Record {
     }
 }
 
-impl NetworkRecord {
+impl NetworkData {
     pub(crate) fn path(&self, cloud: &Gcp) -> String {
         cloud.compute.path::<Network>(&Location::Global, &self.name)
     }
@@ -177,7 +177,7 @@ impl NetworkRecord {
 #[derive(Clone)]
 pub(crate) struct Anchor {
     kind: ResourceKind,
-    pub(crate) record: Record,
+    pub(crate) data: AnchorData,
     pub(crate) labels: Tags,
 }
 
@@ -195,46 +195,42 @@ pub(crate) fn owner(kind: ResourceKind, id: &str) -> String {
 }
 
 impl Anchor {
-    /// A damaged record is an error, because the resource would otherwise count as deleted.
+    /// A damaged annotation is an error, because the resource would otherwise count as deleted.
     fn parse(kind: ResourceKind, secret: &Secret) -> Result<Option<Self>> {
         let json = secret
             .annotations
             .get(ANNOTATION)
             .filter(|_| secret.id().starts_with(&secret_id(kind, "")));
         let Some(json) = json else { return Ok(None) };
-        let record: Record = serde_json::from_str(json)
+        let data: AnchorData = serde_json::from_str(json)
             .map_err(|error| unreadable(&format!("`{}`", secret.id()), &error))?;
-        Ok((secret.id() == secret_id(kind, &record.id)).then(|| Self {
+        Ok((secret.id() == secret_id(kind, &data.id)).then(|| Self {
             kind,
-            record,
+            data,
             labels: secret.labels.clone(),
         }))
     }
 
     pub(crate) fn owner(&self) -> String {
-        owner(self.kind, &self.record.id)
+        owner(self.kind, &self.data.id)
     }
 
     pub(crate) fn resource(&self, cloud: &Gcp) -> AnchorResource {
-        let record = &self.record;
+        let data = &self.data;
         AnchorResource {
             kind: self.kind,
-            id: record.id.clone(),
-            scope: record.scope(),
-            name: record.name.clone(),
-            ownership_id: record
-                .tags
-                .get(tags::OWNERSHIP_ID)
-                .cloned()
-                .map(OwnershipId),
-            finished: record.is_finished(),
-            network_id: (self.kind != ResourceKind::Backup).then(|| record.network.path(cloud)),
-            cidr: (self.kind == ResourceKind::Region).then_some(record.network.cidr),
+            id: data.id.clone(),
+            scope: data.scope(),
+            name: data.name.clone(),
+            ownership_id: data.tags.get(tags::OWNERSHIP_ID).cloned().map(OwnershipId),
+            finished: data.is_finished(),
+            network_id: (self.kind != ResourceKind::Backup).then(|| data.network.path(cloud)),
+            cidr: (self.kind == ResourceKind::Region).then_some(data.network.cidr),
             tags: self
                 .labels
                 .clone()
                 .into_iter()
-                .chain(record.tags.clone())
+                .chain(data.tags.clone())
                 .collect(),
         }
     }
@@ -254,9 +250,9 @@ impl Anchor {
         cloud: &Gcp,
         change: &(dyn Fn(&mut Self) + Sync),
     ) -> Result<Self> {
-        let id = &secret_id(self.kind, &self.record.id);
+        let id = &secret_id(self.kind, &self.data.id);
         let owner = &OwnershipId(
-            self.record
+            self.data
                 .tags
                 .get(tags::OWNERSHIP_ID)
                 .cloned()
@@ -268,7 +264,7 @@ impl Anchor {
             let mut changed = current.clone();
             let mut annotations = secret.annotations.clone();
             change(&mut changed);
-            annotations.insert(ANNOTATION.to_owned(), json!(changed.record).to_string());
+            annotations.insert(ANNOTATION.to_owned(), json!(changed.data).to_string());
             if (&changed.labels, &annotations) != (&secret.labels, &secret.annotations) {
                 current.owned_by(cloud, owner)?;
                 cloud
@@ -284,7 +280,7 @@ impl Anchor {
     pub(crate) async fn delete(&self, cloud: &Gcp) -> Result<()> {
         cloud
             .secrets
-            .delete(&secret_id(self.kind, &self.record.id))
+            .delete(&secret_id(self.kind, &self.data.id))
             .await
     }
 
@@ -292,7 +288,7 @@ impl Anchor {
     /// bucket, and deleted after it.
     pub(crate) async fn is_live(&self, cloud: &Gcp) -> Result<bool> {
         Ok(self.kind != ResourceKind::Backup
-            || StorageBucket::new(cloud, &self.record.id)
+            || StorageBucket::new(cloud, &self.data.id)
                 .find(cloud)
                 .await?
                 .is_some())
@@ -308,7 +304,7 @@ pub(crate) async fn list(
     for secret in cloud.secrets.list(max_age).await?.iter() {
         anchors.extend(
             Anchor::parse(kind, secret)?
-                .filter(|anchor| anchor.record.provider_region == cloud.region()),
+                .filter(|anchor| anchor.data.provider_region == cloud.region()),
         );
     }
     Ok(anchors)
@@ -318,7 +314,7 @@ pub(crate) async fn cached(cloud: &Gcp, kind: ResourceKind, id: &str) -> Result<
     Ok(list(cloud, kind, CACHED)
         .await?
         .into_iter()
-        .find(|anchor| anchor.record.id == id))
+        .find(|anchor| anchor.data.id == id))
 }
 
 pub(crate) async fn current(cloud: &Gcp, kind: ResourceKind, id: &str) -> Result<Option<Anchor>> {
@@ -359,7 +355,7 @@ pub(crate) async fn check_id(
     let Some(secret) = cloud.secrets.get(&secret_id(kind, id)).await? else {
         return Ok(());
     };
-    let message = match Anchor::parse(kind, &secret)?.map(|anchor| anchor.record) {
+    let message = match Anchor::parse(kind, &secret)?.map(|anchor| anchor.data) {
         Some(other)
             if other.scope() == *scope
                 && other.name == name
@@ -367,7 +363,7 @@ pub(crate) async fn check_id(
         {
             return Ok(());
         }
-        Some(Record {
+        Some(AnchorData {
             name,
             region,
             provider_region,
@@ -390,15 +386,15 @@ pub(crate) async fn check_id(
 pub(crate) async fn create(
     cloud: &Gcp,
     kind: ResourceKind,
-    record: &Record,
+    data: &AnchorData,
     labels: &Tags,
 ) -> Result<()> {
-    let annotations = Tags::from([(ANNOTATION.to_owned(), json!(record).to_string())]);
+    let annotations = Tags::from([(ANNOTATION.to_owned(), json!(data).to_string())]);
     cloud
         .secrets
-        .create(&secret_id(kind, &record.id), labels, &annotations)
+        .create(&secret_id(kind, &data.id), labels, &annotations)
         .await?;
-    check_id(cloud, kind, &record.id, &record.scope(), &record.name).await
+    check_id(cloud, kind, &data.id, &data.scope(), &data.name).await
 }
 
 #[async_trait]
@@ -421,19 +417,18 @@ impl AnchorApi for Gcp {
     }
 
     async fn tag_anchor(&self, anchor: &AnchorResource, tag: &AnchorTag) -> Result<()> {
-        let change = |Anchor { record, .. }: &mut Anchor| {
+        let change = |Anchor { data, .. }: &mut Anchor| {
             let (key, value) = match tag {
                 AnchorTag::Owner(owner) => (tags::OWNERSHIP_ID, Some(owner.0.as_str())),
                 AnchorTag::Protected(protected) => (tags::PROTECTED, protected.then_some("true")),
                 AnchorTag::Finished => (tags::COMPLETION, Some(tags::FINISHED)),
-                AnchorTag::Restoring(_) if record.is_finished() => return,
+                AnchorTag::Restoring(_) if data.is_finished() => return,
                 AnchorTag::Restoring(true) => (tags::COMPLETION, Some(tags::RESTORING)),
                 AnchorTag::Restoring(false) => (tags::COMPLETION, Some(tags::UNFINISHED)),
                 AnchorTag::Note { key, value } => (*key, value.as_deref()),
             };
-            record.tags.remove(key);
-            record
-                .tags
+            data.tags.remove(key);
+            data.tags
                 .extend(value.map(|value| (key.to_owned(), value.to_owned())));
         };
         require(self, anchor.kind, &anchor.id)

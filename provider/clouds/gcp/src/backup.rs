@@ -12,7 +12,7 @@ use clouds_macros::async_trait;
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::anchors::{self, Anchor, Record};
+use crate::anchors::{self, Anchor, AnchorData};
 use crate::client::Gcp;
 use crate::failure::{deleted, if_exists};
 use crate::rest::{items, text};
@@ -130,7 +130,7 @@ fn describe(cloud: &Gcp, anchor: &Anchor, bucket: &Value) -> BackupState {
             .filter_map(|rule| form.days(rule))
             .min()
     };
-    let name = &anchor.record.id;
+    let name = &anchor.data.id;
     let mut drift = Vec::new();
     if items(&bucket["lifecycle"]["rule"]).len() > Rule::ALL.into_iter().filter_map(days).count() {
         drift.push(format!(
@@ -143,7 +143,7 @@ fn describe(cloud: &Gcp, anchor: &Anchor, bucket: &Value) -> BackupState {
     let mut tags = anchor.labels.clone();
     tags.retain(|key, value| bucket["labels"][key] == *value);
     BackupState {
-        bucket: anchor.record.id.clone(),
+        bucket: anchor.data.id.clone(),
         host: cloud.storage.url.authority().to_owned(),
         versioning: bucket["versioning"]["enabled"] == true,
         encrypted: true,
@@ -191,7 +191,7 @@ async fn create(
     anchors::create(
         cloud,
         Backup,
-        &Record::new(cloud, &spec.name, &spec.scope, &spec.name, owner),
+        &AnchorData::new(cloud, &spec.name, &spec.scope, &spec.name, owner),
         &spec.tags,
     )
     .await?;

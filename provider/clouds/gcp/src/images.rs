@@ -25,7 +25,7 @@ use crate::storage::StorageBucket;
 const FEATURES: [&str; 3] = ["UEFI_COMPATIBLE", "VIRTIO_SCSI_MULTIQUEUE", "GVNIC"];
 
 fn bucket(cloud: &Gcp, cluster: &Anchor) -> StorageBucket {
-    StorageBucket::new(cloud, &format!("inferadb-images-{}", cluster.record.nonce))
+    StorageBucket::new(cloud, &format!("inferadb-images-{}", cluster.data.nonce))
 }
 
 async fn delete_bucket(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
@@ -198,7 +198,7 @@ impl DiskImageApi for Gcp {
 
 /// Deletes the images that no instance or template of a cluster has.
 pub(crate) async fn delete_unused(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
-    let nodes = node::of_cluster(cloud, &cluster.record.id, CACHED).await?;
+    let nodes = node::of_cluster(cloud, &cluster.data.id, CACHED).await?;
     let mut templates = cloud
         .compute
         .list::<InstanceTemplate>(&Global, FRESH)
@@ -212,7 +212,7 @@ pub(crate) async fn delete_unused(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
         .map(|node| node.tag(IMAGE).to_owned())
         .chain(of_templates)
         .collect();
-    for image in own_images(cloud, &cluster.record.id).await? {
+    for image in own_images(cloud, &cluster.data.id).await? {
         if !used.contains(&cloud.compute.path::<Image>(&Global, image.name())) {
             cloud.compute.delete::<Image>(&Global, image.name()).await?;
         }

@@ -1,4 +1,4 @@
-//! What the records of regions and clusters have in common.
+//! What the entries of regions and clusters have in common.
 
 use clouds::tags::{self, Tags};
 use clouds::{AnchorResource, AnchorTag, OwnershipId, ResourceKind, Result, Scope};

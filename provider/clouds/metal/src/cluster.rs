@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use clouds::tags::Tags;
 use clouds::{
     AnchorResource, AnchorTag, ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState,
-    Endpoints, OwnershipId, RecordsApi, RegionState, ResourceKind, Result, TargetHealth,
+    Endpoints, InventoryApi, OwnershipId, RegionState, ResourceKind, Result, TargetHealth,
     VolumePolicy,
 };
 use clouds_macros::async_trait;
@@ -14,27 +14,27 @@ use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
 use crate::anchors::{Anchor, cluster_id};
-use crate::region::RegionRecord;
-use crate::store::Record;
+use crate::region::RegionEntry;
+use crate::store::Entry;
 use crate::{Metal, unsupported};
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct ClusterRecord {
+pub(crate) struct ClusterEntry {
     pub(crate) anchor: Anchor,
     api_address: String,
     talos_api_address: Option<String>,
     node_cidr: Option<Ipv4Net>,
     /// The tags of each machine, by its ID.
     pub(crate) machines: BTreeMap<String, Tags>,
-    /// The IDs of former machines. An outdated state would otherwise bring their records back.
+    /// The IDs of former machines. An outdated state would otherwise bring their entries back.
     pub(crate) removed: BTreeSet<String>,
 }
 
-impl Record for ClusterRecord {
+impl Entry for ClusterEntry {
     const FOLDER: &str = "clusters";
 }
 
-impl ClusterRecord {
+impl ClusterEntry {
     fn new(anchor: Anchor) -> Self {
         Self {
             anchor,
@@ -69,23 +69,20 @@ fn region_of(anchor_id: &str) -> &str {
 }
 
 #[async_trait]
-impl RecordsApi for Metal {
+impl InventoryApi for Metal {
     async fn is_lost(&self, anchor_id: &str, owner: &OwnershipId) -> Result<bool> {
-        if self.store.read::<ClusterRecord>(anchor_id).await?.is_some() {
+        if self.store.read::<ClusterEntry>(anchor_id).await?.is_some() {
             return Ok(false);
         }
-        let region = self
-            .store
-            .read::<RegionRecord>(region_of(anchor_id))
-            .await?;
+        let region = self.store.read::<RegionEntry>(region_of(anchor_id)).await?;
         Ok(region.is_none_or(|it| it.deleted_clusters.get(anchor_id) != Some(&owner.0)))
     }
 
     async fn set_endpoints(&self, anchor_id: &str, endpoints: &Endpoints) -> Result<ClusterState> {
-        let set = |record: &mut ClusterRecord| {
-            record.api_address.clone_from(&endpoints.api_address);
-            record.talos_api_address = Some(endpoints.talos_api_address.clone());
-            Ok(record.state())
+        let set = |entry: &mut ClusterEntry| {
+            entry.api_address.clone_from(&endpoints.api_address);
+            entry.talos_api_address = Some(endpoints.talos_api_address.clone());
+            Ok(entry.state())
         };
         self.store.update(anchor_id, set).await
     }
@@ -95,11 +92,11 @@ impl RecordsApi for Metal {
             .ownership_id
             .clone()
             .unwrap_or_else(OwnershipId::random);
-        let restore = |record: &mut Option<ClusterRecord>| {
-            record.get_or_insert_with(|| {
+        let restore = |entry: &mut Option<ClusterEntry>| {
+            entry.get_or_insert_with(|| {
                 let mut anchor = Anchor::new(&anchor.scope, &anchor.name, &owner);
                 anchor.set(&AnchorTag::Finished);
-                ClusterRecord::new(anchor)
+                ClusterEntry::new(anchor)
             });
             Ok(())
         };
@@ -116,16 +113,16 @@ impl ClusterApi for Metal {
         spec: &ClusterSpec,
         cx: &ApplyContext<'_, ClusterState>,
     ) -> Result<ClusterState> {
-        let apply = |record: &mut Option<ClusterRecord>| {
-            let record = record.get_or_insert_with(|| {
-                ClusterRecord::new(Anchor::new(&spec.scope, &spec.name, cx.ownership_id))
+        let apply = |entry: &mut Option<ClusterEntry>| {
+            let entry = entry.get_or_insert_with(|| {
+                ClusterEntry::new(Anchor::new(&spec.scope, &spec.name, cx.ownership_id))
             });
-            record
+            entry
                 .anchor
                 .check_owner(ResourceKind::Cluster, cx.ownership_id)?;
-            record.anchor.set_user_tags(&spec.tags);
-            record.node_cidr = spec.region.cidr;
-            Ok(record.state())
+            entry.anchor.set_user_tags(&spec.tags);
+            entry.node_cidr = spec.region.cidr;
+            Ok(entry.state())
         };
         let state = self
             .store
@@ -136,8 +133,8 @@ impl ClusterApi for Metal {
     }
 
     async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>> {
-        let record = self.store.read::<ClusterRecord>(anchor_id).await?;
-        Ok(record.map(|record| record.state()))
+        let entry = self.store.read::<ClusterEntry>(anchor_id).await?;
+        Ok(entry.map(|entry| entry.state()))
     }
 
     async fn cluster_drift(&self, _: &ClusterSpec, _: &ClusterState) -> Result<Vec<String>> {
@@ -159,7 +156,7 @@ impl ClusterApi for Metal {
         ownership_id: &OwnershipId,
         _: VolumePolicy,
     ) -> Result<()> {
-        let note = |region: &mut Option<RegionRecord>| {
+        let note = |region: &mut Option<RegionEntry>| {
             if let Some(region) = region {
                 let owner = ownership_id.0.clone();
                 region.deleted_clusters.insert(anchor_id.to_owned(), owner);
@@ -167,8 +164,8 @@ impl ClusterApi for Metal {
             Ok(())
         };
         self.store.change(region_of(anchor_id), note).await?;
-        let delete = |record: &mut Option<ClusterRecord>| match record.take() {
-            Some(record) => record
+        let delete = |entry: &mut Option<ClusterEntry>| match entry.take() {
+            Some(entry) => entry
                 .anchor
                 .check_owner(ResourceKind::Cluster, ownership_id),
             None => Ok(()),

@@ -1,6 +1,6 @@
 //! The cloud `metal`: machines that already exist.
 //!
-//! It has no API, so this crate only keeps records, in a directory or a bucket (`store`). It never
+//! It has no API, so this crate only keeps an inventory, in a directory or a bucket (`store`). It never
 //! talks to a machine: the provider installs and resets them with Talos' API.
 
 mod anchors;
@@ -17,15 +17,15 @@ use clouds::metal::{ACCOUNT, MetalSettings, REGION};
 use clouds::{
     ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
     ClusterSecretsApi, ContainerHostApi, DiskImageApi, DnsApi, Error, ExistingNetworkApi,
-    ExternalDnsApi, GroupApi, HomeApi, IntegrationApi, LateIntegrationApi, ObjectApi, OwnershipId,
-    ProviderType, QuotaApi, RecordsApi, Result, RootDiskApi, SecretApi, StatusCheckApi,
+    ExternalDnsApi, GroupApi, HomeApi, IntegrationApi, InventoryApi, LateIntegrationApi, ObjectApi,
+    OwnershipId, ProviderType, QuotaApi, Result, RootDiskApi, SecretApi, StatusCheckApi,
     TokenIssuerApi,
 };
 use clouds_macros::async_trait;
 
 use self::store::Store;
 
-/// Opens the records.
+/// Opens the inventory.
 ///
 /// # Errors
 ///
@@ -50,7 +50,7 @@ struct Metal {
 fn unsupported(feature: &str) -> Error {
     Error::Unsupported {
         feature: format!("{feature} on `metal`"),
-        message: "the provider only keeps records there".to_owned(),
+        message: "the provider only keeps an inventory there".to_owned(),
     }
 }
 
@@ -72,7 +72,7 @@ impl Cloud for Metal {
         Some(self)
     }
 
-    fn records(&self) -> Option<&dyn RecordsApi> {
+    fn inventory(&self) -> Option<&dyn InventoryApi> {
         Some(self)
     }
 

@@ -1,4 +1,4 @@
-//! The records of machines. Each is only its tags, so that a state can restore it.
+//! The entries of machines. Each is only its tags, so that a state can restore it.
 
 use clouds::metal::REGION;
 use clouds::tags::{self, Tags};
@@ -8,7 +8,7 @@ use clouds::{
 };
 use clouds_macros::async_trait;
 
-use crate::cluster::ClusterRecord;
+use crate::cluster::ClusterEntry;
 use crate::{Metal, unsupported};
 
 /// Returns `None` if a tag is missing.
@@ -21,7 +21,7 @@ fn machine(id: &str, tags: &Tags) -> Option<Machine> {
         index: tags.get(tags::INDEX)?.parse().ok()?,
         machine_type: String::new(),
         zone: REGION.to_owned(),
-        // The records do not know whether it runs.
+        // The inventory does not know whether it runs.
         status: MachineStatus::Running,
         private_ip: Some(address.parse().ok()?),
         public_ip: None,
@@ -32,17 +32,17 @@ fn machine(id: &str, tags: &Tags) -> Option<Machine> {
     })
 }
 
-/// Fails for a damaged record, because leaving it out would make its machine look new.
+/// Fails for a damaged entry, because leaving it out would make its machine look new.
 fn require(id: &str, tags: &Tags) -> Result<Machine> {
     machine(id, tags).ok_or_else(|| Error::Failed {
         operation: "decoding",
-        object: format!("the record of machine `{id}`"),
+        object: format!("the entry of machine `{id}`"),
         message: "it lacks a tag. Restore the cluster's file, or move it away".to_owned(),
     })
 }
 
-fn machines_of(record: &ClusterRecord) -> Result<Vec<Machine>> {
-    record
+fn machines_of(entry: &ClusterEntry) -> Result<Vec<Machine>> {
+    entry
         .machines
         .iter()
         .map(|(id, tags)| require(id, tags))
@@ -68,31 +68,31 @@ impl MachineApi for Metal {
     }
 
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
-        let record = self.store.read::<ClusterRecord>(cluster_anchor_id).await?;
-        let mut machines = record.as_ref().map_or(Ok(Vec::new()), machines_of)?;
+        let entry = self.store.read::<ClusterEntry>(cluster_anchor_id).await?;
+        let mut machines = entry.as_ref().map_or(Ok(Vec::new()), machines_of)?;
         machines.sort_by(|a, b| (a.role, &a.pool, a.index).cmp(&(b.role, &b.pool, b.index)));
         Ok(machines)
     }
 
-    /// A machine exists until the records say that it was removed.
+    /// A machine exists until the inventory says that it was removed.
     async fn find_machine(
         &self,
         cluster_anchor_id: &str,
         machine_id: &str,
         tags: &Tags,
     ) -> Result<Option<Machine>> {
-        let record = self.store.read::<ClusterRecord>(cluster_anchor_id).await?;
-        let Some(mut record) = record.filter(|it| !it.removed.contains(machine_id)) else {
+        let entry = self.store.read::<ClusterEntry>(cluster_anchor_id).await?;
+        let Some(mut entry) = entry.filter(|it| !it.removed.contains(machine_id)) else {
             return Ok(None);
         };
-        let mut all = record.machines.remove(machine_id).unwrap_or_default();
+        let mut all = entry.machines.remove(machine_id).unwrap_or_default();
         all.extend(tags.clone());
         Ok(machine(machine_id, &all))
     }
 
     async fn restore_machine(&self, cluster_anchor_id: &str, machine: &Machine) -> Result<()> {
-        let restore = |record: &mut ClusterRecord| {
-            record
+        let restore = |entry: &mut ClusterEntry| {
+            entry
                 .machines
                 .insert(machine.id.clone(), machine.tags.clone());
             Ok(())
@@ -110,25 +110,25 @@ impl MachineApi for Metal {
         ];
         all.extend(identity.map(|(key, value)| (key.to_owned(), value)));
         let id = format!("{}/{:016x}", cluster.anchor_id, rand::random::<u64>());
-        let create = |record: &mut ClusterRecord| {
-            let mut machines = machines_of(record)?.into_iter();
+        let create = |entry: &mut ClusterEntry| {
+            let mut machines = machines_of(entry)?.into_iter();
             if let Some(existing) = machines.find(|it| it.name() == spec.name()) {
                 return Ok(existing);
             }
             let machine = require(&id, &all)?;
-            record.machines.insert(id, all);
+            entry.machines.insert(id, all);
             Ok(machine)
         };
         self.store.update(&cluster.anchor_id, create).await
     }
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
-        let tag = |record: &mut ClusterRecord| {
-            let tags = record
+        let tag = |entry: &mut ClusterEntry| {
+            let tags = entry
                 .machines
                 .get_mut(machine_id)
                 .ok_or_else(|| Error::NotFound {
-                    object: format!("the record of machine `{machine_id}`"),
+                    object: format!("the entry of machine `{machine_id}`"),
                     message: "somebody has deleted it. Plan again".to_owned(),
                 })?;
             tags.insert(key.to_owned(), value.to_owned());
@@ -139,9 +139,9 @@ impl MachineApi for Metal {
 
     async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
         for id in machine_ids {
-            let remove = |record: &mut ClusterRecord| {
-                record.machines.remove(id);
-                record.removed.insert(id.clone());
+            let remove = |entry: &mut ClusterEntry| {
+                entry.machines.remove(id);
+                entry.removed.insert(id.clone());
                 Ok(())
             };
             self.store.update(cluster_of(id), remove).await?;

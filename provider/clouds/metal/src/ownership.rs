@@ -1,11 +1,11 @@
-//! Finds and tags the anchors in the records of regions and clusters.
+//! Finds and tags the anchors in the entries of regions and clusters.
 
 use clouds::{AnchorApi, AnchorResource, AnchorTag, ResourceKind, Result};
 use clouds_macros::async_trait;
 
 use crate::anchors::Anchor;
-use crate::cluster::ClusterRecord;
-use crate::region::RegionRecord;
+use crate::cluster::ClusterEntry;
+use crate::region::RegionEntry;
 use crate::{Metal, unsupported};
 
 #[async_trait]
@@ -14,11 +14,11 @@ impl AnchorApi for Metal {
         Ok(match kind {
             // Without their CIDR blocks, which may overlap: the regions are not connected.
             ResourceKind::Region => {
-                let regions = self.store.all::<RegionRecord>().await?;
+                let regions = self.store.all::<RegionEntry>().await?;
                 regions.iter().map(|it| it.anchor.resource(kind)).collect()
             }
             ResourceKind::Cluster => {
-                let clusters = self.store.all::<ClusterRecord>().await?;
+                let clusters = self.store.all::<ClusterEntry>().await?;
                 clusters.iter().map(|it| it.anchor.resource(kind)).collect()
             }
             ResourceKind::Backup => Vec::new(),
@@ -33,12 +33,12 @@ impl AnchorApi for Metal {
         match anchor.kind {
             ResourceKind::Region => {
                 self.store
-                    .update(&anchor.id, |it: &mut RegionRecord| set(&mut it.anchor))
+                    .update(&anchor.id, |it: &mut RegionEntry| set(&mut it.anchor))
                     .await
             }
             ResourceKind::Cluster => {
                 self.store
-                    .update(&anchor.id, |it: &mut ClusterRecord| set(&mut it.anchor))
+                    .update(&anchor.id, |it: &mut ClusterEntry| set(&mut it.anchor))
                     .await
             }
             ResourceKind::Backup => Err(unsupported("a backup store")),

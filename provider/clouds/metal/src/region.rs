@@ -13,23 +13,23 @@ use serde::{Deserialize, Serialize};
 
 use crate::Metal;
 use crate::anchors::{Anchor, region_id};
-use crate::store::Record;
+use crate::store::Entry;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct RegionRecord {
+pub(crate) struct RegionEntry {
     pub(crate) anchor: Anchor,
     cidr: Ipv4Net,
     /// The last owner of each deleted cluster. After a killed destroy, its state would otherwise
-    /// take the record for lost, and bring it back.
+    /// take the entry for lost, and bring it back.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) deleted_clusters: BTreeMap<String, String>,
 }
 
-impl Record for RegionRecord {
+impl Entry for RegionEntry {
     const FOLDER: &str = "regions";
 }
 
-impl RegionRecord {
+impl RegionEntry {
     fn state(&self) -> RegionState {
         let id = region_id(&self.anchor.scope());
         RegionState {
@@ -69,17 +69,17 @@ impl RegionApi for Metal {
                 return Err(existing_network_unsupported(&network.id));
             }
         };
-        let apply = |record: &mut Option<RegionRecord>| {
-            let record = record.get_or_insert_with(|| RegionRecord {
+        let apply = |entry: &mut Option<RegionEntry>| {
+            let entry = entry.get_or_insert_with(|| RegionEntry {
                 anchor: Anchor::new(&spec.scope, &spec.scope.region, cx.ownership_id),
                 cidr,
                 deleted_clusters: BTreeMap::new(),
             });
-            record
+            entry
                 .anchor
                 .check_owner(ResourceKind::Region, cx.ownership_id)?;
-            record.anchor.set_user_tags(&spec.tags);
-            Ok(record.state())
+            entry.anchor.set_user_tags(&spec.tags);
+            Ok(entry.state())
         };
         let state = self.store.change(&region_id(&spec.scope), apply).await?;
         cx.observer.observe(&state);
@@ -87,18 +87,16 @@ impl RegionApi for Metal {
     }
 
     async fn read_region(&self, anchor_id: &str) -> Result<Option<RegionState>> {
-        let record = self.store.read::<RegionRecord>(anchor_id).await?;
-        Ok(record.map(|record| record.state()))
+        let entry = self.store.read::<RegionEntry>(anchor_id).await?;
+        Ok(entry.map(|entry| entry.state()))
     }
 
     async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()> {
         let mut clusters = self.anchors(ResourceKind::Cluster).await?;
         clusters.retain(|cluster| region_id(&cluster.scope) == anchor_id);
         check_no_members(anchor_id, &clusters)?;
-        let delete = |record: &mut Option<RegionRecord>| match record.take() {
-            Some(record) => record
-                .anchor
-                .check_owner(ResourceKind::Region, ownership_id),
+        let delete = |entry: &mut Option<RegionEntry>| match entry.take() {
+            Some(entry) => entry.anchor.check_owner(ResourceKind::Region, ownership_id),
             None => Ok(()),
         };
         self.store.change(anchor_id, delete).await

@@ -1,4 +1,4 @@
-//! The secrets of clusters. The records have the only copy besides the state and the nodes.
+//! The secrets of clusters. The inventory has the only copy besides the state and the nodes.
 
 use clouds::encryption::{self, EncryptionKey};
 use clouds::{AnchorResource, ClusterSecretsApi, Result, UserDataApi, UserDataTooLarge};

@@ -1,4 +1,4 @@
-//! The directory or bucket with the records.
+//! The directory or bucket with the inventory.
 //!
 //! | key | content |
 //! | --- | --- |
@@ -10,8 +10,8 @@
 
 use clouds::metal::MetalSettings;
 use clouds::{Bucket, Error, Result, directory_bucket};
-use clouds_digitalocean::{S3Service, s3_bucket};
 use futures_util::future::try_join_all;
+use s3_client::{S3Service, s3_bucket};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Mutex;
@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 const SCHEME: &str = "s3://";
 
 /// A kind of JSON file.
-pub(crate) trait Record: Serialize + DeserializeOwned + Clone + PartialEq + Send {
+pub(crate) trait Entry: Serialize + DeserializeOwned + Clone + PartialEq + Send {
     const FOLDER: &str;
 }
 
@@ -72,20 +72,20 @@ pub(crate) async fn open_bucket(
     s3_bucket(service, name).await
 }
 
-fn key<R: Record>(id: &str) -> String {
+fn key<R: Entry>(id: &str) -> String {
     format!("{}/{id}.json", R::FOLDER)
 }
 
 impl Store {
     pub(crate) async fn open(settings: &MetalSettings) -> Result<Self> {
         let location = settings
-            .records
+            .inventory
             .clone()
-            .or_else(|| variable("INFERADB_METAL_RECORDS"));
+            .or_else(|| variable("INFERADB_METAL_INVENTORY"));
         let location = location.ok_or_else(|| Error::Settings {
-            setting: "records",
+            setting: "inventory",
             message: "It is not set. Set it in the provider's block `metal`, or set the \
-                      environment variable `INFERADB_METAL_RECORDS`."
+                      environment variable `INFERADB_METAL_INVENTORY`."
                 .to_owned(),
         })?;
         Ok(Self {
@@ -112,16 +112,16 @@ impl Store {
         Ok(Some(content))
     }
 
-    pub(crate) async fn read<R: Record>(&self, id: &str) -> Result<Option<R>> {
+    pub(crate) async fn read<R: Entry>(&self, id: &str) -> Result<Option<R>> {
         let content = self.get(&key::<R>(id)).await?;
-        let record = content.map(|content| serde_json::from_slice(&content));
-        record
+        let entry = content.map(|content| serde_json::from_slice(&content));
+        entry
             .transpose()
             .map_err(|error| self.invalid::<R>(id, &error))
     }
 
-    /// Returns all records of a kind.
-    pub(crate) async fn all<R: Record>(&self) -> Result<Vec<R>> {
+    /// Returns all entries of a kind.
+    pub(crate) async fn all<R: Entry>(&self) -> Result<Vec<R>> {
         let folder = format!("{}/", R::FOLDER);
         let objects = self.bucket.list(&folder).await?;
         let ids = objects
@@ -131,21 +131,21 @@ impl Store {
         Ok(try_join_all(reads).await?.into_iter().flatten().collect())
     }
 
-    /// Creates, changes or deletes a record. Writes nothing if `change` fails or leaves it as it is.
-    pub(crate) async fn change<R: Record, T>(
+    /// Creates, changes or deletes an entry. Writes nothing if `change` fails or leaves it as it is.
+    pub(crate) async fn change<R: Entry, T>(
         &self,
         id: &str,
         change: impl FnOnce(&mut Option<R>) -> Result<T>,
     ) -> Result<T> {
         let _guard = self.changing.lock().await;
         let before = self.read::<R>(id).await?;
-        let mut record = before.clone();
-        let result = change(&mut record)?;
-        match record {
-            _ if record == before => {}
+        let mut entry = before.clone();
+        let result = change(&mut entry)?;
+        match entry {
+            _ if entry == before => {}
             None => self.bucket.delete(&[key::<R>(id)]).await?,
-            Some(record) => {
-                let content = serde_json::to_vec_pretty(&record);
+            Some(entry) => {
+                let content = serde_json::to_vec_pretty(&entry);
                 let content = content.map_err(|error| self.invalid::<R>(id, &error))?;
                 self.bucket.put(&key::<R>(id), &content, None).await?;
             }
@@ -153,14 +153,14 @@ impl Store {
         Ok(result)
     }
 
-    /// Changes a record that must exist.
-    pub(crate) async fn update<R: Record, T>(
+    /// Changes an entry that must exist.
+    pub(crate) async fn update<R: Entry, T>(
         &self,
         id: &str,
         change: impl FnOnce(&mut R) -> Result<T>,
     ) -> Result<T> {
-        self.change(id, |record: &mut Option<R>| {
-            change(record.as_mut().ok_or_else(|| Error::NotFound {
+        self.change(id, |entry: &mut Option<R>| {
+            change(entry.as_mut().ok_or_else(|| Error::NotFound {
                 object: self.describe::<R>(id),
                 message: "somebody has deleted it. Plan again".to_owned(),
             })?)
@@ -168,16 +168,16 @@ impl Store {
         .await
     }
 
-    fn describe<R: Record>(&self, id: &str) -> String {
+    fn describe<R: Entry>(&self, id: &str) -> String {
         format!("`{}/{}`", self.location, key::<R>(id))
     }
 
-    fn invalid<R: Record>(&self, id: &str, error: &serde_json::Error) -> Error {
+    fn invalid<R: Entry>(&self, id: &str, error: &serde_json::Error) -> Error {
         Error::Failed {
             operation: "decoding",
             object: self.describe::<R>(id),
             message: format!(
-                "it is not a record of this provider ({error}). Restore it, or move it away"
+                "it is not an entry of this provider ({error}). Restore it, or move it away"
             ),
         }
     }

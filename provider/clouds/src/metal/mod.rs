@@ -1,5 +1,5 @@
 //! What the schema and the plan need to know about machines that already exist. The crate
-//! `clouds-metal` keeps their records.
+//! `clouds-metal` keeps their inventory.
 
 mod descriptor;
 mod settings;

@@ -110,7 +110,7 @@ pub(crate) struct Template {
 
 /// What the provider knows about a machine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Record {
+pub(crate) struct Checkpoint {
     pub(crate) image: Option<Image>,
     /// The config with which it was healthy.
     pub(crate) config: Option<MachineConfig>,
@@ -149,9 +149,9 @@ pub struct Machine {
     pub(crate) is_detached: bool,
     /// Whether it has been down for ten minutes.
     pub(crate) is_overdue: bool,
-    pub(crate) record: Record,
-    /// The record in Terraform's state, which survives a kill.
-    pub(crate) saved: Record,
+    pub(crate) checkpoint: Checkpoint,
+    /// The checkpoint in Terraform's state, which survives a kill.
+    pub(crate) saved: Checkpoint,
 }
 
 impl Id {
@@ -283,11 +283,11 @@ impl Machine {
             is_target: false,
             is_detached: false,
             is_overdue: false,
-            record: Record {
+            checkpoint: Checkpoint {
                 image: Some(image),
                 config: None,
             },
-            saved: Record::default(),
+            saved: Checkpoint::default(),
         }
     }
 

@@ -29,9 +29,9 @@ impl Provider {
     /// Refreshes the state.
     pub(crate) fn refresh(world: &mut World, mut config: Config) -> Self {
         for machine in world.machines.iter_mut().filter(|machine| machine.is_up()) {
-            machine.record.image = Some(machine.image);
+            machine.checkpoint.image = Some(machine.image);
             machine
-                .record
+                .checkpoint
                 .config
                 .take_if(|recorded| *recorded != machine.config);
         }
@@ -55,7 +55,7 @@ impl Provider {
             config.talos = config.talos.max(
                 world
                     .named()
-                    .filter_map(|it| Some(it.record.image?.talos))
+                    .filter_map(|it| Some(it.checkpoint.image?.talos))
                     .min()
                     .unwrap_or(0),
             );
@@ -275,12 +275,12 @@ impl Provider {
         let running = if machine.is_up() || is_new {
             Some(machine.config)
         } else {
-            machine.record.config
+            machine.checkpoint.config
         };
         let image = if machine.is_up() {
             machine.image
         } else {
-            machine.record.image.unwrap_or(specified.image)
+            machine.checkpoint.image.unwrap_or(specified.image)
         };
         let has_node = machine.is_registered && world.api_responds();
         // A resumed creation keeps only the machines that need no more than other patches.
@@ -325,7 +325,7 @@ impl Provider {
             is_drained: has_node && machine.is_cordoned,
             is_cordoned: has_node && machine.is_cordoned_by_user,
             repels_pods: has_node && machine.repels_pods,
-            is_verified: machine.record.config.is_some() && !self.started.contains(&id),
+            is_verified: machine.checkpoint.config.is_some() && !self.started.contains(&id),
             etcd: machine.is_control_plane().then(|| etcd(world, machine)),
             talos: version(image.talos),
             has_other_extensions: image.extensions != specified.image.extensions,
@@ -433,7 +433,7 @@ fn etcd(world: &World, machine: &Machine) -> Etcd {
         Member::Voter if machine.votes() => Etcd::Voter,
         Member::Voter => Etcd::UnhealthyVoter,
         Member::Stranded if machine.runs_etcd() => Etcd::Stranded,
-        Member::Left if machine.is_up() || machine.record.config.is_some() => Etcd::Left,
+        Member::Left if machine.is_up() || machine.checkpoint.config.is_some() => Etcd::Left,
         _ => Etcd::Joining,
     }
 }

@@ -30,7 +30,7 @@ pub(crate) fn follow(
     let hides_defect = |it: &Machine| {
         !it.is_up()
             && it.config.defect.is_some()
-            && it.record.config.is_some()
+            && it.checkpoint.config.is_some()
             && world.machine(it.id).is_some_and(Machine::is_up)
     };
     let is_dead_voter =

@@ -249,7 +249,7 @@ impl World {
         world
             .machines
             .iter_mut()
-            .for_each(|machine| machine.record = machine.saved);
+            .for_each(|machine| machine.checkpoint = machine.saved);
         world
     }
 
@@ -266,7 +266,7 @@ impl World {
             .iter_mut()
             .filter(|machine| machine.id.is_named())
         {
-            machine.saved = machine.record;
+            machine.saved = machine.checkpoint;
             world.zones.insert(machine.id.place(), machine.zone);
         }
         world

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::record::{Answer, Presence, Record, Reset, ResetRefusal, Stage};
+use super::inventory::{Answer, InventoryEntry, Presence, Reset, ResetRefusal, Stage};
 use crate::identity::MachineId;
 
 /// The machines whose disks an apply may write to. The default allows none.
@@ -17,27 +17,27 @@ pub struct Erasures {
 }
 
 impl Erasures {
-    /// Compares the names of the configured nodes with the records.
+    /// Compares the names of the configured nodes with the inventory.
     ///
     /// Nothing else has a say. So no address, no unknown value and no state of a machine can cause
     /// a reset, or an installation on a machine that has been in the cluster.
-    pub fn of(configured: &BTreeSet<String>, records: &[Record]) -> Self {
+    pub fn of(configured: &BTreeSet<String>, inventory: &[InventoryEntry]) -> Self {
         let mut erasures = Self {
             installs: configured.clone(),
             resets: BTreeSet::new(),
         };
-        for record in records {
-            if !configured.contains(&record.node) {
-                erasures.resets.insert(record.id.clone());
-            } else if record.stage != Stage::Claimed {
-                erasures.installs.remove(&record.node);
+        for entry in inventory {
+            if !configured.contains(&entry.node) {
+                erasures.resets.insert(entry.id.clone());
+            } else if entry.stage != Stage::Claimed {
+                erasures.installs.remove(&entry.node);
             }
         }
         erasures
     }
 }
 
-impl Record {
+impl InventoryEntry {
     /// Decides by the answer that the address has given just now.
     pub fn check_reset(
         &self,

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use super::record::Record;
+use super::inventory::InventoryEntry;
 
 /// What the configuration says about a machine.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -71,7 +71,7 @@ pub struct HardDisk {
 /// Why a machine gets no config.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum InstallRefusal {
-    /// The configuration or the node's record has this other UUID.
+    /// The configuration or the node's entry has this other UUID.
     OtherMachine(String),
     /// The machine is this other node.
     OtherNode(String),
@@ -112,14 +112,14 @@ impl fmt::Display for DiskSelector {
     }
 }
 
-/// Checks a machine against the configuration and the cluster's records. Returns the disk that
+/// Checks a machine against the configuration and the cluster's inventory. Returns the disk that
 /// Talos will erase, or `None` if it is installed already.
 pub fn check_install<'m>(
     request: &InstallRequest,
     machine: &'m WaitingMachine,
-    records: &[Record],
+    inventory: &[InventoryEntry],
 ) -> Result<Option<&'m HardDisk>, InstallRefusal> {
-    check_identity(request, &machine.uuid, records)?;
+    check_identity(request, &machine.uuid, inventory)?;
     let erased = select_disk(request, machine)?;
     // Talos finds its volumes by their labels, on any disk. It would write to those of an earlier
     // installation, and a reset would erase them.
@@ -185,20 +185,20 @@ fn has_twin(machine: &WaitingMachine, disk: &HardDisk) -> bool {
 fn check_identity(
     request: &InstallRequest,
     uuid: &str,
-    records: &[Record],
+    inventory: &[InventoryEntry],
 ) -> Result<(), InstallRefusal> {
-    let (own, others): (Vec<&Record>, Vec<&Record>) = records
+    let (own, others): (Vec<&InventoryEntry>, Vec<&InventoryEntry>) = inventory
         .iter()
-        .partition(|record| record.node == request.node);
+        .partition(|entry| entry.node == request.node);
     let mut expected = request
         .uuid
         .iter()
-        .chain(own.iter().map(|record| &record.uuid));
+        .chain(own.iter().map(|entry| &entry.uuid));
     if let Some(expected) = expected.find(|expected| *expected != uuid) {
         return Err(InstallRefusal::OtherMachine(expected.clone()));
     }
-    match others.iter().find(|record| record.uuid == uuid) {
-        Some(record) => Err(InstallRefusal::OtherNode(record.node.clone())),
+    match others.iter().find(|entry| entry.uuid == uuid) {
+        Some(entry) => Err(InstallRefusal::OtherNode(entry.node.clone())),
         None => Ok(()),
     }
 }

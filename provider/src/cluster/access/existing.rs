@@ -9,7 +9,7 @@ use tf_provider::{Diagnostic, Diagnostics};
 
 use super::hostname;
 use super::keyring::Keyring;
-use super::secret_sources::{self, Record};
+use super::secret_sources::{self, SecretsLocation};
 use crate::cluster::spec::endpoints::endpoint;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
@@ -95,7 +95,7 @@ pub(crate) async fn read_keyring(
                 .into(),
         );
     }
-    let secrets = secret_sources::read(cloud, anchor, machines, Record::NoState).await?;
+    let secrets = secret_sources::read(cloud, anchor, machines, SecretsLocation::NoState).await?;
     let next_step = format!(
         "The cluster's secrets are required. Allow access to them, or set the environment variable \
          `TALOSCONFIG` to a talosconfig of this cluster with the role `os:admin`. Someone who has \

@@ -1,22 +1,22 @@
-//! The records of listed machines, and what responds at their addresses.
+//! The inventory of listed machines, and what responds at their addresses.
 
 use std::collections::BTreeMap;
 
 use clouds::Machine;
 use clouds::tags::{ADDRESS, Tags};
 use planner::MachineId;
-use planner::listed::{Answer, Record, Stage};
+use planner::listed::{Answer, InventoryEntry, Stage};
 use talos::client::{self, Client, Disk, Error, ErrorKind, Platform};
 
 use crate::machine::describe_disk;
 
-/// Tag with [`Record::uuid`].
+/// Tag with [`InventoryEntry::uuid`].
 pub(crate) const UUID_TAG: &str = "inferadb.com/uuid";
 /// Tag with the name of the machine's installer in the Image Factory.
 pub(crate) const INSTALLER_TAG: &str = "inferadb.com/installer";
 /// Tag with the disk that has Talos, for the plan of a reset.
 pub(crate) const SYSTEM_DISK_TAG: &str = "inferadb.com/system-disk";
-/// Tag with [`Record::stage`]. Without it a machine is known, which allows the least.
+/// Tag with [`InventoryEntry::stage`]. Without it a machine is known, which allows the least.
 pub(crate) const STAGE_TAG: &str = "inferadb.com/stage";
 
 pub(crate) fn stage_name(stage: Stage) -> &'static str {
@@ -27,7 +27,7 @@ pub(crate) fn stage_name(stage: Stage) -> &'static str {
     }
 }
 
-/// What a new record says about a machine.
+/// What a new entry says about a machine.
 pub(crate) struct Hardware<'a> {
     pub(crate) address: std::net::Ipv4Addr,
     pub(crate) uuid: &'a str,
@@ -52,12 +52,16 @@ impl Hardware<'_> {
 }
 
 /// Returns `None` for a machine that a cloud has created.
-pub(crate) fn record_in(id: &str, node: String, tags: &BTreeMap<String, String>) -> Option<Record> {
+pub(crate) fn entry_in(
+    id: &str,
+    node: String,
+    tags: &BTreeMap<String, String>,
+) -> Option<InventoryEntry> {
     let is_tagged = |stage: &Stage| {
         tags.get(STAGE_TAG)
             .is_some_and(|it| it == stage_name(*stage))
     };
-    Some(Record {
+    Some(InventoryEntry {
         id: MachineId(id.to_owned()),
         node,
         uuid: tags.get(UUID_TAG)?.clone(),
@@ -68,26 +72,26 @@ pub(crate) fn record_in(id: &str, node: String, tags: &BTreeMap<String, String>)
     })
 }
 
-pub(crate) fn record_of(machine: &Machine) -> Option<Record> {
-    record_in(&machine.id, machine.name(), &machine.tags)
+pub(crate) fn entry_of(machine: &Machine) -> Option<InventoryEntry> {
+    entry_in(&machine.id, machine.name(), &machine.tags)
 }
 
 /// Asks who is at an address, with the cluster's credentials. The text says why that is not the
-/// machine of the record.
-pub(crate) async fn ask(client: &Client, record: &Record) -> (Answer, String) {
+/// machine of the entry.
+pub(crate) async fn ask(client: &Client, entry: &InventoryEntry) -> (Answer, String) {
     let answer = async {
         let uuid = client.hardware_id().await?;
-        if uuid == record.uuid && record.stage != Stage::Known && is_busy(client).await? {
+        if uuid == entry.uuid && entry.stage != Stage::Known && is_busy(client).await? {
             return Ok((Answer::Silence, "it installs Talos, or resets".to_owned()));
         }
-        let text = format!("the machine `{uuid}` responds there, not `{}`", record.uuid);
+        let text = format!("the machine `{uuid}` responds there, not `{}`", entry.uuid);
         Ok((Answer::Member(uuid), text))
     };
     let error: Error = match answer.await {
         Ok(answer) => return answer,
         Err(error) => error,
     };
-    if record.stage != Stage::Known
+    if entry.stage != Stage::Known
         && matches!(error.kind, ErrorKind::Untrusted(_))
         && let Some(uuid) = waiting_at(client.address()).await
     {

@@ -19,7 +19,7 @@ use crate::cluster::spec::machine_config::has_secrets;
 use crate::diagnostics;
 
 /// What the caller's state says about the secrets.
-pub(crate) enum Record<'a> {
+pub(crate) enum SecretsLocation<'a> {
     /// It has them itself, unless a kill has lost them.
     State(Option<&'a Keyring>),
     /// They are in the secret store.
@@ -28,7 +28,7 @@ pub(crate) enum Record<'a> {
     NoState,
 }
 
-impl<'a> Record<'a> {
+impl<'a> SecretsLocation<'a> {
     pub(crate) fn of(state: &ClusterModel, keyring: Option<&'a Keyring>) -> Self {
         // Listed machines have no user data, so their store always has a copy.
         if state.uses_secret_store() || (keyring.is_none() && state.fills_secret_store()) {
@@ -67,24 +67,26 @@ pub(crate) async fn read(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,
     machines: &[Machine],
-    record: Record<'_>,
+    location: SecretsLocation<'_>,
 ) -> Result<Secrets, Diagnostics> {
-    let has_state = !matches!(record, Record::NoState);
+    let has_state = !matches!(location, SecretsLocation::NoState);
     let mut errors = Diagnostics::new();
-    let recorded = match record {
-        Record::State(keyring) => keyring.cloned(),
-        Record::NoState if !secret_store::is_used(anchor) => None,
-        Record::NoState | Record::SecretStore => match secret_store::read(cloud, anchor).await? {
-            Stored::Keyring(keyring) => Some(*keyring),
-            Stored::Missing => None,
-            Stored::Denied(error) if has_state => return Ok(Secrets::Denied(error)),
-            Stored::Denied(error) => {
-                errors.extend(secret_store::unreadable(anchor, &error));
-                None
+    let recorded = match location {
+        SecretsLocation::State(keyring) => keyring.cloned(),
+        SecretsLocation::NoState if !secret_store::is_used(anchor) => None,
+        SecretsLocation::NoState | SecretsLocation::SecretStore => {
+            match secret_store::read(cloud, anchor).await? {
+                Stored::Keyring(keyring) => Some(*keyring),
+                Stored::Missing => None,
+                Stored::Denied(error) if has_state => return Ok(Secrets::Denied(error)),
+                Stored::Denied(error) => {
+                    errors.extend(secret_store::unreadable(anchor, &error));
+                    None
+                }
             }
-        },
+        }
     };
-    // The record changes only when a rotation is complete.
+    // The stored copy changes only when a rotation is complete.
     let generation = newest_generation(machines);
     let recorded = match recorded.filter(|keyring| keyring.generation >= generation) {
         Some(keyring) if keyring.bundles().any(|it| belongs_to(it, machines)) => {
@@ -97,10 +99,10 @@ pub(crate) async fn read(
         Ok(None) => {}
         Err(more) => errors.extend(more),
     }
-    Ok(match (record, recorded) {
+    Ok(match (location, recorded) {
         // Only Terraform writes the state. If no copy has the machines' tags, the tags are wrong.
-        (Record::State(_), Some(keyring)) => Secrets::Recorded(keyring),
-        (Record::NoState, _) => match talosconfig::read_secrets(machines).await? {
+        (SecretsLocation::State(_), Some(keyring)) => Secrets::Recorded(keyring),
+        (SecretsLocation::NoState, _) => match talosconfig::read_secrets(machines).await? {
             Some(bundle) => Secrets::Recovered(Keyring::new(bundle, generation)),
             None => Secrets::Missing(errors),
         },

@@ -249,7 +249,7 @@ async fn observe(
         })
     };
     let (impaired, targets) = tokio::try_join!(impaired, targets)?;
-    let records = &run.recorder.records();
+    let saved_nodes = &run.recorder.saved_nodes();
     let booting = &run.journal().booting.clone();
     let survey = Survey {
         machines: &machines,
@@ -258,10 +258,11 @@ async fn observe(
         targets: &targets,
         awaits_public_addresses: region.topology == Topology::Public,
         talos: &operation.talos,
-        kubernetes: (!run.is_creating() || records.values().any(|record| record.config.is_some()))
-            .then_some(&operation.kubernetes),
+        kubernetes: (!run.is_creating()
+            || saved_nodes.values().any(|saved| saved.config.is_some()))
+        .then_some(&operation.kubernetes),
         booting,
-        records,
+        saved_nodes,
         zones: previous
             .map(|facts| facts.zones.clone())
             .unwrap_or_default(),
@@ -277,7 +278,7 @@ async fn observe(
         prior: run.prior(),
         keyring,
         facts: &facts,
-        records,
+        saved_nodes,
         journal,
         phase,
     }

@@ -6,11 +6,11 @@ use std::time::Duration;
 use clouds::poll::Poll;
 use clouds::{Cloud, Machine};
 use futures_util::future::join_all;
-use planner::listed::{Erasures, Record, Reset, ResetRefusal, Stage};
+use planner::listed::{Erasures, InventoryEntry, Reset, ResetRefusal, Stage};
 use talos::client::{Client, Clients};
 use tf_provider::{Diagnostic, Diagnostics};
 
-use crate::cluster::access::listed::{STAGE_TAG, ask, record_of, stage_name};
+use crate::cluster::access::listed::{STAGE_TAG, ask, entry_of, stage_name};
 use crate::cluster::access::machines::require_address;
 use crate::diagnostics;
 
@@ -22,9 +22,9 @@ pub(crate) struct Resetter<'a> {
     pub(crate) talos: &'a Clients,
     pub(crate) erasures: &'a Erasures,
     pub(crate) given_up_nodes: &'a BTreeSet<String>,
-    /// Whether to delete a record as soon as its machine has accepted the reset. Without its config,
+    /// Whether to delete an entry as soon as its machine has accepted the reset. Without its config,
     /// the machine may come back at another address, where no resumed run would find it.
-    pub(crate) deletes_records: bool,
+    pub(crate) deletes_entries: bool,
 }
 
 impl Resetter<'_> {
@@ -45,20 +45,23 @@ impl Resetter<'_> {
             .collect())
     }
 
-    async fn check(&self, machine: &Machine) -> Result<(Reset, Record, Client), Diagnostics> {
+    async fn check(
+        &self,
+        machine: &Machine,
+    ) -> Result<(Reset, InventoryEntry, Client), Diagnostics> {
         let name = machine.name();
-        let record = record_of(machine)
+        let entry = entry_of(machine)
             .ok_or_else(|| Diagnostic::error(format!("Node `{name}` has no UUID")).bug())?;
         let client = self.talos.node(&require_address(machine)?);
         // A machine that an interrupted apply has told to reset is on its way to maintenance mode.
         let mut poll = Poll::frequent(RESET_TIMEOUT, Duration::from_secs(2));
         loop {
-            let (answer, cause) = ask(&client, &record).await;
+            let (answer, cause) = ask(&client, &entry).await;
             let is_given_up = self.given_up_nodes.contains(&name);
-            let next_step = match record.check_reset(&answer, is_given_up, self.erasures) {
-                Ok(reset) => return Ok((reset, record, client)),
+            let next_step = match entry.check_reset(&answer, is_given_up, self.erasures) {
+                Ok(reset) => return Ok((reset, entry, client)),
                 Err(ResetRefusal::Unreachable)
-                    if record.stage == Stage::Resetting && poll.pause().await =>
+                    if entry.stage == Stage::Resetting && poll.pause().await =>
                 {
                     continue;
                 }
@@ -88,20 +91,20 @@ impl Resetter<'_> {
         let summary = format!("Cannot remove node `{name}`");
         let failed = |error| diagnostics::apply_error(&summary, &error);
         let forget = || async {
-            if !self.deletes_records {
+            if !self.deletes_entries {
                 return Ok(());
             }
             let ids = std::slice::from_ref(&machine.id);
             self.cloud.terminate_machines(ids).await
         };
         // Again, because the check of another machine can have taken minutes.
-        let (reset, record, client) = self.check(machine).await?;
+        let (reset, entry, client) = self.check(machine).await?;
         if reset == Reset::Skip {
             forget().await.map_err(failed)?;
             let warning = Diagnostic::warning(format!("Node `{name}` was removed without a reset")).detail(format!(
                 "The disk of machine `{}` may still have keys of the cluster. Erase it before the \
                  machine runs again.",
-                record.uuid
+                entry.uuid
             ));
             return Ok(self.given_up_nodes.contains(&name).then_some(warning));
         }
@@ -112,7 +115,7 @@ impl Resetter<'_> {
             .tag_machine(&machine.id, STAGE_TAG, stage)
             .await
             .map_err(failed)?;
-        // Writing the record took time, and the connection may not have lasted.
+        // Writing the entry took time, and the connection may not have lasted.
         if self.check(machine).await?.0 == Reset::Skip {
             return Err(Diagnostic::error(summary.clone())
                 .detail("It has stopped responding. Apply again.")
@@ -128,7 +131,7 @@ impl Resetter<'_> {
         while client.version().await.is_ok() {
             if !poll.pause().await {
                 let summary = format!("Node `{name}` has not completed its reset");
-                let detail = format!("Check the console of machine `{}`.", record.uuid);
+                let detail = format!("Check the console of machine `{}`.", entry.uuid);
                 return Ok(Some(Diagnostic::warning(summary).detail(detail)));
             }
         }

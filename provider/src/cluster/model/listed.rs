@@ -45,7 +45,7 @@ pub(crate) struct Adopt {
     /// Talos version that its machine configs were generated for, such as `v1.12.0`.
     #[attr(required, validate = validators::talos_version)]
     pub(crate) config_contract: Value<String>,
-    /// Ownership ID in the records of a cluster that the provider has finished, but that no state
+    /// Ownership ID in the inventory of a cluster that the provider has finished, but that no state
     /// has. The error about such a cluster shows it. The adoption then needs no `secrets_wo`, and
     /// replaces this ID.
     #[attr(optional)]

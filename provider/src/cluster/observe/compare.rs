@@ -15,7 +15,7 @@ use super::compare_listed::{misplaced, released, waits};
 use super::compare_workloads::{revisions, workloads};
 use super::configs::{comparable, other_version, specified_config};
 use super::facts::{Facts, GroupFacts, MachineFacts, TalosFacts};
-use super::journal::{Journal, Record, Records};
+use super::journal::{Journal, SavedNode, SavedNodes};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{
     DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, generation_in,
@@ -31,7 +31,7 @@ pub(crate) struct Comparison<'a> {
     pub(crate) prior: Option<&'a Spec>,
     pub(crate) keyring: &'a Keyring,
     pub(crate) facts: &'a Facts,
-    pub(crate) records: &'a Records,
+    pub(crate) saved_nodes: &'a SavedNodes,
     pub(crate) journal: &'a Journal,
     pub(crate) phase: Phase,
 }
@@ -125,17 +125,17 @@ impl Comparison<'_> {
             ..
         } = *self;
         let node = facts.node();
-        let record = self.records.get(&facts.id);
+        let saved = self.saved_nodes.get(&facts.id);
         let specified = specified_config(spec, &keyring.bundle, facts)?;
         let running = self.running_config(facts, specified.as_ref());
         let installation = spec.installation_of(facts.pool_name());
         // A machine that does not respond keeps its recorded version. If it counted as current, the
         // planner would skip its upgrade.
-        let (version, schematic) = match (&facts.talos, record) {
+        let (version, schematic) = match (&facts.talos, saved) {
             (Some(talos), _) => (&talos.version, talos.schematic.as_deref()),
             (
                 None,
-                Some(Record {
+                Some(SavedNode {
                     talos_version: Some(version),
                     schematic,
                     ..
@@ -181,7 +181,7 @@ impl Comparison<'_> {
                 .kubernetes
                 .as_ref()
                 .is_some_and(|node| node.repels_pods),
-            is_verified: record.is_some_and(|record| record.config.is_some())
+            is_verified: saved.is_some_and(|saved| saved.config.is_some())
                 && !journal.unverified.contains(&facts.id),
             etcd: facts.etcd.map(|part| {
                 if journal.stranded.contains(&facts.id) {
@@ -241,7 +241,7 @@ impl Comparison<'_> {
             Some(TalosFacts { config: None, .. }) => prior(),
             Some(_) => facts.config(),
             None => self.journal.configs.get(&facts.id).cloned().or_else(|| {
-                let recorded = self.records.get(&facts.id)?.config.as_ref()?;
+                let recorded = self.saved_nodes.get(&facts.id)?.config.as_ref()?;
                 specified
                     .cloned()
                     .into_iter()

@@ -15,26 +15,26 @@ pub(super) fn released(spec: &Spec, facts: &Facts) -> BTreeSet<MachineId> {
     let listed = facts
         .machines
         .iter()
-        .filter_map(MachineFacts::record_and_answer);
+        .filter_map(MachineFacts::entry_and_answer);
     listed
-        .filter(|(record, answer)| {
-            record.may_skip_reset(answer, spec.given_up_nodes.contains(&record.node))
+        .filter(|(entry, answer)| {
+            entry.may_skip_reset(answer, spec.given_up_nodes.contains(&entry.node))
         })
-        .map(|(record, _)| record.id)
+        .map(|(entry, _)| entry.id)
         .collect()
 }
 
 /// Returns the machines at whose address another one responds, unless the spec corrects that.
 pub(super) fn misplaced(spec: &Spec, facts: &Facts) -> BTreeSet<MachineId> {
     let misplaced = |machine: &MachineFacts| {
-        let (record, answer) = machine.record_and_answer()?;
+        let (entry, answer) = machine.entry_and_answer()?;
         let listed = spec
             .nodes
-            .get(&record.node)
+            .get(&entry.node)
             .and_then(|it| it.listed.as_ref());
         let moves =
             listed.is_some_and(|it| machine.tags.get(ADDRESS) != Some(&it.address.to_string()));
-        (record.presence(answer) == Presence::Misplaced && !moves).then_some(record.id)
+        (entry.presence(answer) == Presence::Misplaced && !moves).then_some(entry.id)
     };
     facts.machines.iter().filter_map(misplaced).collect()
 }
@@ -42,7 +42,7 @@ pub(super) fn misplaced(spec: &Spec, facts: &Facts) -> BTreeSet<MachineId> {
 /// Returns whether a machine needs its first config, and this apply has not sent that yet.
 pub(super) fn waits(machine: &MachineFacts, journal: &Journal) -> bool {
     let presence = machine
-        .record_and_answer()
-        .map(|(record, answer)| record.presence(answer));
+        .entry_and_answer()
+        .map(|(entry, answer)| entry.presence(answer));
     presence == Some(Presence::Waits) && !journal.unverified.contains(&machine.id)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use planner::listed::{Answer, Record};
+use planner::listed::{Answer, InventoryEntry};
 use planner::{Etcd, NodeName, PoolName};
 use serde::{Deserialize, Serialize};
 use talos::config::MachineConfig;
@@ -10,7 +10,7 @@ use talos::version::TalosVersion;
 use zeroize::Zeroizing;
 
 use super::workloads::WorkloadFacts;
-use crate::cluster::access::listed::record_in;
+use crate::cluster::access::listed::entry_in;
 
 /// The facts of a cluster. The type has no `Debug`, because machine configs contain secrets.
 #[derive(Clone, Serialize, Deserialize)]
@@ -143,9 +143,9 @@ impl MachineFacts {
     }
 
     /// Returns `None` for a machine that a cloud has created.
-    pub(crate) fn record_and_answer(&self) -> Option<(Record, &Answer)> {
-        let record = record_in(&self.id, self.node().to_string(), &self.tags)?;
-        Some((record, self.answer.as_ref().unwrap_or(&Answer::Silence)))
+    pub(crate) fn entry_and_answer(&self) -> Option<(InventoryEntry, &Answer)> {
+        let entry = entry_in(&self.id, self.node().to_string(), &self.tags)?;
+        Some((entry, self.answer.as_ref().unwrap_or(&Answer::Silence)))
     }
 
     /// Returns the machine config that it has reported, if the provider can parse it.

@@ -9,15 +9,15 @@ use talos::version::TalosVersion;
 use tokio::time::Instant;
 
 /// What the state says about the machine of a node.
-pub(crate) struct Record {
+pub(crate) struct SavedNode {
     pub(crate) talos_version: Option<TalosVersion>,
     pub(crate) schematic: Option<String>,
     /// Fingerprint of the machine config with which it was healthy.
     pub(crate) config: Option<String>,
 }
 
-/// Records by machine ID.
-pub(crate) type Records = BTreeMap<String, Record>;
+/// The saved nodes by machine ID.
+pub(crate) type SavedNodes = BTreeMap<String, SavedNode>;
 
 /// What the running apply has done. Keys are machine IDs.
 #[derive(Default)]

@@ -17,10 +17,10 @@ use tokio::time::timeout;
 
 use super::etcd::{Candidate, EtcdReport, Membership};
 use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts};
-use super::journal::Records;
+use super::journal::SavedNodes;
 use super::talos_node::read_talos;
 use super::workloads::WorkloadFacts;
-use crate::cluster::access::listed::{STAGE_TAG, UUID_TAG, ask, record_of};
+use crate::cluster::access::listed::{STAGE_TAG, UUID_TAG, ask, entry_of};
 use crate::cluster::access::machines::{
     BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, OUTDATED_TAINT,
     kubernetes_nodes_by_address, talos_address, talos_addresses,
@@ -51,7 +51,7 @@ pub(crate) struct Survey<'a> {
     pub(crate) kubernetes: Option<&'a KubernetesClient>,
     /// IDs of the machines that cannot respond yet.
     pub(crate) booting: &'a BTreeSet<String>,
-    pub(crate) records: &'a Records,
+    pub(crate) saved_nodes: &'a SavedNodes,
     /// The zones that nodes had before.
     pub(crate) zones: BTreeMap<String, String>,
 }
@@ -107,9 +107,9 @@ impl Survey<'_> {
                         .filter(|_| talos.is_some())
                         .and_then(|report| report.as_ref().ok()),
                     has_voted: self
-                        .records
+                        .saved_nodes
                         .get(&machine.id)
-                        .is_some_and(|record| record.config.is_some()),
+                        .is_some_and(|saved| saved.config.is_some()),
                 });
             }
             let node = machine
@@ -250,9 +250,9 @@ async fn read_machine(
     machine: Option<&Machine>,
 ) -> (Option<Answer>, Result<TalosFacts, String>) {
     let mut checked = None;
-    if let Some(record) = machine.and_then(record_of) {
-        let (answer, cause) = ask(client, &record).await;
-        if record.presence(&answer) != Presence::Responds {
+    if let Some(entry) = machine.and_then(entry_of) {
+        let (answer, cause) = ask(client, &entry).await;
+        if entry.presence(&answer) != Presence::Responds {
             return (Some(answer), Err(cause));
         }
         checked = Some(answer);

@@ -10,7 +10,7 @@ use tf_provider::Value;
 
 use super::compare::Comparison;
 use super::facts::{Facts, KubernetesFacts, MachineFacts, TalosFacts};
-use super::journal::{Journal, Record};
+use super::journal::{Journal, SavedNode};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::fixture::configured;
 use crate::cluster::spec::cluster::Spec;
@@ -49,7 +49,7 @@ impl Update {
     /// Returns the config changes that an apply plans. As after a kill, the state has the prior
     /// config, and the journal is empty.
     fn planned(&self, running: &str, has_staged_config: bool) -> Vec<ConfigChange> {
-        let record = Record {
+        let saved = SavedNode {
             talos_version: None,
             schematic: None,
             config: Some(self.config(&self.prior).fingerprint()),
@@ -59,7 +59,7 @@ impl Update {
             prior: Some(&self.prior),
             keyring: &self.keyring,
             facts: &self.facts(running, has_staged_config),
-            records: &[(NODE.to_owned(), record)].into(),
+            saved_nodes: &[(NODE.to_owned(), saved)].into(),
             journal: &Journal::default(),
             phase: Phase::Running,
         };

@@ -15,7 +15,7 @@ use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{CAS_TAG, CREATED_WITH_TAG, generation_in};
 use crate::cluster::access::region_context::{RegionContext, check_kubernetes};
-use crate::cluster::access::secret_sources::{self, Record};
+use crate::cluster::access::secret_sources::{self, SecretsLocation};
 use crate::cluster::access::{secret_store, secrets};
 use crate::cluster::execute::converge::converge;
 use crate::cluster::execute::run::{Mode, Run};
@@ -213,13 +213,13 @@ async fn choose_secrets(
     restore: Option<&Restore>,
     existing: &[Machine],
 ) -> Result<SecretsBundle, Diagnostics> {
-    let record = if plan.lists_machines() {
-        Record::SecretStore
+    let location = if plan.lists_machines() {
+        SecretsLocation::SecretStore
     } else {
-        Record::State(None)
+        SecretsLocation::State(None)
     };
     let stored = match anchor {
-        Some(anchor) => secret_sources::read(cloud, anchor, existing, record)
+        Some(anchor) => secret_sources::read(cloud, anchor, existing, location)
             .await?
             .readable(anchor)?,
         None => None,

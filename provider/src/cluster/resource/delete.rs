@@ -111,7 +111,7 @@ pub(super) fn replacement_key(model: &ClusterModel) -> ReplacementKey {
 }
 
 fn known_key(model: &ClusterModel) -> Option<ReplacementKey> {
-    // Deleting the records would only forget machines that have the cluster's keys.
+    // Deleting the entries would only forget machines that have the cluster's keys.
     if model.lists_machines() {
         return Some(ReplacementKey::new(&model.configured_id()?, []));
     }

@@ -1,4 +1,4 @@
-//! The records of a cluster whose machines the user lists, and what a destroy does to those.
+//! The inventory of a cluster whose machines the user lists, and what a destroy does to those.
 
 use clouds::tags::ADDRESS;
 use clouds::{AnchorResource, Cloud, ClusterState, Endpoints, Machine, OwnershipId, ResourceKind};
@@ -8,8 +8,8 @@ use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
 use super::unchecked;
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::listed::{ask, record_of};
-use crate::cluster::access::secret_sources::{self, Record};
+use crate::cluster::access::listed::{ask, entry_of};
+use crate::cluster::access::secret_sources::{self, SecretsLocation};
 use crate::cluster::execute::reset::{Resetter, collect};
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cluster::Spec;
@@ -27,8 +27,8 @@ pub(super) async fn set_endpoints(
     recorder: &StateRecorder<'_>,
 ) -> clouds::Result<ClusterState> {
     let url = plan.metal.known().and_then(|metal| metal.endpoint.as_str());
-    let (Some(records), Some(url), Value::Known(first)) =
-        (cloud.records(), url, plan.first_address())
+    let (Some(inventory), Some(url), Value::Known(first)) =
+        (cloud.inventory(), url, plan.first_address())
     else {
         return Ok(cluster);
     };
@@ -36,7 +36,7 @@ pub(super) async fn set_endpoints(
         api_address: url.trim_start_matches("https://").to_owned(),
         talos_api_address: first,
     };
-    let cluster = records
+    let cluster = inventory
         .set_endpoints(&cluster.anchor_id, &endpoints)
         .await?;
     recorder.set_cluster(&cluster);
@@ -52,7 +52,7 @@ pub(super) async fn move_machines(
 ) -> Result<(), Diagnostics> {
     let moved = machines.iter().filter_map(|machine| {
         let listed = spec.nodes.get(&machine.name())?.listed.as_ref()?;
-        Some((record_of(machine)?, listed)).filter(|_| machine.private_ip != Some(listed.address))
+        Some((entry_of(machine)?, listed)).filter(|_| machine.private_ip != Some(listed.address))
     });
     let moved: Vec<_> = moved.collect();
     if moved.is_empty() {
@@ -60,16 +60,16 @@ pub(super) async fn move_machines(
     }
     let (talos, _) = &keyring.connect(&spec.input.cluster.endpoint)?;
     let mut checks = Vec::new();
-    for (record, listed) in &moved {
+    for (entry, listed) in &moved {
         checks.push(async move {
-            let (answer, cause) = ask(&talos.node(&listed.address.to_string()), record).await;
+            let (answer, cause) = ask(&talos.node(&listed.address.to_string()), entry).await;
             // Before its first config, the installation checks the machine.
-            if record.presence(&answer) == Presence::Responds || record.stage == Stage::Claimed {
+            if entry.presence(&answer) == Presence::Responds || entry.stage == Stage::Claimed {
                 return Ok(());
             }
             Err(Diagnostic::error(format!(
                 "Node `{}` is not at `{}`",
-                record.node, listed.address
+                entry.node, listed.address
             ))
             .detail(format!(
                 "There, {cause}. No machine was changed. Correct `address`. To use another \
@@ -80,59 +80,59 @@ pub(super) async fn move_machines(
         });
     }
     collect(join_all(checks).await)?;
-    for (record, listed) in moved {
+    for (entry, listed) in moved {
         let tagged = cloud
-            .tag_machine(&record.id.0, ADDRESS, &listed.address.to_string())
+            .tag_machine(&entry.id.0, ADDRESS, &listed.address.to_string())
             .await;
         tagged.map_err(|error| diagnostics::apply_error("Cannot record an address", &error))?;
     }
     Ok(())
 }
 
-/// Returns whether a finished cluster has no record, although no destroy has deleted it.
-pub(super) async fn has_lost_records(
+/// Returns whether a finished cluster has no entry, although no destroy has deleted it.
+pub(super) async fn has_lost_inventory(
     cloud: &dyn Cloud,
     state: &ClusterModel,
 ) -> clouds::Result<bool> {
-    let (Some(records), Some(ownership::READY), Some(id), Some(owner)) = (
-        cloud.records(),
+    let (Some(inventory), Some(ownership::READY), Some(id), Some(owner)) = (
+        cloud.inventory(),
         state.status.as_str(),
         state.anchor_id.as_str(),
         state.ownership_id.known(),
     ) else {
         return Ok(false);
     };
-    records.is_lost(id, &OwnershipId(owner.clone())).await
+    inventory.is_lost(id, &OwnershipId(owner.clone())).await
 }
 
-/// Returns the state after a refresh that has found no records.
-pub(super) fn without_records(
+/// Returns the state after a refresh that has found no inventory.
+pub(super) fn without_inventory(
     cx: &ReadContext<ProviderData>,
     state: ClusterModel,
 ) -> Result<ClusterModel, Diagnostic> {
     unchecked::report(
         cx,
         &format!(
-            "The records of cluster `{}` are missing",
+            "The inventory of cluster `{}` is missing",
             state.name.display()
         ),
-        "The nodes were not checked. If `records` in the provider's block `metal` is wrong, correct \
-         it. Otherwise, the next apply writes the records again from the state.",
+        "The nodes were not checked. If `inventory` in the provider's block `metal` is wrong, correct \
+         it. Otherwise, the next apply writes the inventory again from the state.",
     )?;
     Ok(ClusterModel {
-        drift: Value::Known(vec!["the records are missing".into()]),
+        drift: Value::Known(vec!["the inventory is missing".into()]),
         ..state
     })
 }
 
-/// Writes the cluster's own record again. Those of its machines and its secrets follow from the
+/// Writes the cluster's own entry again. The entries of its machines and its secrets follow from the
 /// state in each update.
-pub(super) async fn restore_records(
+pub(super) async fn restore_inventory(
     cloud: &dyn Cloud,
     state: &ClusterModel,
     id: &MemberId,
 ) -> clouds::Result<()> {
-    let (Some(records), Some(anchor_id)) = (cloud.records(), state.anchor_id.known()) else {
+    let (Some(inventory), Some(anchor_id)) = (cloud.inventory(), state.anchor_id.known()) else {
         return Ok(());
     };
     let anchor = AnchorResource {
@@ -146,7 +146,7 @@ pub(super) async fn restore_records(
         cidr: None,
         tags: clouds::tags::Tags::new(),
     };
-    records.restore_cluster(&anchor).await
+    inventory.restore_cluster(&anchor).await
 }
 
 /// Returns whether a destroy resets the machines. Those of an unfinished adoption were never ours.
@@ -155,7 +155,7 @@ pub(super) fn wipes_on_destroy(state: &ClusterModel) -> bool {
     state.has_metal_flag(|metal| &metal.wipe_on_destroy) && !is_adopting
 }
 
-/// Fails if a destroy cannot do the resets of its plan, because it has found no records.
+/// Fails if a destroy cannot do the resets of its plan, because it has found no inventory.
 pub(super) fn check_nothing_to_wipe(
     state: &ClusterModel,
     planned: &Erasures,
@@ -163,8 +163,8 @@ pub(super) fn check_nothing_to_wipe(
     if planned.resets.is_empty() {
         return Ok(());
     }
-    Err(Diagnostic::error(format!("Cannot wipe cluster `{}` without its records", state.name.display())).detail(
-        "No machine was changed. Apply first, which writes the records again. If an earlier destroy \
+    Err(Diagnostic::error(format!("Cannot wipe cluster `{}` without its inventory", state.name.display())).detail(
+        "No machine was changed. Apply first, which writes the inventory again. If an earlier destroy \
          has already reset the machines, run `terraform state rm`.",
     ))
 }
@@ -181,14 +181,16 @@ pub(super) async fn wipe(
     if !wipes_on_destroy(state) || machines.is_empty() {
         return Ok(());
     }
-    let record = private
+    let location = private
         .keyring
         .as_ref()
-        .map_or(Record::SecretStore, |it| Record::State(Some(it)));
-    let secrets = secret_sources::read(cloud, anchor, machines, record).await?;
+        .map_or(SecretsLocation::SecretStore, |it| {
+            SecretsLocation::State(Some(it))
+        });
+    let secrets = secret_sources::read(cloud, anchor, machines, location).await?;
     let keyring = secrets.readable(anchor)?.ok_or_else(|| {
         Diagnostic::error(format!("The secrets of cluster `{}` are lost", anchor.name))
-            .detail("No machine was reset. Restore the records, or reset the machines from their boot menus.")
+            .detail("No machine was reset. Restore the inventory, or reset the machines from their boot menus.")
     })?;
     let (talos, _) = keyring.connect(
         state
@@ -200,7 +202,7 @@ pub(super) async fn wipe(
         talos: &talos,
         erasures,
         given_up_nodes: &state.given_up_nodes(),
-        deletes_records: true,
+        deletes_entries: true,
     };
     for warning in Box::pin(resetter.reset(&Vec::from_iter(machines))).await? {
         cx.warn(warning);

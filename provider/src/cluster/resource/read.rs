@@ -13,7 +13,7 @@ use super::{copies, drift, token_issuer, unchecked};
 use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::secret_sources::{self, Record, Secrets};
+use crate::cluster::access::secret_sources::{self, Secrets, SecretsLocation};
 use crate::cluster::access::secret_store;
 use crate::cluster::access::secrets;
 use crate::cluster::model::{ClusterModel, parse_region_id};
@@ -23,7 +23,7 @@ use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::{client_endpoint, set_endpoints};
 use crate::cluster::state::known_machines::{KnownMachines, Recognized};
 use crate::cluster::state::private::ClusterPrivate;
-use crate::cluster::state::recorder::records_of;
+use crate::cluster::state::recorder::saved_nodes_of;
 use crate::provider_data::ProviderData;
 use crate::{deletion_protection, diagnostics, ownership};
 
@@ -65,13 +65,13 @@ pub(super) async fn read(
         .await
         .map_err(failed)?
     else {
-        if listed::has_lost_records(cloud, &state)
+        if listed::has_lost_inventory(cloud, &state)
             .await
             .map_err(failed)?
         {
             cx.provider_data.planned.add_state(ownership_id);
             return Ok(Some((
-                listed::without_records(cx, state)?,
+                listed::without_inventory(cx, state)?,
                 private.unwrap_or_default(),
             )));
         }
@@ -314,7 +314,7 @@ impl Listed<'_> {
             talos: &talos,
             kubernetes: endpoint.and(keyring).map(|_| &kubernetes),
             booting: &unasked.map(|machine| machine.id.clone()).collect(),
-            records: &records_of(state),
+            saved_nodes: &saved_nodes_of(state),
             zones: previous
                 .into_iter()
                 .flat_map(|facts| facts.zones.clone())
@@ -354,9 +354,9 @@ async fn load_keyring(
     machines: &[Machine],
     drift: &mut Vec<String>,
 ) -> Result<(Option<Keyring>, Option<clouds::Error>), Diagnostics> {
-    let record = Record::of(state, in_state.as_ref());
+    let location = SecretsLocation::of(state, in_state.as_ref());
     Ok(
-        match secret_sources::read(cloud, anchor, machines, record).await? {
+        match secret_sources::read(cloud, anchor, machines, location).await? {
             Secrets::Recorded(keyring) => (Some(keyring), None),
             Secrets::Recovered(keyring) => {
                 // The refresh itself corrects the copy in the state.

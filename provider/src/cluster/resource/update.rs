@@ -12,7 +12,7 @@ use super::{copies, token_issuer, without_control_plane};
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::hostname;
 use crate::cluster::access::region_context::RegionContext;
-use crate::cluster::access::secret_sources::{self, Record};
+use crate::cluster::access::secret_sources::{self, SecretsLocation};
 use crate::cluster::access::secret_store;
 use crate::cluster::execute::controller_token::replace_token;
 use crate::cluster::execute::converge::{connect, converge};
@@ -68,7 +68,7 @@ pub(super) async fn update(
             .cloned()
             .ok_or_else(|| modified_by_another_run(name))?,
     );
-    listed::restore_records(cloud, &prior, id)
+    listed::restore_inventory(cloud, &prior, id)
         .await
         .map_err(failed)?;
     let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.anchor_id.as_str())
@@ -86,8 +86,8 @@ pub(super) async fn update(
     let planned = Spec::require(&plan)?;
     let prior_spec = Spec::parse(&prior);
     let read_keyring = async |machines: &[Machine]| {
-        let record = Record::of(&prior, private.keyring.as_ref());
-        let secrets = secret_sources::read(cloud, &anchor, machines, record).await?;
+        let location = SecretsLocation::of(&prior, private.keyring.as_ref());
+        let secrets = secret_sources::read(cloud, &anchor, machines, location).await?;
         secrets.readable(&anchor)
     };
     // Store the secrets in the new bucket now. Other programs can take snapshots before the next

@@ -1,17 +1,17 @@
 //! The machines that the state knows by their IDs.
 //!
 //! Clouds list the machines of a cluster by their tags, which anyone can change. Without this
-//! record, a running node would look lost, or like another node.
+//! list, a running node would look lost, or like another node.
 
 use std::collections::BTreeMap;
 
 use clouds::MachineRole;
 use clouds::tags::{self, Tags};
 use clouds::{Cloud, Machine, Result};
-use planner::listed::Record;
+use planner::listed::InventoryEntry;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::access::listed::record_in;
+use crate::cluster::access::listed::entry_in;
 use crate::cluster::access::machines::CHANGING_TAGS;
 
 /// The provider's tags by the ID of the machine.
@@ -45,12 +45,12 @@ impl KnownMachines {
         Self(machines.iter().map(entry).collect())
     }
 
-    /// Returns the records of listed machines, each with its tags.
-    pub(crate) fn listed(&self) -> Vec<(Record, &Tags)> {
-        let record = |id: &str, tags: &Tags| {
+    /// Returns the entries of listed machines, each with its tags.
+    pub(crate) fn listed(&self) -> Vec<(InventoryEntry, &Tags)> {
+        let entry = |id: &str, tags: &Tags| {
             let role = MachineRole::from_name(tags.get(tags::ROLE)?)?;
             let index = tags.get(tags::INDEX)?.parse().ok()?;
-            record_in(
+            entry_in(
                 id,
                 clouds::machine_name(role, tags.get(tags::POOL)?, index),
                 tags,
@@ -58,7 +58,7 @@ impl KnownMachines {
         };
         self.0
             .iter()
-            .filter_map(|(id, tags)| Some((record(id, tags)?, tags)))
+            .filter_map(|(id, tags)| Some((entry(id, tags)?, tags)))
             .collect()
     }
 

@@ -14,7 +14,7 @@ use super::known_machines::KnownMachines;
 use super::private::ClusterPrivate;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::{ClusterModel, Node, node_state};
-use crate::cluster::observe::journal::{Record, Records};
+use crate::cluster::observe::journal::{SavedNode, SavedNodes};
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::set_endpoints;
 use crate::cluster::spec::extensions::schematic_value;
@@ -49,8 +49,8 @@ impl<R: Resource<Model = ClusterModel, Private = ClusterPrivate, ProviderData = 
 }
 
 /// Returns what a state says about its machines.
-pub(crate) fn records_of(model: &ClusterModel) -> Records {
-    let record = |node: &Node| Record {
+pub(crate) fn saved_nodes_of(model: &ClusterModel) -> SavedNodes {
+    let saved = |node: &Node| SavedNode {
         talos_version: node
             .talos_version
             .as_str()
@@ -65,7 +65,7 @@ pub(crate) fn records_of(model: &ClusterModel) -> Records {
         .flatten()
         .filter_map(|(_, node)| node.known());
     nodes
-        .filter_map(|node| Some((node.instance_id.known()?.clone(), record(node))))
+        .filter_map(|node| Some((node.instance_id.known()?.clone(), saved(node))))
         .collect()
 }
 
@@ -130,8 +130,8 @@ impl<'a> StateRecorder<'a> {
         self.lock().clone()
     }
 
-    pub(crate) fn records(&self) -> Records {
-        records_of(&self.lock().0)
+    pub(crate) fn saved_nodes(&self) -> SavedNodes {
+        saved_nodes_of(&self.lock().0)
     }
 
     /// Records the machines and their tags. The next checkpoint saves them.

@@ -14,6 +14,7 @@ use clouds::shared_read::SharedRead;
 use clouds::{Error, Result};
 use http::{Method, Request, header};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use s3_client::{Failure, FailureKind, Repeat, Sender, if_exists};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -22,7 +23,6 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use self::types::{Caches, Droplet, Resource, Size};
-use crate::requests::{self, BUSY, Failure, Repeat, Sender, if_exists};
 
 /// Maximum age for reads that may use the cache. Enough for one refresh of a large state.
 pub(crate) const CACHED: Duration = Duration::from_secs(5);
@@ -35,6 +35,9 @@ pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_mins(15);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 const PAGE_SIZE: usize = 200;
 const CREATE_ATTEMPTS: u32 = 3;
+/// Part of the message with which a load balancer refuses a change (403) while it is still applying
+/// another one (digitalocean/openapi#1173).
+const BUSY: &str = "processes previous actions";
 
 type Called<T> = std::result::Result<T, Failure>;
 
@@ -52,7 +55,7 @@ struct Shared {
 
 impl Api {
     pub(crate) fn new(sender: Arc<Sender>, url: &str, token: Zeroizing<String>) -> Result<Self> {
-        requests::endpoint("api_endpoint", url)?;
+        s3_client::endpoint("api_endpoint", url)?;
         let url = url.trim_end_matches('/').to_owned();
         Ok(Self(Arc::new(Shared {
             sender,
@@ -97,12 +100,14 @@ impl Api {
                 .as_str()
                 .map_or_else(|| response.status().to_string(), str::to_owned)
         };
+        let (status, message) = (response.status().as_u16(), text("message"));
         Err(Failure {
             operation,
             object,
-            status: Some(response.status().as_u16()),
+            status: Some(status),
             code: text("id"),
-            message: text("message"),
+            kind: kind_of(status, &message),
+            message,
         })
     }
 
@@ -417,6 +422,17 @@ impl Api {
                 });
             }
         }
+    }
+}
+
+fn kind_of(status: u16, message: &str) -> FailureKind {
+    match status {
+        401 => FailureKind::Credentials("Check that the API token is correct and has not expired."),
+        403 if !message.contains(BUSY) => FailureKind::Denied,
+        // The API has one code for all requests that it cannot process.
+        422 if message.contains(" limit") => FailureKind::Quota,
+        422 if message.contains("Size is not available") => FailureKind::Capacity,
+        _ => FailureKind::Other,
     }
 }
 

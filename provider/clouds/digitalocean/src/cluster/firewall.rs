@@ -143,12 +143,12 @@ pub(super) struct NodeFirewall {
 
 impl NodeFirewall {
     pub(super) async fn read(api: &Api, cluster: &Anchor, max_age: Duration) -> Result<Self> {
-        let name = naming::object(&cluster.record.id);
+        let name = naming::object(&cluster.data.id);
         Ok(Self {
-            existing: find(api, &cluster.record.id, max_age).await?,
-            from_api: from_balancer(api, Balancer::api(&cluster.vpc, &cluster.record.id)).await?,
+            existing: find(api, &cluster.data.id, max_age).await?,
+            from_api: from_balancer(api, Balancer::api(&cluster.vpc, &cluster.data.id)).await?,
             from_ingress: from_balancer(api, Balancer::ingress(&cluster.vpc)).await?,
-            tag: naming::tag(&cluster.record.id),
+            tag: naming::tag(&cluster.data.id),
             name,
         })
     }

@@ -1,4 +1,4 @@
-//! Clusters. A record in the bucket of the region is the anchor.
+//! Clusters. A file in the bucket of the region is the anchor.
 
 mod firewall;
 mod foreign_access;
@@ -24,7 +24,7 @@ use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
 use crate::load_balancer::Balancer;
 use crate::machines::{self, droplets};
-use crate::records::Record;
+use crate::private_buckets::AnchorData;
 use crate::{images, integration, naming, tags};
 
 #[async_trait]
@@ -38,10 +38,10 @@ impl ClusterApi for DigitalOcean {
             Some(anchor) => anchors::require(self, Cluster, &anchor.id, cx.ownership_id).await?,
             None => ensure_anchor(self, spec, cx.ownership_id).await?,
         };
-        let id = &anchor.record.id;
+        let id = &anchor.data.id;
         cx.observer.observe(&ClusterState {
             anchor_id: id.clone(),
-            tags: anchor.record.tags.clone(),
+            tags: anchor.data.tags.clone(),
             ..ClusterState::default()
         });
         let nodes = droplets::of_cluster(self, id, FRESH).await?;
@@ -66,10 +66,10 @@ impl ClusterApi for DigitalOcean {
         ForeignAccess::read(self, id).await?.revoke(self).await?;
         // Another apply may have adopted the cluster in the meantime.
         let anchor = anchors::require(self, Cluster, id, cx.ownership_id).await?;
-        let change = |record: &mut Record| {
-            record.tags.clone_from(&spec.tags);
-            let integration = record.integration.take().unwrap_or_default();
-            record.integration = (spec.integration.is_some()
+        let change = |data: &mut AnchorData| {
+            data.tags.clone_from(&spec.tags);
+            let integration = data.integration.take().unwrap_or_default();
+            data.integration = (spec.integration.is_some()
                 || integration.previous_issuer.is_some())
             .then_some(integration);
         };
@@ -155,8 +155,8 @@ impl ClusterApi for DigitalOcean {
         }
         images::delete_unused(self, anchor_id).await?;
         tags::delete_all(&self.api, anchor_id).await?;
-        self.records
-            .delete(&anchor.vpc.id, Cluster, &anchor.record)
+        self.private_buckets
+            .delete(&anchor.vpc.id, Cluster, &anchor.data)
             .await
     }
 
@@ -213,15 +213,15 @@ async fn ensure_anchor(
     if let Some(anchor) = anchors::named(cloud, Cluster, &spec.scope, &spec.name).await? {
         return anchor.owned_by(owner);
     }
-    let record = Record::new(
+    let data = AnchorData::new(
         &naming::new_cluster_id(&spec.name),
         &spec.name,
         owner,
         &spec.tags,
     );
     cloud
-        .records
-        .create(&spec.region.network_id, Cluster, &record)
+        .private_buckets
+        .create(&spec.region.network_id, Cluster, &data)
         .await?;
     anchors::named(cloud, Cluster, &spec.scope, &spec.name)
         .await?
@@ -237,11 +237,11 @@ async fn update_tags(
     user: &Tags,
 ) -> Result<()> {
     let mut desired = tags::of_user(user);
-    desired.push(naming::tag(&anchor.record.id));
+    desired.push(naming::tag(&anchor.data.id));
     for tag in &desired {
         tags::add(&cloud.api, tag, nodes).await?;
     }
-    for tag in tags::of_user(&anchor.record.tags) {
+    for tag in tags::of_user(&anchor.data.tags) {
         if !desired.contains(&tag) {
             tags::remove(&cloud.api, &tag, nodes).await?;
         }
@@ -257,7 +257,7 @@ fn public_addresses(nodes: &[Droplet]) -> Vec<Ipv4Addr> {
 }
 
 async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState> {
-    let id = &anchor.record.id;
+    let id = &anchor.data.id;
     let balancer = Balancer::api(&anchor.vpc, id);
     let firewall = NodeFirewall::read(&cloud.api, anchor, CACHED).await?;
     let nodes = droplets::of_cluster(cloud, id, CACHED).await?;
@@ -280,7 +280,7 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState>
             .iter()
             .filter_map(|copy| Some(droplets::machine(copy, cloud.region())?.as_copy()))
             .collect(),
-        tags: anchor.record.tags.clone(),
+        tags: anchor.data.tags.clone(),
         drift: firewall.drift().map(str::to_owned).into_iter().collect(),
         ..ClusterState::default()
     };

@@ -5,19 +5,19 @@ use clouds::ResourceKind::Cluster;
 use clouds::encryption::{EncryptionKey, is_encrypted};
 use clouds::{AnchorResource, Bucket, ClusterSecretsApi, Result};
 use clouds_macros::async_trait;
+use s3_client::S3Bucket;
 use zeroize::Zeroizing;
 
 use crate::anchors;
 use crate::client::DigitalOcean;
 use crate::machines::launches;
-use crate::spaces::Space;
 
 /// Returns the bucket and the key of the object.
-fn locate(cloud: &DigitalOcean, cluster: &AnchorResource) -> Result<(Space, String)> {
+fn locate(cloud: &DigitalOcean, cluster: &AnchorResource) -> Result<(S3Bucket, String)> {
     let vpc = cluster.network_id.as_deref();
     let vpc = vpc.ok_or_else(|| anchors::deleted(clouds::tags::kind_name(Cluster), &cluster.id))?;
     Ok((
-        cloud.records.bucket(vpc),
+        cloud.private_buckets.bucket(vpc),
         format!("secrets/{}.yaml", cluster.id),
     ))
 }

@@ -122,7 +122,7 @@ fn failed(spec: &MachineSpec, message: &str) -> Error {
 }
 
 /// Returns the Droplet that a killed apply has requested for this node, if no list has shown it yet
-/// and it fits the spec. Deletes the node's launch records that have no Droplet.
+/// and it fits the spec. Deletes the node's launches that have no Droplet.
 async fn resume(
     cloud: &DigitalOcean,
     cluster: &ClusterRef,

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use clouds::tags::{self, Tags};
 use clouds::{Machine, MachineRole, MachineStatus, Result};
+use s3_client::if_exists;
 
 use super::launches;
 use crate::api::types::{Droplet, Resource};
 use crate::api::{Api, CACHED};
 use crate::client::DigitalOcean;
-use crate::requests::if_exists;
 use crate::tags::MachineTag;
 
 /// Tag with the name that a Droplet was created with. Anyone can rename it.
@@ -30,7 +30,7 @@ pub(crate) async fn of_cluster(
     max_age: Duration,
 ) -> Result<Vec<Droplet>> {
     // List the Droplets before the launches. A launch is recorded before its Droplet exists, so
-    // every listed Droplet then has its record.
+    // every listed Droplet then has its launch.
     let all = cloud.api.list::<Droplet>(max_age).await?;
     let launches = launches::of_cluster(cloud, id, max_age).await?;
     let is_own = |droplet: &&Droplet| {

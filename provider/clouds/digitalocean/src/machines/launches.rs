@@ -1,4 +1,4 @@
-//! The provider's record of the Droplets that it has created.
+//! The provider's list of the Droplets that it has created.
 //!
 //! Whoever can tag or rename a Droplet could make it look like a node, and have an apply delete it.
 //! So only the bucket of the region decides. Before a Droplet is created, the bucket gets the copy
@@ -17,7 +17,7 @@ use crate::anchors;
 use crate::api::types::Droplet;
 use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
-use crate::records::USER_DATA;
+use crate::private_buckets::USER_DATA;
 
 /// The request for one Droplet.
 #[derive(Clone)]
@@ -74,7 +74,7 @@ impl Launch {
         &self,
         cloud: &DigitalOcean,
     ) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let bucket = cloud.records.bucket(&self.vpc);
+        let bucket = cloud.private_buckets.bucket(&self.vpc);
         let file = bucket.get(&self.key()).await?;
         file.map(|file| bucket.decrypt(&self.key(), &file))
             .transpose()
@@ -87,19 +87,19 @@ impl Launch {
 
     async fn write(&self, cloud: &DigitalOcean, key: &str, content: &[u8]) -> Result<()> {
         let written = cloud
-            .records
+            .private_buckets
             .bucket(&self.vpc)
             .put(key, content, None)
             .await;
-        cloud.records.user_data.invalidate();
+        cloud.private_buckets.user_data.invalidate();
         written
     }
 
     pub(super) async fn delete(&self, cloud: &DigitalOcean) -> Result<()> {
         let mut keys = vec![self.key()];
         keys.extend(self.id.map(|id| format!("{}.{id}", self.key())));
-        let deleted = cloud.records.bucket(&self.vpc).delete(&keys).await;
-        cloud.records.user_data.invalidate();
+        let deleted = cloud.private_buckets.bucket(&self.vpc).delete(&keys).await;
+        cloud.private_buckets.user_data.invalidate();
         deleted
     }
 }
@@ -110,7 +110,7 @@ pub(super) async fn in_vpc(
     vpc: &str,
     max_age: Duration,
 ) -> Result<Vec<Launch>> {
-    let objects = cloud.records.list_user_data(vpc, max_age).await?;
+    let objects = cloud.private_buckets.list_user_data(vpc, max_age).await?;
     // The key with the ID sorts after that of the user data, and replaces it.
     let launches: BTreeMap<String, Launch> = objects
         .iter()
@@ -172,7 +172,11 @@ pub(crate) async fn encrypt_all(
     key: &EncryptionKey,
 ) -> Result<()> {
     for launch in of_cluster(cloud, cluster_id, FRESH).await? {
-        let file = cloud.records.bucket(&launch.vpc).get(&launch.key()).await?;
+        let file = cloud
+            .private_buckets
+            .bucket(&launch.vpc)
+            .get(&launch.key())
+            .await?;
         if let Some(content) = file.filter(|file| !is_encrypted(file)) {
             let encrypted = key.encrypt(&content)?;
             launch.write(cloud, &launch.key(), &encrypted).await?;

@@ -158,7 +158,7 @@ impl MachineApi for DigitalOcean {
 /// Deletes the Droplets of a cluster, also those that have no tags yet, and the copies of their
 /// user data.
 pub(crate) async fn delete_all(cloud: &DigitalOcean, cluster: &Anchor) -> Result<()> {
-    let launches = launches::of_cluster(cloud, &cluster.record.id, FRESH).await?;
+    let launches = launches::of_cluster(cloud, &cluster.data.id, FRESH).await?;
     let is_own = |droplet: &Droplet| launches.iter().any(|launch| launch.has_created(droplet));
     cloud.api.delete_all(is_own).await?;
     for launch in &launches {

@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use clouds::{DnsApi, DnsSpec, DnsState, DnsZone, Error, Result};
 use clouds_macros::async_trait;
 use http::Method;
+use s3_client::if_exists;
 use serde_json::json;
 
 use crate::api::Api;
 use crate::api::types::DomainRecord;
 use crate::client::DigitalOcean;
-use crate::records::{DnsEntry, RegionRecord};
-use crate::requests::if_exists;
+use crate::private_buckets::{DnsEntry, RegionData};
 
 const APEX: &str = "@";
 const TTL_SECONDS: u32 = 60;
@@ -168,7 +168,7 @@ impl DnsEntry {
 pub(super) async fn apply(
     cloud: &DigitalOcean,
     vpc: &str,
-    mut region: RegionRecord,
+    mut region: RegionData,
     desired: BTreeSet<DnsEntry>,
 ) -> Result<()> {
     let api = &cloud.api;
@@ -179,7 +179,7 @@ pub(super) async fn apply(
     }
     if region.dns != all {
         region.dns = all;
-        cloud.records.write_region(vpc, &region).await?;
+        cloud.private_buckets.write_region(vpc, &region).await?;
     }
     for entry in &desired {
         let existing = zones.copies(entry).first().copied();
@@ -200,13 +200,13 @@ pub(super) async fn apply(
         return Ok(());
     }
     region.dns = desired;
-    cloud.records.write_region(vpc, &region).await
+    cloud.private_buckets.write_region(vpc, &region).await
 }
 
 /// Returns the records, and their drift. They should point to `address`.
 pub(super) async fn read(
     api: &Api,
-    region: &RegionRecord,
+    region: &RegionData,
     address: Option<&str>,
 ) -> Result<(Vec<DnsState>, Vec<String>)> {
     let zones = Zones::read(api, &region.dns).await?;

@@ -60,13 +60,13 @@ impl RegionApi for DigitalOcean {
             .vpc;
         cx.observer.observe(&network_state(&vpc));
         vpc::give_up_default(&self.api, &vpc).await?;
-        let bucket = self.records.bucket(&id);
+        let bucket = self.private_buckets.bucket(&id);
         bucket.ensure().await?;
-        bucket.protect_records().await?;
-        let mut record = self.records.region(&id).await?.unwrap_or_default();
-        if record.tags != spec.tags {
-            record.tags.clone_from(&spec.tags);
-            self.records.write_region(&id, &record).await?;
+        bucket.protect().await?;
+        let mut data = self.private_buckets.region(&id).await?.unwrap_or_default();
+        if data.tags != spec.tags {
+            data.tags.clone_from(&spec.tags);
+            self.private_buckets.write_region(&id, &data).await?;
         }
         let balancer = Balancer::ingress(&vpc)
             .with_proxy_protocol(spec.ingress_proxy_protocol)
@@ -78,7 +78,7 @@ impl RegionApi for DigitalOcean {
             )
             .await?;
         let entries = spec.dns.iter().map(|dns| dns::entry(dns, &ingress.ip));
-        dns::apply(self, &id, record, entries.collect()).await?;
+        dns::apply(self, &id, data, entries.collect()).await?;
         // Another apply may have adopted the region in the meantime.
         let state = describe(
             self,
@@ -115,9 +115,9 @@ impl RegionApi for DigitalOcean {
         check_no_members(&scope.region, &members)?;
         vpc::check_no_droplets(&self.api, &vpc).await?;
         // The DNS records first, because other customers get the address of the load balancer.
-        if let Some(record) = self.records.region(anchor_id).await? {
-            dns::apply(self, anchor_id, record, BTreeSet::new()).await?;
-            let bucket = self.records.bucket(anchor_id);
+        if let Some(data) = self.private_buckets.region(anchor_id).await? {
+            dns::apply(self, anchor_id, data, BTreeSet::new()).await?;
+            let bucket = self.private_buckets.bucket(anchor_id);
             bucket.empty().await?;
             bucket.delete_bucket().await?;
         }
@@ -169,23 +169,23 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
             ..IngressState::default()
         });
     }
-    let Some(record) = cloud.records.region(&vpc.id).await? else {
+    let Some(data) = cloud.private_buckets.region(&vpc.id).await? else {
         state.drift.push(format!(
-            "bucket `{}` with the records of the region is missing",
-            cloud.records.bucket(&vpc.id).name
+            "bucket `{}` with the data of the region is missing",
+            cloud.private_buckets.bucket(&vpc.id).name
         ));
         return Ok(state);
     };
-    // Check who can use the bucket. It has the CA keys of all clusters, and the only record of
+    // Check who can use the bucket. It has the CA keys of all clusters, and the only list of
     // their Droplets.
-    let bucket = cloud.records.bucket(&vpc.id);
-    state.drift.extend(bucket.record_drift().await?);
+    let bucket = cloud.private_buckets.bucket(&vpc.id);
+    state.drift.extend(bucket.privacy_drift().await?);
     let address = state.ingress.as_ref().map(|it| it.address.as_str());
-    let (dns, drift) = dns::read(&cloud.api, &record, address).await?;
+    let (dns, drift) = dns::read(&cloud.api, &data, address).await?;
     state.drift.extend(drift);
     Ok(RegionState {
         dns,
-        tags: record.tags,
+        tags: data.tags,
         ..state
     })
 }

@@ -240,7 +240,7 @@ impl Balancer<'_> {
         if !self.is_public() {
             return Ok((
                 self.anchor
-                    .record
+                    .data
                     .internal_cidrs
                     .get(&port.listener)
                     .cloned()

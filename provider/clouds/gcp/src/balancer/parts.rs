@@ -100,7 +100,7 @@ pub(crate) struct Balancer<'a> {
 
 impl<'a> Balancer<'a> {
     fn new(cloud: &'a Gcp, anchor: &'a Anchor, suffix: &str, ports: [Port; 2]) -> Self {
-        let at = if anchor.record.public {
+        let at = if anchor.data.public {
             Location::Global
         } else {
             Location::Region
@@ -108,7 +108,7 @@ impl<'a> Balancer<'a> {
         Self {
             cloud,
             anchor,
-            name: format!("{}-{suffix}", anchor.record.id),
+            name: format!("{}-{suffix}", anchor.data.id),
             owner: anchor.owner(),
             ports,
             at,
@@ -136,7 +136,7 @@ impl<'a> Balancer<'a> {
             Location::Global
         };
         self.anchor
-            .record
+            .data
             .network
             .private
             .then(|| Self { at, ..self.clone() })
@@ -180,7 +180,7 @@ impl<'a> Balancer<'a> {
         if self.is_public() {
             return address;
         }
-        let subnet = self.anchor.record.network.subnet_path(self.cloud);
+        let subnet = self.anchor.data.network.subnet_path(self.cloud);
         address
             .set_address_type("INTERNAL")
             .set_purpose("SHARED_LOADBALANCER_VIP")
@@ -193,7 +193,7 @@ impl<'a> Balancer<'a> {
         InstanceGroup::new()
             .set_name(&self.name)
             .set_description(&self.owner)
-            .set_network(self.anchor.record.network.path(self.cloud))
+            .set_network(self.anchor.data.network.path(self.cloud))
             .set_named_ports(named_ports(self.ports))
     }
 
@@ -252,7 +252,7 @@ impl<'a> Balancer<'a> {
             .set_ip_protocol("TCP")
             .set_port_range(format!("{0}-{0}", port.listener))
             .set_target(self.path::<TargetTcpProxy>(port));
-        let network = &self.anchor.record.network;
+        let network = &self.anchor.data.network;
         if self.is_public() {
             rule
         } else {

@@ -65,18 +65,18 @@ fn source_cidrs(rule: &Firewall) -> BTreeSet<Ipv4Net> {
 impl Rules<'_> {
     fn rule(&self, source: &str) -> Firewall {
         Firewall::new()
-            .set_name(format!("{}-from-{source}", self.cluster.record.id))
+            .set_name(format!("{}-from-{source}", self.cluster.data.id))
             .set_description(self.cluster.owner())
-            .set_network(self.cluster.record.network.path(self.cloud))
+            .set_network(self.cluster.data.network.path(self.cloud))
             .set_direction("INGRESS")
             .set_disabled(false)
             .set_priority(PRIORITY)
-            .set_target_tags([&self.cluster.record.id])
+            .set_target_tags([&self.cluster.data.id])
     }
 
     fn nodes(&self) -> Firewall {
         self.rule("nodes")
-            .set_source_tags([&self.cluster.record.id])
+            .set_source_tags([&self.cluster.data.id])
             .set_allowed([Allowed::new().set_ip_protocol("all")])
     }
 
@@ -154,15 +154,15 @@ impl Rules<'_> {
     }
 
     fn balancer(&self, name: &str, role: MachineRole, ports: &[Port]) -> Firewall {
-        let record = &self.cluster.record;
-        let proxies = record
+        let data = &self.cluster.data;
+        let proxies = data
             .network
             .private
-            .then(|| record.network.proxy_cidr().to_string());
+            .then(|| data.network.proxy_cidr().to_string());
         let rule = self
             .rule(name)
             .set_source_ranges(FRONT_ENDS.into_iter().chain(proxies.as_deref()));
-        rule.set_target_tags([role_tag(&record.id, role)])
+        rule.set_target_tags([role_tag(&data.id, role)])
             .set_allowed(tcp(ports))
     }
 

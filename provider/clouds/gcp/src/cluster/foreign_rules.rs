@@ -15,7 +15,7 @@ use crate::identity::account;
 use crate::machines::template::role_tag;
 
 fn opens_nodes(cloud: &Gcp, cluster: &Anchor, rule: &Firewall) -> bool {
-    let id = &cluster.record.id;
+    let id = &cluster.data.id;
     let has_role = |role| {
         rule.target_tags.contains(&role_tag(id, role))
             || account::recorded(cloud, cluster).is_some_and(|state| {
@@ -24,7 +24,7 @@ fn opens_nodes(cloud: &Gcp, cluster: &Anchor, rule: &Firewall) -> bool {
             })
     };
     let is_for_all = rule.target_tags.is_empty() && rule.target_service_accounts.is_empty();
-    rule.network.as_deref().map(path_of) == Some(&cluster.record.network.path(cloud))
+    rule.network.as_deref().map(path_of) == Some(&cluster.data.network.path(cloud))
         && rule.direction != Some(Direction::Egress)
         && rule.disabled != Some(true)
         && !rule.allowed.is_empty()
@@ -41,7 +41,7 @@ async fn list(cloud: &Gcp, cluster: &Anchor) -> Result<Vec<Firewall>> {
     for cluster in &anchors::list(cloud, Cluster, CACHED).await? {
         if rules
             .iter()
-            .any(|rule| rule.name().starts_with(&cluster.record.id))
+            .any(|rule| rule.name().starts_with(&cluster.data.id))
         {
             let own = Rules { cloud, cluster }.expected().await?;
             rules.retain(|rule| {

@@ -18,7 +18,7 @@ use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 
 use self::firewall::Rules;
-use crate::anchors::{self, Anchor, Record};
+use crate::anchors::{self, Anchor, AnchorData};
 use crate::balancer::{API_PORTS, Balancer, BalancerSpec, check_cidrs, targets};
 use crate::client::Gcp;
 use crate::compute::{CACHED, FRESH};
@@ -52,27 +52,27 @@ impl ClusterApi for Gcp {
             )?;
         }
         let id = &naming::cluster_id(&spec.scope, &spec.name);
-        let configure = |record: &mut Record| {
-            record.set_access(
+        let configure = |data: &mut AnchorData| {
+            data.set_access(
                 spec.public_api,
                 API_PORTS.map(|port| port.listener),
                 allowed_cidrs,
             );
         };
         if cx.anchor.is_none() {
-            let mut record = Record::new(self, id, &spec.scope, &spec.name, cx.ownership_id);
-            record.network = anchors::require(self, Region, &spec.region.anchor_id)
+            let mut data = AnchorData::new(self, id, &spec.scope, &spec.name, cx.ownership_id);
+            data.network = anchors::require(self, Region, &spec.region.anchor_id)
                 .await?
-                .record
+                .data
                 .network;
-            configure(&mut record);
-            anchors::create(self, Cluster, &record, &spec.tags).await?;
+            configure(&mut data);
+            anchors::create(self, Cluster, &data, &spec.tags).await?;
         }
         let anchor = anchors::require(self, Cluster, id)
             .await?
             .owned_by(self, cx.ownership_id)?;
         let anchor = &anchor
-            .update(self, &|anchor| configure(&mut anchor.record))
+            .update(self, &|anchor| configure(&mut anchor.data))
             .await?;
         cx.observer.observe(&ClusterState {
             anchor_id: id.clone(),
@@ -245,7 +245,7 @@ impl ClusterApi for Gcp {
 
 /// Returns the addresses from which the nodes reach a public load balancer.
 async fn public_addresses(cloud: &Gcp, cluster: &Anchor, nodes: &[Node]) -> Result<Vec<Ipv4Addr>> {
-    let nat = network::nat_address(cloud, &cluster.record.network).await?;
+    let nat = network::nat_address(cloud, &cluster.data.network).await?;
     Ok(nodes
         .iter()
         .filter_map(|node| node.machine()?.public_ip)
@@ -254,7 +254,7 @@ async fn public_addresses(cloud: &Gcp, cluster: &Anchor, nodes: &[Node]) -> Resu
 }
 
 async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
-    let id = &cluster.record.id;
+    let id = &cluster.data.id;
     let balancer = Balancer::api(cloud, cluster);
     let rules = Rules { cloud, cluster };
     let all = node::all(cloud, CACHED)
@@ -306,7 +306,7 @@ async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
     }
     Ok(ClusterState {
         api_load_balancer_id: api.id,
-        public_api: Some(cluster.record.public),
+        public_api: Some(cluster.data.public),
         api_address: api.address,
         api_target_group_ids: balancer.target_group_ids(),
         kubernetes_api_allowed_cidrs,

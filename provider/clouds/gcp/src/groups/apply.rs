@@ -71,7 +71,7 @@ async fn template(
         (POOL_ZONES, &zones),
     ];
     let mut properties = properties(
-        &cluster.record.id,
+        &cluster.data.id,
         machine,
         &machine.root_disk.volume_type,
         &tags,
@@ -125,7 +125,7 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
     let compute = &cloud.compute;
     let pool = &spec.machine.pool;
     let zone = &spec.machine.zone;
-    let name = &naming::group(&cluster.record.id, pool, zone);
+    let name = &naming::group(&cluster.data.id, pool, zone);
     let limits = GroupLimits {
         pool: pool.clone(),
         min: spec.size.min,
@@ -136,7 +136,7 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
     // anchor has any.
     cluster
         .update(cloud, &|anchor| {
-            drop(anchor.record.groups.insert(name.clone(), limits.clone()));
+            drop(anchor.data.groups.insert(name.clone(), limits.clone()));
         })
         .await?;
     let template = compute
@@ -222,12 +222,12 @@ pub(crate) async fn delete_except(
     cluster: &Anchor,
     kept: &BTreeSet<(String, String)>,
 ) -> Result<()> {
-    if cluster.record.groups.is_empty() {
+    if cluster.data.groups.is_empty() {
         return Ok(());
     }
     let names: BTreeSet<String> = kept
         .iter()
-        .map(|(pool, zone)| naming::group(&cluster.record.id, pool, zone))
+        .map(|(pool, zone)| naming::group(&cluster.data.id, pool, zone))
         .collect();
     let (kept, others): (Vec<_>, Vec<_>) = managers(cloud, cluster, FRESH)
         .await?
@@ -260,7 +260,7 @@ pub(crate) async fn delete_except(
     }
     cluster
         .update(cloud, &|anchor| {
-            anchor.record.groups.retain(|name, _| names.contains(name));
+            anchor.data.groups.retain(|name, _| names.contains(name));
         })
         .await
         .map(drop)

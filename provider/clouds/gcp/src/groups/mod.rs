@@ -134,7 +134,7 @@ impl GroupApi for Gcp {
     async fn close_group(&self, group: &Group) -> Result<()> {
         let close = |anchor: &mut Anchor| {
             anchor
-                .record
+                .data
                 .groups
                 .entry(group.id.clone())
                 .and_modify(|limits| {
@@ -145,7 +145,7 @@ impl GroupApi for Gcp {
         let clusters = anchors::list(self, Cluster, CACHED).await?;
         let Some(cluster) = clusters
             .iter()
-            .find(|it| it.record.groups.contains_key(&group.id))
+            .find(|it| it.data.groups.contains_key(&group.id))
         else {
             return Ok(());
         };

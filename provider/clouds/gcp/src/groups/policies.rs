@@ -25,7 +25,7 @@ pub(super) fn desired() -> InstanceGroupManager {
 
 /// Returns the groups with other policies or named ports.
 async fn changed(cloud: &Gcp, cluster: &Anchor) -> Result<Vec<InstanceGroupManager>> {
-    if cluster.record.groups.is_empty() {
+    if cluster.data.groups.is_empty() {
         return Ok(Vec::new());
     }
     let groups = cloud.compute.list_zonal::<InstanceGroup>(CACHED).await?;

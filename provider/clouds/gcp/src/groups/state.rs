@@ -84,7 +84,7 @@ pub(super) fn as_backend(
     let path = cloud
         .compute
         .path::<InstanceGroup>(&Location::Zone(zone.to_owned()), name);
-    (anchors::owner(Region, &cluster.record.network.name), path)
+    (anchors::owner(Region, &cluster.data.network.name), path)
 }
 
 fn machine(node: &Node, is_settled: bool) -> GroupMachine {
@@ -113,7 +113,7 @@ async fn describe(
     let template = template(cloud, manager).await?;
     let tags = tags_in(template.metadata.as_ref()).unwrap_or_default();
     let tag = |key: &str| tags.get(key).cloned().unwrap_or_default();
-    let limits = cluster.record.groups.get(name).cloned().unwrap_or_default();
+    let limits = cluster.data.groups.get(name).cloned().unwrap_or_default();
     let launched = |member: &ManagedInstance| {
         let node = nodes
             .iter()
@@ -168,7 +168,7 @@ async fn describe(
 pub(super) async fn list(cloud: &Gcp, cluster_id: &str, max_age: Duration) -> Result<Groups> {
     let cluster = anchors::cached(cloud, Cluster, cluster_id)
         .await?
-        .filter(|cluster| !cluster.record.groups.is_empty());
+        .filter(|cluster| !cluster.data.groups.is_empty());
     let mut nodes = node::all(cloud, if cluster.is_some() { max_age } else { CACHED }).await?;
     nodes.retain(|node| node.cluster_id() == cluster_id && !node.tag(GROUP).is_empty());
     let mut described = Vec::new();

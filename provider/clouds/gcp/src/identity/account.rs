@@ -71,11 +71,11 @@ impl<'a> Account<'a> {
     /// Returns `None` unless the provider manages the account.
     fn of(cloud: &'a Gcp, cluster: &'a Anchor) -> Option<Self> {
         cluster
-            .record
+            .data
             .accounts
             .as_ref()
             .filter(|accounts| accounts.control_plane.is_none())?;
-        let id = format!("inferadb-{}", cluster.record.nonce);
+        let id = format!("inferadb-{}", cluster.data.nonce);
         let email = format!("{id}@{}.iam.gserviceaccount.com", cloud.project());
         Some(Self {
             cloud,
@@ -229,7 +229,7 @@ impl<'a> Account<'a> {
     }
 
     async fn apply(&self) -> Result<()> {
-        let title = format!("Control plane of {}", self.cluster.record.id);
+        let title = format!("Control plane of {}", self.cluster.data.id);
         if let Some(account) = self.find().await? {
             self.repair(&account).await?;
         } else {
@@ -248,7 +248,7 @@ impl<'a> Account<'a> {
         let mut poll = Poll::new(Duration::from_mins(5), Duration::from_secs(5));
         loop {
             let bound = while_stale(|| self.bind(true)).await;
-            let is_early = matches!(&bound, Err(Error::Api { message, .. }) if message.contains(&self.cluster.record.nonce));
+            let is_early = matches!(&bound, Err(Error::Api { message, .. }) if message.contains(&self.cluster.data.nonce));
             if !is_early || !poll.pause().await {
                 return bound;
             }
@@ -339,7 +339,7 @@ pub(crate) async fn apply(
         control_plane: spec.control_plane_identity.clone(),
         worker: spec.worker_identity.clone(),
     });
-    if desired != cluster.record.accounts {
+    if desired != cluster.data.accounts {
         if has_nodes && desired.is_some() {
             return Err(Error::Unsupported {
                 feature: "changing the service accounts of existing nodes".to_owned(),
@@ -352,7 +352,7 @@ pub(crate) async fn apply(
         delete(cloud, cluster).await?;
         federation::delete(cloud, cluster).await?;
         let mut planned = cluster.clone();
-        planned.record.accounts.clone_from(&desired);
+        planned.data.accounts.clone_from(&desired);
         // Check the permissions for these reads now. Once the anchor has the account, the cluster
         // could not be deleted without them.
         if let Some(account) = Account::of(cloud, &planned) {
@@ -365,7 +365,7 @@ pub(crate) async fn apply(
     }
     // First, so that a deletion finds what an interrupted apply has created.
     let cluster = cluster
-        .update(cloud, &|anchor| anchor.record.accounts.clone_from(&desired))
+        .update(cloud, &|anchor| anchor.data.accounts.clone_from(&desired))
         .await?;
     let Some(account) = Account::of(cloud, &cluster) else {
         return Ok(());
@@ -374,13 +374,13 @@ pub(crate) async fn apply(
 }
 
 pub(crate) fn recorded(cloud: &Gcp, cluster: &Anchor) -> Option<IntegrationState> {
-    let accounts = cluster.record.accounts.clone()?;
+    let accounts = cluster.data.accounts.clone()?;
     let identity = |own: Option<String>, managed: Option<String>| NodeIdentity {
         is_managed: own.is_none(),
         name: own.or(managed).unwrap_or_default(),
     };
     Some(IntegrationState {
-        cluster_id: cluster.record.id.clone(),
+        cluster_id: cluster.data.id.clone(),
         cluster_tag: naming::CLUSTER_LABEL.to_owned(),
         control_plane_identity: identity(
             accounts.control_plane,

@@ -38,7 +38,7 @@ fn pool<'a>(cloud: &'a Gcp, cluster: &'a Anchor) -> Object<'a> {
             "projects/{}/locations/global/workloadIdentityPools",
             cloud.project()
         ),
-        id: &cluster.record.id,
+        id: &cluster.data.id,
         id_parameter: "workloadIdentityPoolId",
         permissions: [
             "iam.workloadIdentityPools.get",
@@ -69,7 +69,7 @@ fn provider_settings(cluster: &Anchor, keys: &str) -> Value {
         "description": cluster.owner(),
         "disabled": false,
         "attributeMapping": { "google.subject": "assertion.sub" },
-        "oidc": { "issuerUri": cluster.record.issuer, "jwksJson": keys },
+        "oidc": { "issuerUri": cluster.data.issuer, "jwksJson": keys },
     })
 }
 
@@ -230,14 +230,14 @@ async fn issuer(cloud: &Gcp, cluster: &Anchor, url: &str) -> Result<TokenIssuer>
 }
 
 pub(crate) async fn recorded(cloud: &Gcp, cluster: &Anchor) -> Result<Option<TokenIssuer>> {
-    let Some(url) = &cluster.record.issuer else {
+    let Some(url) = &cluster.data.issuer else {
         return Ok(None);
     };
     issuer(cloud, cluster, url).await.map(Some)
 }
 
 pub(crate) async fn delete(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
-    if cluster.record.issuer.is_none() {
+    if cluster.data.issuer.is_none() {
         return Ok(());
     }
     let pool = pool(cloud, cluster);
@@ -272,7 +272,7 @@ pub(crate) async fn delete(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
         .await?;
     }
     cluster
-        .update(cloud, &|anchor| anchor.record.issuer = None)
+        .update(cloud, &|anchor| anchor.data.issuer = None)
         .await
         .map(drop)
 }
@@ -291,7 +291,7 @@ impl TokenIssuerApi for Gcp {
         pool(self, &cluster).read().await?;
         // First, so that a deletion finds what an interrupted apply has created.
         let cluster = &cluster
-            .update(self, &|anchor| anchor.record.issuer = Some(url.to_owned()))
+            .update(self, &|anchor| anchor.data.issuer = Some(url.to_owned()))
             .await?;
         pool(self, cluster)
             .apply(
@@ -315,7 +315,7 @@ impl TokenIssuerApi for Gcp {
     ) -> Result<Vec<String>> {
         let cluster = anchors::cached(self, Cluster, &cluster.id)
             .await?
-            .filter(|cluster| cluster.record.issuer.is_some());
+            .filter(|cluster| cluster.data.issuer.is_some());
         let Some(cluster) = &cluster else {
             return Ok(Vec::new());
         };
@@ -330,9 +330,9 @@ impl TokenIssuerApi for Gcp {
             .await?;
         let is_enabled = pools
             .iter()
-            .find(|pool| id_of(pool) == cluster.record.id)
+            .find(|pool| id_of(pool) == cluster.data.id)
             .map(|pool| pool["disabled"] != true && pool["description"] == cluster.owner());
-        if let Some(change) = drift("workload identity pool", &cluster.record.id, is_enabled) {
+        if let Some(change) = drift("workload identity pool", &cluster.data.id, is_enabled) {
             return Ok(vec![change]);
         }
         let (own, foreign) = providers(self, cluster).await?;
@@ -346,7 +346,7 @@ impl TokenIssuerApi for Gcp {
         });
         let own = drift(
             "the provider of workload identity pool",
-            &cluster.record.id,
+            &cluster.data.id,
             is_intact,
         );
         let foreign = foreign

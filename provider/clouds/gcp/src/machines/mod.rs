@@ -165,7 +165,7 @@ async fn set_talos_addresses(
 ) -> Result<()> {
     let cluster = anchors::cached(cloud, ResourceKind::Cluster, cluster_id).await?;
     let Some(cluster) =
-        cluster.filter(|cluster| cluster.record.network.private && cluster.record.public)
+        cluster.filter(|cluster| cluster.data.network.private && cluster.data.public)
     else {
         return Ok(());
     };

@@ -24,14 +24,14 @@ use crate::labels::LabelChange;
 pub(crate) struct Node {
     pub(crate) instance: Box<Instance>,
     tags: Tags,
-    /// Whether Secret Manager has the record of its creation.
+    /// Whether Secret Manager has the marker of its creation.
     is_recorded: bool,
 }
 
 /// Lists the nodes of all clusters, and their copies.
 pub(crate) async fn all(cloud: &Gcp, max_age: Duration) -> Result<Vec<Node>> {
     // List the instances before the secrets. A secret is created before its instance, so every
-    // listed node then has its record.
+    // listed node then has its marker.
     let instances = cloud.compute.list_zonal(max_age).await?;
     let secrets = cloud.secrets.list(max_age).await?;
     let recorded: BTreeSet<(&str, &str)> = secrets

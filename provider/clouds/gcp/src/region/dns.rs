@@ -252,7 +252,7 @@ pub(super) async fn apply(
 ) -> Result<()> {
     let desired = desired(cloud, specs, address).await?;
     let kept: BTreeSet<DnsEntry> = desired.keys().cloned().collect();
-    let own = &region.record.dns | &kept;
+    let own = &region.data.dns | &kept;
     let mut noted = own.clone();
     for entry in &own {
         let record = entry.current(cloud).await?;
@@ -305,7 +305,7 @@ pub(super) async fn delete(cloud: &Gcp, region: &Anchor) -> Result<()> {
 
 async fn note(cloud: &Gcp, region: &Anchor, entries: &BTreeSet<DnsEntry>) -> Result<()> {
     region
-        .update(cloud, &|anchor| anchor.record.dns.clone_from(entries))
+        .update(cloud, &|anchor| anchor.data.dns.clone_from(entries))
         .await
         .map(drop)
 }
@@ -314,7 +314,7 @@ async fn note(cloud: &Gcp, region: &Anchor, entries: &BTreeSet<DnsEntry>) -> Res
 pub(super) async fn read(cloud: &Gcp, region: &Anchor) -> Result<(Vec<DnsState>, Vec<String>)> {
     let mut records = Vec::new();
     let mut drift = Vec::new();
-    let entries = &region.record.dns;
+    let entries = &region.data.dns;
     for entry in entries {
         if entries
             .iter()

@@ -15,7 +15,7 @@ use clouds_macros::async_trait;
 use google_cloud_compute_v1::model::Subnetwork;
 use ipnet::Ipv4Net;
 
-use crate::anchors::{self, Anchor, NetworkRecord, Record};
+use crate::anchors::{self, Anchor, AnchorData, NetworkData};
 use crate::balancer::{Balancer, BalancerSpec, INGRESS_PORTS, check_cidrs};
 use crate::client::Gcp;
 use crate::compute::{CACHED, FRESH, Location, path_of};
@@ -39,7 +39,7 @@ impl RegionApi for Gcp {
             .await?;
         let own: Vec<_> = regions
             .iter()
-            .map(|region| (region.record.network.path(self), region.record.network.cidr))
+            .map(|region| (region.data.network.path(self), region.data.network.cidr))
             .collect();
         let all = subnets.into_iter().filter_map(|it| {
             Some((
@@ -73,23 +73,23 @@ impl RegionApi for Gcp {
         let id = naming::region_id(&spec.scope, self.region());
         let zones = self.compute.zones().await?;
         if cx.anchor.is_none() {
-            let mut record =
-                Record::new(self, &id, &spec.scope, &spec.scope.region, cx.ownership_id);
+            let mut data =
+                AnchorData::new(self, &id, &spec.scope, &spec.scope.region, cx.ownership_id);
             let private = spec.topology == Topology::Private;
-            record.network = NetworkRecord {
+            data.network = NetworkData {
                 name: id.clone(),
                 cidr,
                 private,
-                ..NetworkRecord::default()
+                ..NetworkData::default()
             };
-            configure(&mut record, spec, zones);
-            anchors::create(self, Region, &record, &spec.tags).await?;
+            configure(&mut data, spec, zones);
+            anchors::create(self, Region, &data, &spec.tags).await?;
         }
         let anchor = anchors::require(self, Region, &id)
             .await?
             .owned_by(self, cx.ownership_id)?;
         let anchor = anchor
-            .update(self, &|anchor| configure(&mut anchor.record, spec, zones))
+            .update(self, &|anchor| configure(&mut anchor.data, spec, zones))
             .await?;
         cx.observer.observe(&recorded_state(self, &anchor));
         Box::pin(network::apply(self, &anchor)).await?;
@@ -132,7 +132,7 @@ impl RegionApi for Gcp {
             anchors::list(self, Backup, CACHED).await?,
         ]
         .concat();
-        candidates.retain(|member| member.record.scope() == anchor.record.scope());
+        candidates.retain(|member| member.data.scope() == anchor.data.scope());
         let mut members = Vec::new();
         for member in candidates {
             if member.is_live(self).await? {
@@ -142,7 +142,7 @@ impl RegionApi for Gcp {
             }
         }
         members.retain(|member| !member.is_kept());
-        check_no_members(&anchor.record.name, &members)?;
+        check_no_members(&anchor.data.name, &members)?;
         network::check_empty(self, &anchor).await?;
         // The DNS records first, because other customers get the address of the load balancer.
         dns::delete(self, &anchor).await?;
@@ -152,8 +152,8 @@ impl RegionApi for Gcp {
     }
 }
 
-fn configure(record: &mut Record, spec: &RegionSpec, all_zones: &[String]) {
-    let zones = &mut record.network.zones;
+fn configure(data: &mut AnchorData, spec: &RegionSpec, all_zones: &[String]) {
+    let zones = &mut data.network.zones;
     if spec.zones.is_empty() {
         let others: Vec<String> = all_zones
             .iter()
@@ -169,8 +169,8 @@ fn configure(record: &mut Record, spec: &RegionSpec, all_zones: &[String]) {
         zones.clone_from(&spec.zones);
     }
     zones.sort();
-    record.network.single_nat_gateway = spec.single_nat_gateway;
-    record.set_access(
+    data.network.single_nat_gateway = spec.single_nat_gateway;
+    data.set_access(
         spec.public_ingress,
         INGRESS_PORTS.map(|port| port.listener),
         [&spec.ingress_allowed_cidrs; 2],
@@ -178,7 +178,7 @@ fn configure(record: &mut Record, spec: &RegionSpec, all_zones: &[String]) {
 }
 
 fn recorded_state(cloud: &Gcp, region: &Anchor) -> RegionState {
-    let network = &region.record.network;
+    let network = &region.data.network;
     let subnet = |zone: &String| Subnet {
         id: network.subnet_path(cloud),
         zone: zone.clone(),
@@ -186,7 +186,7 @@ fn recorded_state(cloud: &Gcp, region: &Anchor) -> RegionState {
     };
     let subnets: Vec<Subnet> = network.zones.iter().map(subnet).collect();
     RegionState {
-        anchor_id: region.record.id.clone(),
+        anchor_id: region.data.id.clone(),
         network_id: network.path(cloud),
         cidr: Some(network.cidr),
         topology: if network.private {
@@ -212,7 +212,7 @@ async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
     let (drift, ingress, nat, (dns, dns_drift)) = tokio::try_join!(
         network::read_drift(cloud, region),
         Box::pin(balancer.read(&[])),
-        network::nat_address(cloud, &region.record.network),
+        network::nat_address(cloud, &region.data.network),
         dns::read(cloud, region)
     )?;
     let mut state = RegionState {
@@ -222,7 +222,7 @@ async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
         tags: balancer.common_labels(region.labels.clone()).await?,
         ..recorded_state(cloud, region)
     };
-    let records = &region.record.dns;
+    let records = &region.data.dns;
     let address = ingress.as_ref().map(|ingress| &ingress.address);
     if records.iter().any(|entry| Some(&entry.address) != address) {
         state
@@ -239,7 +239,7 @@ async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
         .extend((http != https).then(|| "ports 80 and 443 allow different CIDR blocks".to_owned()));
     state.ingress = Some(IngressState {
         id: ingress.id,
-        public: region.record.public,
+        public: region.data.public,
         address: ingress.address,
         target_group_ids: balancer.target_group_ids(),
         allowed_cidrs: https,

@@ -9,7 +9,7 @@ use google_cloud_compute_v1::model::{
     SubnetworksSetPrivateIpGoogleAccessRequest,
 };
 
-use crate::anchors::{self, Anchor, NetworkRecord};
+use crate::anchors::{self, Anchor, NetworkData};
 use crate::client::Gcp;
 use crate::compute::Location::{Global, Region};
 use crate::compute::{FRESH, Kind, change, drift, is_like, path_of};
@@ -18,12 +18,12 @@ use crate::compute::{FRESH, Kind, change, drift, is_like, path_of};
 /// fragment Tailscale's packets of 1340 bytes (tailscale/tailscale#16820).
 const MTU: i32 = 1500;
 
-fn nat_name(network: &NetworkRecord) -> String {
+fn nat_name(network: &NetworkData) -> String {
     format!("{}-nat", network.name)
 }
 
 fn subnets(cloud: &Gcp, region: &Anchor) -> Vec<Subnetwork> {
-    let network = &region.record.network;
+    let network = &region.data.network;
     let subnet = Subnetwork::new()
         .set_description(region.owner())
         .set_network(network.path(cloud));
@@ -49,8 +49,8 @@ fn lacks_google_access(current: &Subnetwork, desired: &Subnetwork) -> bool {
 }
 
 fn router(cloud: &Gcp, region: &Anchor) -> Router {
-    let network = &region.record.network;
-    let name = nat_name(&region.record.network);
+    let network = &region.data.network;
+    let name = nat_name(&region.data.network);
     let nat = RouterNat::new()
         .set_name(&name)
         .set_nat_ip_allocate_option("MANUAL_ONLY")
@@ -70,10 +70,10 @@ fn router(cloud: &Gcp, region: &Anchor) -> Router {
 
 pub(super) async fn apply(cloud: &Gcp, region: &Anchor) -> Result<()> {
     let compute = &cloud.compute;
-    let record = &region.record.network;
+    let data = &region.data.network;
     // Without the field, Google would create a legacy network.
     let network = Network::new()
-        .set_name(&record.name)
+        .set_name(&data.name)
         .set_description(region.owner())
         .set_auto_create_subnetworks(false);
     compute.ensure(&Global, &network.set_mtu(MTU)).await?;
@@ -94,10 +94,10 @@ pub(super) async fn apply(cloud: &Gcp, region: &Anchor) -> Result<()> {
             )?;
         }
     }
-    if !record.private {
+    if !data.private {
         return Ok(());
     }
-    let name = &nat_name(record);
+    let name = &nat_name(data);
     let desired = router(cloud, region);
     compute
         .ensure(
@@ -124,7 +124,7 @@ pub(super) async fn apply(cloud: &Gcp, region: &Anchor) -> Result<()> {
     )
 }
 
-pub(crate) async fn nat_address(cloud: &Gcp, network: &NetworkRecord) -> Result<Option<Ipv4Addr>> {
+pub(crate) async fn nat_address(cloud: &Gcp, network: &NetworkData) -> Result<Option<Ipv4Addr>> {
     if !network.private {
         return Ok(None);
     }
@@ -150,7 +150,7 @@ pub(super) async fn read_drift(cloud: &Gcp, region: &Anchor) -> Result<Vec<Strin
             current.map(|current| !lacks_google_access(&current, &subnet)),
         ));
     }
-    if region.record.network.private {
+    if region.data.network.private {
         let desired = router(cloud, region);
         let current = cloud.compute.find(&Region, &owner, desired.name()).await?;
         changes.extend(drift(
@@ -164,7 +164,7 @@ pub(super) async fn read_drift(cloud: &Gcp, region: &Anchor) -> Result<Vec<Strin
 
 /// Fails if instances are in the network, before a deletion cuts them off.
 pub(super) async fn check_empty(cloud: &Gcp, region: &Anchor) -> Result<()> {
-    let path = region.record.network.path(cloud);
+    let path = region.data.network.path(cloud);
     let mut instances = cloud.compute.list_zonal::<Instance>(FRESH).await?;
     instances.retain(|it| {
         it.network_interfaces
@@ -190,7 +190,7 @@ pub(super) async fn check_empty(cloud: &Gcp, region: &Anchor) -> Result<()> {
 
 pub(super) async fn delete(cloud: &Gcp, region: &Anchor) -> Result<()> {
     let compute = &cloud.compute;
-    let network = &region.record.network;
+    let network = &region.data.network;
     let owner = &region.owner();
     if network.private {
         compute

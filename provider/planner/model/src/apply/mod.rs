@@ -15,7 +15,7 @@ use self::executor::{Executor, require};
 pub use self::executor::{Moment, Pace, Stop};
 use crate::config::{Config, Pod, Pool};
 use crate::fault::Fault;
-use crate::machine::{Machine, Operation, Record};
+use crate::machine::{Checkpoint, Machine, Operation};
 use crate::observe::Provider;
 use crate::plans::Plans;
 use crate::properties::{Property, Violation, check_result, check_zones};
@@ -204,7 +204,8 @@ impl Apply {
         // quorum.
         let is_hidden = |it: &Machine| {
             !it.is_up()
-                && (it.record.config != Some(it.config) || it.record.image != Some(it.image))
+                && (it.checkpoint.config != Some(it.config)
+                    || it.checkpoint.image != Some(it.image))
         };
         // After a fault, a machine that is still joining can turn out to be the better one of its
         // node.
@@ -275,7 +276,7 @@ impl Executor {
     fn record_nodes(&mut self) {
         let machines = self.world.machines.iter_mut();
         for machine in machines.filter(|it| it.id.is_named() && it.is_up()) {
-            machine.record = Record {
+            machine.checkpoint = Checkpoint {
                 image: Some(machine.image),
                 config: Some(machine.config),
             };

@@ -5,7 +5,7 @@ use planner::{Action, NewNode, Removal, Target, Trust, Version};
 
 use super::executor::{EVICTION, Executor, Outcome, SPACE, Stop, require};
 use crate::config::{Pod, Pool, minor};
-use crate::machine::{Id, Image, Machine, MachineConfig, Member, Operation, Record, Status};
+use crate::machine::{Checkpoint, Id, Image, Machine, MachineConfig, Member, Operation, Status};
 use crate::properties::Property;
 
 impl Executor {
@@ -129,7 +129,7 @@ impl Executor {
                 if running.needs_reboot_for(&next) || change.may_reboot() {
                     self.reboot(id, |it| {
                         it.config = next;
-                        it.record.config = None;
+                        it.checkpoint.config = None;
                     })
                 } else {
                     if change.may_drain() {
@@ -186,7 +186,7 @@ impl Executor {
                     if it.has_local_volume() {
                         it.pod = None;
                     }
-                    it.record.config = None;
+                    it.checkpoint.config = None;
                 })
             }
             Action::Remove(_) => self.remove(id),
@@ -201,7 +201,7 @@ impl Executor {
             return Ok(());
         };
         let is_booting = self.world.applied.is_none() || self.provider.started.contains(&id);
-        let was_verified = before.record.config.is_some() && !is_booting;
+        let was_verified = before.checkpoint.config.is_some() && !is_booting;
         let has_etcd = if observed.has_quorum() {
             before.member == Member::Voter
         } else {
@@ -234,7 +234,7 @@ impl Executor {
         }
         let is_verified = action == Action::Verify || was_verified;
         self.change(Operation::Record, id, |it| {
-            it.record = Record {
+            it.checkpoint = Checkpoint {
                 image: Some(it.image),
                 config: is_verified.then_some(it.config),
             }
@@ -255,7 +255,7 @@ impl Executor {
             it.network_before_trial = Some(running);
             it.config.network_patch = next.network_patch;
             it.config.is_unconfirmed = true;
-            it.record.config = None;
+            it.checkpoint.config = None;
         })
     }
 
@@ -264,7 +264,7 @@ impl Executor {
         self.change(Operation::Configure, id, |it| {
             it.network_before_trial = None;
             it.config = next;
-            it.record.config = None;
+            it.checkpoint.config = None;
         })
     }
 
@@ -300,7 +300,7 @@ impl Executor {
         let observed = self.observed_world();
         let machine = self.machine(id)?;
         let may_repair_api = !observed.api_responds()
-            && (machine.record.config.is_none() || self.provider.started.contains(&id));
+            && (machine.checkpoint.config.is_none() || self.provider.started.contains(&id));
         let skips_drain = machine.is_control_plane()
             && (may_repair_api
                 || observed.is_etcd_full

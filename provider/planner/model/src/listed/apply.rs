@@ -82,7 +82,7 @@ impl Apply<'_> {
             .iter()
             .map(|it| it.node.to_string())
             .collect();
-        self.erasures = (self.rules.erasures)(&names, &self.world.records());
+        self.erasures = (self.rules.erasures)(&names, &self.world.inventory());
         if self.config.blocks.is_empty() {
             return self.destroy();
         }
@@ -134,7 +134,7 @@ impl Apply<'_> {
     }
 
     fn presence(&self, entry: &Entry) -> Presence {
-        (self.rules.presence)(&entry.record(), &self.world.answer(entry.address))
+        (self.rules.presence)(&entry.in_inventory(), &self.world.answer(entry.address))
     }
 
     fn is_given_up(&self, entry: &Entry) -> bool {
@@ -190,7 +190,7 @@ impl Apply<'_> {
             (false, false) => Etcd::Joining,
         };
         Some(Machine {
-            id: entry.record().id,
+            id: entry.in_inventory().id,
             node: entry.node.clone(),
             power,
             is_ready: is_up && entry.is_verified,
@@ -210,7 +210,7 @@ impl Apply<'_> {
                 .entries
                 .iter()
                 .filter(|it| condition(it))
-                .map(|it| it.record().id)
+                .map(|it| it.in_inventory().id)
                 .collect()
         };
         let may_have_etcd = world.hosts.iter().any(|host| host.is_member);
@@ -231,7 +231,7 @@ impl Apply<'_> {
             api_responds: world.has_quorum(),
             released: ids(&|it| {
                 (self.rules.may_skip_reset)(
-                    &it.record(),
+                    &it.in_inventory(),
                     &world.answer(it.address),
                     self.is_given_up(it),
                 )
@@ -293,7 +293,7 @@ impl Apply<'_> {
         let host = self.world.host_at(block.address).ok_or(Stop::Refused)?;
         require(!self.world.hosts[host].has_config)?;
         let machine = self.world.waiting_machine(host);
-        (self.rules.check_install)(&block.request, &machine, &self.world.records())
+        (self.rules.check_install)(&block.request, &machine, &self.world.inventory())
             .map_err(|_| Stop::Refused)?;
         let existing = self.world.entries.iter().find(|it| it.node == *node);
         forbid(existing.is_some_and(|it| it.is_verified), Harm::Unverified)?;
@@ -364,7 +364,7 @@ impl Apply<'_> {
     fn check_reset(&self, entry: &Entry) -> Outcome<Reset> {
         let answer = self.world.answer(entry.address);
         (self.rules.check_reset)(
-            &entry.record(),
+            &entry.in_inventory(),
             &answer,
             self.is_given_up(entry),
             &self.erasures,
@@ -375,7 +375,7 @@ impl Apply<'_> {
     fn reset(&mut self, entry: &Entry) -> Outcome {
         if self.check_reset(entry)? == Reset::Erase {
             self.update(&entry.node, |it| it.stage = Stage::Resetting);
-            // The record took time, so the provider asks again on the connection that it resets.
+            // Writing the entry took time, so the provider asks again on the connection that it resets.
             require(self.check_reset(entry)? == Reset::Erase)?;
             let host = self.world.host_at(entry.address).ok_or(Stop::Refused)?;
             forbid(

@@ -1,4 +1,4 @@
-//! A model of machines that the user lists: their addresses, their disks and their records.
+//! A model of machines that the user lists: their addresses, their disks and the inventory.
 //!
 //! [`check`] applies each of the user's edits in each state that kills and faults can lead to. The
 //! apply decides with the product's [`Rules`], and the world knows what the user has meant.
@@ -8,7 +8,7 @@ mod search;
 mod world;
 
 use planner::listed::{
-    Answer, Erasures, HardDisk, InstallRefusal, InstallRequest, Presence, Record, Reset,
+    Answer, Erasures, HardDisk, InstallRefusal, InstallRequest, InventoryEntry, Presence, Reset,
     ResetRefusal, WaitingMachine, check_install,
 };
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use crate::Planner;
 pub type CheckInstall = for<'m> fn(
     &InstallRequest,
     &'m WaitingMachine,
-    &[Record],
+    &[InventoryEntry],
 ) -> Result<Option<&'m HardDisk>, InstallRefusal>;
 
 /// The decisions of an apply. Tests replace one to plant a bug.
@@ -28,11 +28,11 @@ pub type CheckInstall = for<'m> fn(
 #[expect(missing_docs, reason = "named after the product's functions")]
 pub struct Rules {
     pub plan: Planner,
-    pub erasures: fn(&BTreeSet<String>, &[Record]) -> Erasures,
+    pub erasures: fn(&BTreeSet<String>, &[InventoryEntry]) -> Erasures,
     pub check_install: CheckInstall,
-    pub presence: fn(&Record, &Answer) -> Presence,
-    pub may_skip_reset: fn(&Record, &Answer, bool) -> bool,
-    pub check_reset: fn(&Record, &Answer, bool, &Erasures) -> Result<Reset, ResetRefusal>,
+    pub presence: fn(&InventoryEntry, &Answer) -> Presence,
+    pub may_skip_reset: fn(&InventoryEntry, &Answer, bool) -> bool,
+    pub check_reset: fn(&InventoryEntry, &Answer, bool, &Erasures) -> Result<Reset, ResetRefusal>,
 }
 
 impl Rules {
@@ -41,9 +41,9 @@ impl Rules {
         plan: planner::plan,
         erasures: Erasures::of,
         check_install,
-        presence: Record::presence,
-        may_skip_reset: Record::may_skip_reset,
-        check_reset: Record::check_reset,
+        presence: InventoryEntry::presence,
+        may_skip_reset: InventoryEntry::may_skip_reset,
+        check_reset: InventoryEntry::check_reset,
     };
 }
 
@@ -58,7 +58,7 @@ pub enum Harm {
     UnplannedReset,
     /// A node that has been in the cluster gets a config without verification.
     Unverified,
-    /// A machine with the cluster's keys loses its record, although the user has not given it up.
+    /// A machine with the cluster's keys loses its entry, although the user has not given it up.
     Forgotten,
     /// A step drains another machine than its own.
     WrongDrain,

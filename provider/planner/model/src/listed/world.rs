@@ -1,9 +1,10 @@
-//! The machines, the records, and what the user has configured.
+//! The machines, the inventory, and what the user has configured.
 
 use std::collections::BTreeSet;
 
 use planner::listed::{
-    Answer, DiskRequest, DiskSelector, HardDisk, InstallRequest, Record, Stage, WaitingMachine,
+    Answer, DiskRequest, DiskSelector, HardDisk, InstallRequest, InventoryEntry, Stage,
+    WaitingMachine,
 };
 use planner::{MachineId, NodeName, PoolName};
 
@@ -38,7 +39,7 @@ pub(super) struct Host {
     pub(super) is_drained: bool,
 }
 
-/// A record, with what only the provider's other parts know.
+/// An entry of the inventory, with what only the provider's other parts know.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Entry {
     pub(super) node: NodeName,
@@ -94,8 +95,8 @@ fn serial(host: usize, disk: usize) -> Option<String> {
 }
 
 impl Entry {
-    pub(super) fn record(&self) -> Record {
-        Record {
+    pub(super) fn in_inventory(&self) -> InventoryEntry {
+        InventoryEntry {
             id: MachineId(format!("{} on {}", self.node, self.host)),
             node: self.node.to_string(),
             uuid: self.host.to_string(),
@@ -176,8 +177,8 @@ impl World {
         }
     }
 
-    pub(super) fn records(&self) -> Vec<Record> {
-        self.entries.iter().map(Entry::record).collect()
+    pub(super) fn inventory(&self) -> Vec<InventoryEntry> {
+        self.entries.iter().map(Entry::in_inventory).collect()
     }
 
     pub(super) fn has_quorum(&self) -> bool {

@@ -1,7 +1,7 @@
 //! Machines that the user lists: no history erases the wrong thing, and each rule is needed for that.
 
 use planner::listed::{
-    Answer, DiskRequest, Erasures, InstallRefusal, InstallRequest, Presence, Record, Reset,
+    Answer, DiskRequest, Erasures, InstallRefusal, InstallRequest, InventoryEntry, Presence, Reset,
     ResetRefusal, Stage, check_install,
 };
 use planner::{Observation, Spec, plan};
@@ -58,8 +58,8 @@ fn taking_the_first_of_two_matches() {
     finds(
         Harm::ErasedData,
         Rules {
-            check_install: |request, machine, records| match check_install(
-                request, machine, records,
+            check_install: |request, machine, inventory| match check_install(
+                request, machine, inventory,
             ) {
                 Err(InstallRefusal::Matches(2)) => Ok(machine.disks.first()),
                 other => other,
@@ -74,7 +74,7 @@ fn installing_over_data_that_nobody_has_given_up() {
     finds(
         Harm::ErasedData,
         Rules {
-            check_install: |request, machine, records| {
+            check_install: |request, machine, inventory| {
                 let disk = request.disk.clone().map(|it| DiskRequest {
                     erases_data: true,
                     ..it
@@ -85,7 +85,7 @@ fn installing_over_data_that_nobody_has_given_up() {
                         ..request.clone()
                     },
                     machine,
-                    records,
+                    inventory,
                 )
             },
             ..PRODUCT
@@ -98,8 +98,8 @@ fn trusting_the_path_of_a_real_disk() {
     finds(
         Harm::ErasedData,
         Rules {
-            check_install: |request, machine, records| match check_install(
-                request, machine, records,
+            check_install: |request, machine, inventory| match check_install(
+                request, machine, inventory,
             ) {
                 Err(InstallRefusal::HasIdentifier(_)) => Ok(machine.disks.last()),
                 other => other,
@@ -114,8 +114,8 @@ fn trusting_the_path_of_one_of_two_equal_disks() {
     finds(
         Harm::ErasedData,
         Rules {
-            check_install: |request, machine, records| match check_install(
-                request, machine, records,
+            check_install: |request, machine, inventory| match check_install(
+                request, machine, inventory,
             ) {
                 Err(InstallRefusal::Unidentified(_)) => Ok(machine.disks.last()),
                 other => other,
@@ -151,7 +151,7 @@ fn resetting_whatever_has_the_address() {
     finds(
         Harm::UnplannedReset,
         Rules {
-            check_reset: |record, answer, is_given_up, planned| match record.check_reset(
+            check_reset: |entry, answer, is_given_up, planned| match entry.check_reset(
                 answer,
                 is_given_up,
                 planned,
@@ -194,7 +194,7 @@ fn taking_unreachable_for_gone() {
     finds(
         Harm::Forgotten,
         Rules {
-            check_reset: |record, answer, _, planned| record.check_reset(answer, true, planned),
+            check_reset: |entry, answer, _, planned| entry.check_reset(answer, true, planned),
             ..PRODUCT
         },
     );
@@ -205,8 +205,8 @@ fn taking_a_stranger_in_maintenance_mode_for_a_reset() {
     finds(
         Harm::Forgotten,
         Rules {
-            check_reset: |record, answer, is_given_up, planned| {
-                record.check_reset(
+            check_reset: |entry, answer, is_given_up, planned| {
+                entry.check_reset(
                     answer,
                     is_given_up || matches!(answer, Answer::Waiting(_)),
                     planned,
@@ -231,12 +231,12 @@ fn repairing_an_unhealthy_machine_like_an_instance() {
                     observed,
                 )
             },
-            check_reset: |record, answer, is_given_up, planned| match record.check_reset(
+            check_reset: |entry, answer, is_given_up, planned| match entry.check_reset(
                 answer,
                 is_given_up,
                 planned,
             ) {
-                Err(ResetRefusal::Unreachable) if !planned.resets.contains(&record.id) => {
+                Err(ResetRefusal::Unreachable) if !planned.resets.contains(&entry.id) => {
                     Ok(Reset::Skip)
                 }
                 other => other,
@@ -258,9 +258,9 @@ fn resetting_a_listed_machine_that_has_left_etcd() {
                 observed,
             )
         },
-        erasures: |configured, records| Erasures {
-            resets: records.iter().map(|record| record.id.clone()).collect(),
-            ..Erasures::of(configured, records)
+        erasures: |configured, inventory| Erasures {
+            resets: inventory.iter().map(|entry| entry.id.clone()).collect(),
+            ..Erasures::of(configured, inventory)
         },
         ..PRODUCT
     };
@@ -282,16 +282,16 @@ fn falling_back_to_maintenance_mode_for_a_known_node() {
     finds(
         Harm::Unverified,
         Rules {
-            presence: |record, answer| -> Presence {
-                Record {
+            presence: |entry, answer| -> Presence {
+                InventoryEntry {
                     stage: Stage::Claimed,
-                    ..record.clone()
+                    ..entry.clone()
                 }
                 .presence(answer)
             },
-            erasures: |configured, records| Erasures {
+            erasures: |configured, inventory| Erasures {
                 installs: configured.clone(),
-                ..Erasures::of(configured, records)
+                ..Erasures::of(configured, inventory)
             },
             ..PRODUCT
         },

@@ -171,7 +171,12 @@ pub(crate) async fn create_machines(
         .into_iter()
         .filter_map(Result::err)
         .collect();
-    summarize_errors(errors, cx.run.recorder.records().len(), spec.nodes.len()).into_result()
+    summarize_errors(
+        errors,
+        cx.run.recorder.saved_nodes().len(),
+        spec.nodes.len(),
+    )
+    .into_result()
 }
 
 pub(super) async fn create_machine(

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clouds::poll::Poll;
 use futures_util::future::join_all;
-use planner::listed::{HardDisk, Record, Stage, check_install};
+use planner::listed::{HardDisk, InventoryEntry, Stage, check_install};
 use planner::{Component, MachineId, NewNode, Trust};
 use serde_json::json;
 use talos::client::ApplyMode;
@@ -14,7 +14,7 @@ use tf_provider::{Diagnostic, Diagnostics};
 
 use super::create_machines::{Boot, configs_at, create_machine};
 use super::upgrade_talos::installer;
-use crate::cluster::access::listed::{Hardware, record_of};
+use crate::cluster::access::listed::{Hardware, entry_of};
 use crate::cluster::execute::reset::collect;
 use crate::cluster::execute::run::{Context, ObservedNode};
 use crate::cluster::spec::listed::ListedMachine;
@@ -48,11 +48,11 @@ pub(crate) fn cannot_install(listed: &ListedMachine, detail: &str) -> Diagnostic
 pub(crate) fn check(
     listed: &ListedMachine,
     machine: &Waiting,
-    records: &mut Vec<Record>,
+    inventory: &mut Vec<InventoryEntry>,
     version: Option<&TalosVersion>,
 ) -> Result<Option<HardDisk>, Diagnostic> {
     let facts = machine.facts();
-    let erased = check_install(&listed.request, &facts, records)
+    let erased = check_install(&listed.request, &facts, inventory)
         .map_err(|refusal| cannot_install(listed, &machine::explain(&refusal, machine)))?;
     if let Some(version) = version.filter(|it| !machine.can_become(it, erased.is_some())) {
         let detail = format!(
@@ -62,7 +62,7 @@ pub(crate) fn check(
         return Err(cannot_install(listed, &detail));
     }
     // So that the next address is not the same machine again.
-    records.push(Record {
+    inventory.push(InventoryEntry {
         id: MachineId(String::new()),
         node: listed.request.node.clone(),
         uuid: machine.uuid.clone(),
@@ -88,8 +88,8 @@ fn listed<'a>(
         })
 }
 
-fn records(cx: &Context<'_>) -> Vec<Record> {
-    cx.observed.machines.iter().filter_map(record_of).collect()
+fn inventory(cx: &Context<'_>) -> Vec<InventoryEntry> {
+    cx.observed.machines.iter().filter_map(entry_of).collect()
 }
 
 async fn await_maintenance_mode(
@@ -137,13 +137,13 @@ pub(crate) async fn install_machines(
         .map(|(_, listed)| await_maintenance_mode(cx, listed))
         .collect();
     let machines = collect(join_all(waits).await)?;
-    let mut records = records(cx);
+    let mut inventory = inventory(cx);
     let checks = all
         .into_iter()
         .zip(machines)
         .map(|((node, listed), machine)| {
             let version = &spec.installation_of(&node.pool).version;
-            let erased = check(listed, &machine, &mut records, Some(version))?;
+            let erased = check(listed, &machine, &mut inventory, Some(version))?;
             Ok(Checked {
                 node,
                 listed,
@@ -181,7 +181,7 @@ pub(crate) async fn resume_installation(
     };
     cx.report("Installing");
     let version = &cx.run.spec.installation_of(&node.pool).version;
-    let erased = check(listed, &machine, &mut records(cx), Some(version))?;
+    let erased = check(listed, &machine, &mut inventory(cx), Some(version))?;
     // No newer than the oldest API server, like any new node.
     let machines = cx.observed.observation.machines.iter();
     let configs = match machines
@@ -258,7 +258,7 @@ async fn install(
             .apply_to(&config)
             .map_err(|it| failed(it.to_string()))?;
     }
-    // The record comes first. Otherwise, a kill could leave a machine with the cluster's keys that
+    // The entry comes first. Otherwise, a kill could leave a machine with the cluster's keys that
     // nothing knows of.
     create_machine(cx, spec, config.clone()).await?;
     let sent = machine

@@ -1,4 +1,4 @@
-//! Makes sure that listed machines are where their records say.
+//! Makes sure that listed machines are where the inventory says.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use talos::kubernetes::Node;
 use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::{Instant, sleep};
 
-use crate::cluster::access::listed::{STAGE_TAG, ask, record_of, stage_name};
+use crate::cluster::access::listed::{STAGE_TAG, ask, entry_of, stage_name};
 use crate::cluster::execute::run::{
     BOOT_TIMEOUT, Context, Observed, ObservedNode, RESPONSE_TIMEOUT, Run,
 };
@@ -27,11 +27,11 @@ pub(crate) async fn confirm_machines(
         .into_iter()
         .filter(|node| node.facts.talos.is_some())
     {
-        let is_due = record_of(node.machine).is_some_and(|record| match record.stage {
+        let is_due = entry_of(node.machine).is_some_and(|entry| match entry.stage {
             Stage::Claimed => true,
             Stage::Known => false,
             // Its removal was reverted in time.
-            Stage::Resetting => run.spec.nodes.contains_key(&record.node),
+            Stage::Resetting => run.spec.nodes.contains_key(&entry.node),
         });
         if is_due {
             run.tag(node.machine, STAGE_TAG, stage_name(Stage::Known))
@@ -56,23 +56,23 @@ pub(crate) async fn await_answers(
 
 async fn await_answer(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
     let name = node.name();
-    let record = record_of(node.machine)
+    let entry = entry_of(node.machine)
         .ok_or_else(|| Diagnostic::error(format!("Node `{name}` has no UUID")).bug())?;
     let client = cx.operation.talos.node(&node.address()?);
     let has_config = cx.run.journal().unverified.contains(&node.machine.id);
     let leaves = !cx.run.spec.nodes.contains_key(&name);
     let started = Instant::now();
-    let patience = if record.stage == Stage::Known {
+    let patience = if entry.stage == Stage::Known {
         RESPONSE_TIMEOUT
     } else {
         BOOT_TIMEOUT
     };
     loop {
-        let (answer, cause) = ask(&client, &record).await;
-        let is_news = match record.presence(&answer) {
+        let (answer, cause) = ask(&client, &entry).await;
+        let is_news = match entry.presence(&answer) {
             Presence::Responds | Presence::Misplaced => true,
             Presence::Waits => !has_config,
-            Presence::Missing => leaves && record.may_skip_reset(&answer, false),
+            Presence::Missing => leaves && entry.may_skip_reset(&answer, false),
         };
         if is_news {
             cx.run.journal().booting.remove(&node.machine.id);
@@ -81,7 +81,7 @@ async fn await_answer(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Di
         let pause = (started.elapsed() / 10).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
         // Shortly before the deadline, because the apply's general timeout would hide the cause.
         if started.elapsed() >= patience || Instant::now() + LONGEST_PAUSE * 2 >= cx.run.deadline {
-            let next_step = if record.stage == Stage::Claimed {
+            let next_step = if entry.stage == Stage::Claimed {
                 "Its console shows whether the installation has failed. It must keep its address \
                  with its config. If it is in maintenance mode again, the next apply installs it."
             } else {
@@ -103,7 +103,7 @@ async fn await_answer(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Di
 /// Node object, so it would be removed without a drain.
 pub(super) fn check_address(node: ObservedNode<'_>, object: &Node) -> Result<(), Diagnostics> {
     let address = node.address()?;
-    if record_of(node.machine).is_none() || object.internal_ips.contains(&address) {
+    if entry_of(node.machine).is_none() || object.internal_ips.contains(&address) {
         return Ok(());
     }
     Err(Diagnostic::error(format!(

@@ -69,7 +69,7 @@ pub(crate) async fn remove_node(
     };
     let summary = format!("Cannot delete node `{}`", node.name());
     if cx.run.spec.lists_machines() {
-        // The record goes last, so that the next apply resumes an interrupted removal.
+        // The entry goes last, so that the next apply resumes an interrupted removal.
         reset(cx, &[node]).await?;
         delete_object().await?;
         terminate(cx, &[node], &summary).await
@@ -149,7 +149,7 @@ async fn reset(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Result<(), Diagn
         talos: &cx.operation.talos,
         erasures: cx.run.erasures,
         given_up_nodes: &cx.run.spec.given_up_nodes,
-        deletes_records: false,
+        deletes_entries: false,
     };
     let machines: Vec<_> = nodes.iter().map(|node| node.machine).collect();
     for warning in Box::pin(resetter.reset(&machines)).await? {
@@ -158,7 +158,7 @@ async fn reset(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Result<(), Diagn
     Ok(())
 }
 
-/// For listed machines, it only deletes the records.
+/// For listed machines, it only deletes the entries.
 async fn terminate(
     cx: &Context<'_>,
     nodes: &[ObservedNode<'_>],

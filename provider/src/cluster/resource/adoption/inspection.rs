@@ -15,7 +15,7 @@ use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
-use super::records::cluster_secrets;
+use super::inventory::cluster_secrets;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::execute::refusals::bullets;
 use crate::cluster::execute::reset::collect;
@@ -303,7 +303,7 @@ async fn check_members(
         talos,
         kubernetes: Some(kubernetes),
         booting: &BTreeSet::new(),
-        records: &BTreeMap::new(),
+        saved_nodes: &BTreeMap::new(),
         zones: BTreeMap::new(),
     };
     let (facts, _) = survey.read().await;

@@ -8,7 +8,7 @@
 
 pub(crate) mod draft;
 mod inspection;
-mod records;
+mod inventory;
 mod template;
 
 use clouds::tags::{COMPLETION, UNFINISHED};
@@ -19,7 +19,7 @@ use tf_provider::{Diagnostic, Diagnostics, Value, path};
 use zeroize::Zeroizing;
 
 pub(super) use self::inspection::{RunningCluster, inspect};
-pub(super) use self::records::existing_anchor;
+pub(super) use self::inventory::existing_anchor;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::listed::Hardware;
 use crate::cluster::access::machines::CONTRACT_TAG;
@@ -57,7 +57,7 @@ pub(super) async fn reopen(cloud: &dyn Cloud, plan: &ClusterModel) -> Result<(),
     let Some(anchor) = anchor.filter(|it| takes_over(it, plan)) else {
         return Ok(());
     };
-    let failed = |error| diagnostics::apply_error("Cannot take over the records", &error);
+    let failed = |error| diagnostics::apply_error("Cannot take over the inventory", &error);
     // The mark first. Without it, an apply could resume the cluster as a creation.
     mark(cloud, &anchor, plan).await.map_err(failed)?;
     let unfinished = AnchorTag::Note {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use clouds::Cloud;
 use tf_provider::{Diagnostic, PlanContext};
 
+use super::context::Context;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::groups::desired_groups;
 use crate::cluster::spec::nodes::DesiredNode;
@@ -14,19 +15,17 @@ use crate::provider_data::ProviderData;
 
 /// Only warns, because other changes of the same apply can free addresses, and the nodes of an
 /// unfinished cluster already have theirs.
-pub(super) async fn warn_about_addresses(
-    cx: &PlanContext<ProviderData>,
-    cloud: &dyn Cloud,
-    region_id: &RegionId,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    planned: &BTreeMap<String, DesiredNode>,
-) {
-    let nodes = new_nodes(prior, plan, planned);
+pub(super) async fn warn_about_addresses(context: Context<'_>) {
+    let (Some(cloud), Some(region_id), Some(planned)) =
+        (context.cloud(), context.region_id, context.nodes)
+    else {
+        return;
+    };
+    let nodes = new_nodes(context.prior, context.plan, planned);
     if nodes.is_empty() {
         return;
     }
-    if let Err(error) = check_zones(cx, cloud, region_id, &nodes).await {
+    if let Err(error) = check_zones(context.cx, cloud, region_id, &nodes).await {
         tracing::info!(%error, "cannot check the free addresses of the subnets");
     }
 }

@@ -15,8 +15,8 @@ use crate::diagnostics;
 use crate::provider_data::ProviderData;
 use crate::values::list_value;
 
-/// Returns `None` while the region or the place of the records is unknown.
-async fn records(
+/// Returns `None` while the region or the place of the inventory is unknown.
+async fn inventory(
     cx: &PlanContext<ProviderData>,
     plan: &ClusterModel,
 ) -> Result<Option<Arc<dyn Cloud>>, Diagnostics> {
@@ -35,7 +35,7 @@ pub(in crate::cluster::resource) async fn check_existing(
     if !plan.lists_machines() {
         return Ok(());
     }
-    let Some(cloud) = records(cx, plan).await? else {
+    let Some(cloud) = inventory(cx, plan).await? else {
         return Ok(());
     };
     let Some(anchor) = adoption::existing_anchor(&*cloud, plan).await? else {
@@ -55,7 +55,7 @@ pub(in crate::cluster::resource) async fn check_existing(
     }
     let machines = cloud.machines(&anchor.id).await;
     let machines =
-        machines.map_err(|error| diagnostics::read_error("Cannot read the records", &error))?;
+        machines.map_err(|error| diagnostics::read_error("Cannot read the inventory", &error))?;
     let contract = machines.iter().find_map(|it| it.tags.get(CONTRACT_TAG));
     let contract = contract.map_or("VERSION", String::as_str);
     // On a cloud, the next step would be an import.
@@ -82,7 +82,7 @@ pub(super) async fn plan_adoption(
         return Ok(());
     }
     let name = plan.name.display().to_string();
-    let cloud = records(cx, plan).await?;
+    let cloud = inventory(cx, plan).await?;
     let inspection = adoption::inspect(cloud.as_deref(), plan, network(cx, plan).await?);
     let Some(running) = Box::pin(inspection).await? else {
         cx.warn(

@@ -1,46 +1,35 @@
-//! Checks that read the cloud.
+//! Compares a new cluster with what exists in the cloud.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::{AnchorResource, Machine};
-use talos::version::KubernetesVersion;
-use tf_provider::{Diagnostics, PlanContext};
+use tf_provider::Diagnostics;
 
 use super::config::check_overlap;
-use super::machine_types::check_machine_types;
-use crate::cluster::access::region_context::check_kubernetes;
-use crate::cluster::model::ClusterModel;
+use super::context::Context;
 use crate::cluster::resource::adoption;
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::diagnostics;
-use crate::ids::{MemberId, RegionId};
+use crate::ids::MemberId;
 use crate::ownership::{self, AdoptionOutcome, Decision};
-use crate::provider_data::{Connection, ProviderData};
+use crate::provider_data::Connection;
 
-/// Checks the Kubernetes version and the machine types of a new cluster, overlaps with the region's
-/// network, and whether a cluster of that name exists.
+/// Checks whether a new cluster overlaps the region's network, and whether a cluster of that name
+/// exists.
 pub(super) async fn check_new_cluster(
-    cx: &PlanContext<ProviderData>,
-    connection: &Connection,
-    region_id: &RegionId,
-    plan: &ClusterModel,
-    planned: Option<&BTreeMap<String, DesiredNode>>,
+    context: Context<'_>,
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
+    let Context { cx, plan, .. } = context;
+    let (None, Some(connection), Some(region_id)) =
+        (context.prior, context.connection, context.region_id)
+    else {
+        return Ok(());
+    };
     let cloud = connection.cloud.as_ref();
     let failed = |error: clouds::Error| {
         diagnostics::read_error("Cannot list the existing regions and clusters", &error)
     };
-    if let Some(version) = plan
-        .kubernetes_version
-        .as_str()
-        .and_then(|text| KubernetesVersion::parse(text).ok())
-    {
-        errors.extend(check_kubernetes(cloud, &version).await.err());
-    }
-    if let Some(planned) = planned {
-        check_machine_types(cx, connection, region_id, None, plan, planned, errors).await?;
-    }
     let region = ownership::region(cloud, &region_id.scope())
         .await
         .map_err(failed)?;
@@ -59,7 +48,7 @@ pub(super) async fn check_new_cluster(
     };
     let anchors = ownership::clusters(cloud, &region).await.map_err(failed)?;
     let decision = ownership::decide(&anchors, &region_id.scope(), name);
-    let outcome = match (&decision, planned) {
+    let outcome = match (&decision, context.nodes) {
         (Decision::Finished(anchor), _) if adoption::takes_over(anchor, plan) => return Ok(()),
         (Decision::Adopt { anchor, .. }, Some(planned)) => {
             adoption_outcome(connection, anchor, planned)

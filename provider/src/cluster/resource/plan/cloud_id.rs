@@ -1,22 +1,20 @@
 //! Refuses two clusters with one `cloud_cluster_id`. Its parts can contain hyphens, so different
 //! names can give the same one.
 
-use clouds::Cloud;
-use tf_provider::{Diagnostic, PlanContext, path};
+use tf_provider::{Diagnostic, path};
 
-use crate::cluster::model::ClusterModel;
+use super::context::Context;
 use crate::diagnostics;
-use crate::ids::{MemberId, RegionId};
-use crate::provider_data::ProviderData;
+use crate::ids::MemberId;
 
 /// Compares the ID that a cluster gets with those of the existing clusters, and of the others in
 /// this run.
-pub(super) async fn check_cloud_id(
-    cx: &PlanContext<ProviderData>,
-    cloud: &dyn Cloud,
-    region_id: &RegionId,
-    plan: &ClusterModel,
-) -> Result<(), Diagnostic> {
+pub(super) async fn check_cloud_id(context: Context<'_>) -> Result<(), Diagnostic> {
+    let Context { cx, plan, .. } = context;
+    let cloud = context.cloud().filter(|_| context.can_gain_integration());
+    let (Some(cloud), Some(region_id)) = (cloud, context.region_id) else {
+        return Ok(());
+    };
     let (Some(cloud_id), Some(name)) = (plan.cloud_cluster_id.as_str(), plan.name.as_str()) else {
         return Ok(());
     };

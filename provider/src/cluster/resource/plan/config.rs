@@ -5,6 +5,7 @@ use talos::patch::Patch;
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
 
+use super::context::Context;
 use super::kubernetes_upgrade::check_kubernetes_upgrade;
 use super::public_endpoint::check_public_endpoint;
 use super::talos_upgrade::{check_talos_upgrade, incompatible};
@@ -92,11 +93,7 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
 
 /// Refuses attributes that the cloud does not support. Usually, `region_id` and thus the cloud is
 /// known only in the plan.
-pub(super) fn check_capabilities(
-    config: &ClusterModel,
-    cloud: ProviderType,
-    diagnostics: &mut Diagnostics,
-) {
+fn check_capabilities(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
     check_cloud_blocks(config, cloud, diagnostics);
     super::listed_config::check_support(config, cloud, diagnostics);
@@ -332,8 +329,25 @@ pub(super) fn check_overlap(
 }
 
 /// Checks all tags, including the provider's `default_tags`.
-pub(super) fn check_tags(plan: &ClusterModel, diagnostics: &mut Diagnostics) {
-    diagnostics.extend(crate::tags::check_all(&plan.tags_all, plan.cloud()).err());
+pub(super) fn check_tags(context: Context<'_>, errors: &mut Diagnostics) {
+    let plan = context.plan;
+    errors.extend(crate::tags::check_all(&plan.tags_all, plan.cloud()).err());
+}
+
+/// Checks the configuration against the region's cloud. A new cluster must also fit a network that
+/// the same run creates.
+pub(super) fn check_region(context: Context<'_>, errors: &mut Diagnostics) {
+    let Some(region_id) = context.region_id else {
+        return;
+    };
+    check_capabilities(context.config, region_id.cloud_region.provider_type, errors);
+    let network = context.cx.provider_data.planned.network(region_id);
+    let network = network.filter(|_| context.prior.is_none());
+    check_overlap(
+        context.plan,
+        network.map(|it| it.to_string()).as_deref(),
+        errors,
+    );
 }
 
 /// Returns whether a value changes. An unknown value may turn out to be the prior one, so it does

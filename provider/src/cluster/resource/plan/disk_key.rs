@@ -2,15 +2,17 @@
 
 use tf_provider::{Diagnostic, Diagnostics, PlanContext};
 
+use super::context::Context;
 use crate::cloud_blocks::Setting;
-use crate::cluster::model::{ClusterModel, parse_region_id};
+use crate::cluster::model::ClusterModel;
 use crate::provider_data::ProviderData;
 
 /// Refuses a key in another region. A cloud can accept it, and then terminate the instances.
-pub(super) fn check_region(plan: &ClusterModel, errors: &mut Diagnostics) {
-    let (Some(key), Ok(region_id)) = (
+pub(super) fn check_region(context: Context<'_>, errors: &mut Diagnostics) {
+    let plan = context.plan;
+    let (Some(key), Some(region_id)) = (
         plan.setting(Setting::DiskKey).into_known(),
-        parse_region_id(&plan.region_id),
+        context.region_id,
     ) else {
         return;
     };

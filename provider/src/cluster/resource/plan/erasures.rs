@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::tags::{ADDRESS, Tags};
 use futures_util::future::join_all;
-use planner::listed::{Erasures, Record};
+use planner::listed::{Erasures, InventoryEntry};
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use crate::cluster::access::listed::SYSTEM_DISK_TAG;
@@ -37,18 +37,18 @@ pub(in crate::cluster::resource) async fn plan(
         }
     }
     let recorded = known.map(KnownMachines::listed).unwrap_or_default();
-    let records: Vec<Record> = recorded.iter().map(|(record, _)| record.clone()).collect();
+    let inventory: Vec<InventoryEntry> = recorded.iter().map(|(entry, _)| entry.clone()).collect();
     let mut blocks = plan.machine_blocks();
     let erasures = Erasures::of(
         &blocks.iter().filter_map(|it| it.node.clone()).collect(),
-        &records,
+        &inventory,
     );
     blocks.retain(|it| {
         it.node
             .as_ref()
             .is_some_and(|name| erasures.installs.contains(name))
     });
-    check_machines(cx, plan, &blocks, records).await?;
+    check_machines(cx, plan, &blocks, inventory).await?;
     let mut disks = describe_resets(&recorded, &erasures);
     disks.extend(blocks.iter().filter_map(describe_install));
     if !disks.is_empty() {
@@ -76,24 +76,24 @@ pub(in crate::cluster::resource) fn plan_destroy(
             prior.name.display()
         );
         cx.warn(Diagnostic::warning(summary).detail(format!(
-            "The destroy deletes only the records, with the cluster's secrets. To keep access, first \
+            "The destroy deletes only the inventory, with the cluster's secrets. To keep access, first \
              run `terraform-provider-inferadb talosconfig {}`. To reset the machines instead, first \
              apply `wipe_on_destroy = true`.",
             prior.id.display()
         )));
         return Erasures::default();
     }
-    let records: Vec<Record> = recorded.iter().map(|(record, _)| record.clone()).collect();
-    let erasures = Erasures::of(&BTreeSet::new(), &records);
+    let inventory: Vec<InventoryEntry> = recorded.iter().map(|(entry, _)| entry.clone()).collect();
+    let erasures = Erasures::of(&BTreeSet::new(), &inventory);
     warn(cx, prior, &describe_resets(&recorded, &erasures));
     erasures
 }
 
 fn describe_resets(
-    recorded: &[(Record, &Tags)],
+    recorded: &[(InventoryEntry, &Tags)],
     erasures: &Erasures,
 ) -> BTreeMap<String, Value<String>> {
-    let describe = |(record, tags): &(Record, &Tags)| {
+    let describe = |(entry, tags): &(InventoryEntry, &Tags)| {
         let disk = tags
             .get(SYSTEM_DISK_TAG)
             .map(|disk| format!(" ({disk})"))
@@ -104,13 +104,13 @@ fn describe_resets(
             .unwrap_or_default();
         let text = format!(
             "Reset erases the system volumes{disk} of machine {}{address}",
-            record.uuid
+            entry.uuid
         );
-        (record.node.clone(), text.into())
+        (entry.node.clone(), text.into())
     };
     recorded
         .iter()
-        .filter(|(record, _)| erasures.resets.contains(&record.id))
+        .filter(|(entry, _)| erasures.resets.contains(&entry.id))
         .map(describe)
         .collect()
 }
@@ -153,7 +153,7 @@ async fn check_machines(
     cx: &PlanContext<ProviderData>,
     plan: &ClusterModel,
     blocks: &[ListedBlock<'_>],
-    mut records: Vec<Record>,
+    mut inventory: Vec<InventoryEntry>,
 ) -> Result<(), Diagnostics> {
     let parse =
         |it: &ListedBlock<'_>| ListedMachine::parse(it.path.clone(), it.node.clone()?, it.machine);
@@ -171,7 +171,7 @@ async fn check_machines(
                 let version = node
                     .rsplit_once('-')
                     .and_then(|(pool, _)| plan.talos_version_of(pool));
-                errors.extend(check(listed, &machine, &mut records, version.as_ref()).err());
+                errors.extend(check(listed, &machine, &mut inventory, version.as_ref()).err());
                 if let Some(warning) = check_vip_link(plan, node, &machine).await {
                     cx.warn(warning);
                 }

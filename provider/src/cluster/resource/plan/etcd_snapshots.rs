@@ -3,6 +3,7 @@
 use clouds::ProviderType;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
+use super::context::Context;
 use crate::capabilities;
 use crate::cloud_blocks::Settings;
 use crate::cluster::model::ClusterModel;
@@ -51,14 +52,19 @@ pub(super) fn check_support(
 
 /// Checks the bucket if the block has changed.
 pub(super) async fn check_store(
-    provider: &ProviderData,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
+    context: Context<'_>,
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
+    let Context {
+        cx, prior, plan, ..
+    } = context;
     let is_unchanged = prior.is_some_and(|prior| prior.etcd_snapshots == plan.etcd_snapshots);
     if let Some(settings) = &SnapshotSettings::parse(plan).filter(|_| !is_unchanged)
-        && let Some(connection) = provider.connection_if_known(&settings.location).await?
+        && context.connection.is_some()
+        && let Some(connection) = cx
+            .provider_data
+            .connection_if_known(&settings.location)
+            .await?
     {
         errors.extend(check_bucket(&*connection.cloud, settings).await.err());
     }

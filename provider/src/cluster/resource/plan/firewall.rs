@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostics, PlanContext, path};
 
-use crate::cluster::model::{ClusterModel, firewall_rules};
-use crate::cluster::spec::nodes::DesiredNode;
+use super::context::Context;
+use crate::cluster::model::firewall_rules;
 use crate::firewall::{self, allowed_cidrs};
 use crate::ids::RegionId;
 use crate::ownership;
@@ -14,15 +14,13 @@ use crate::provider_data::ProviderData;
 
 /// Refuses too many nodes for a restricted Kubernetes API, unless they are in a private region.
 /// Warns if changed CIDR blocks need too many rules.
-pub(super) async fn check_firewall(
-    cx: &PlanContext<ProviderData>,
-    region_id: &RegionId,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    planned: &BTreeMap<String, DesiredNode>,
-    is_private: bool,
-    errors: &mut Diagnostics,
-) {
+pub(super) async fn check_firewall(context: Context<'_>, errors: &mut Diagnostics) {
+    let Context {
+        cx, prior, plan, ..
+    } = context;
+    let (Some(region_id), Some(planned)) = (context.region_id, context.nodes) else {
+        return;
+    };
     let cloud_region = &region_id.cloud_region;
     let cloud = cloud_region.provider_type;
     let lists = (
@@ -40,7 +38,7 @@ pub(super) async fn check_firewall(
             .filter(|name| !planned.contains_key(*name))
             .count()
     });
-    if !is_private
+    if !context.is_private
         && let Err(error) = firewall::check_nodes(cloud, &kubernetes, planned.len(), deleted)
     {
         errors.push(error);

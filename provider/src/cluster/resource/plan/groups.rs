@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use clouds::{Cloud, MachineType, ProviderType};
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
+use super::context::Context;
 use super::zones::region_zones;
 use crate::cloud_blocks::Setting;
-use crate::cluster::model::{ClusterModel, parse_region_id};
+use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::groups::{DesiredGroup, GROUP_LABEL, desired_groups, node_template};
 use crate::cluster::spec::machine_config::ConfigGenerator;
 use crate::cluster::spec::nodes::{DesiredNode, reserved};
@@ -149,14 +150,16 @@ pub(super) fn with_groups(
 /// Refuses groups whose nodes cannot work. `is_private` says whether the nodes have no public
 /// addresses.
 pub(super) async fn check_groups(
-    cx: &PlanContext<ProviderData>,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    is_private: bool,
+    context: Context<'_>,
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
+    let Context {
+        cx, prior, plan, ..
+    } = context;
+    let Some(region_id) = context.region_id else {
+        return Ok(());
+    };
     let groups = desired_groups(plan).unwrap_or_default();
-    let region_id = parse_region_id(&plan.region_id)?;
     let cloud_region = &region_id.cloud_region;
     if groups.is_empty() || !cloud_region.descriptor().capabilities.groups.is_supported() {
         return Ok(());
@@ -221,11 +224,12 @@ pub(super) async fn check_groups(
         }
     }
     // Without a connection, the topology is unknown too.
-    let Some(connection) = cx.provider_data.connection_if_known(cloud_region).await? else {
+    let Some(connection) = context.connection else {
         return Ok(());
     };
     let cidrs = allowed_cidrs(&plan.kubernetes_api_allowed_cidrs);
-    if !is_private && cidrs.is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE)) {
+    if !context.is_private && cidrs.is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE))
+    {
         errors.push(
             Diagnostic::error(
                 "Nodes of spot and autoscaling pools cannot reach a restricted Kubernetes API",
@@ -243,7 +247,7 @@ pub(super) async fn check_groups(
         .filter(|group| !group.other_types.is_empty())
     {
         let zones = if group.node.zones.is_empty() {
-            region_zones(cx, &connection, &region_id)
+            region_zones(cx, connection, region_id)
                 .await?
                 .unwrap_or_default()
         } else {

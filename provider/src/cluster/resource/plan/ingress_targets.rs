@@ -1,28 +1,29 @@
 //! Checks that the region's ingress load balancer has room for the workers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use clouds::{MachineRole, ProviderType};
-use tf_provider::{Diagnostic, PlanContext, path};
+use tf_provider::{Diagnostic, path};
 
+use super::context::Context;
+use super::groups::with_groups;
 use crate::cluster::model::ClusterModel;
-use crate::cluster::spec::nodes::DesiredNode;
-use crate::ids::RegionId;
-use crate::provider_data::ProviderData;
 
 /// Warns if more workers become targets than the cloud allows by default.
-pub(super) fn check_ingress_targets(
-    cx: &PlanContext<ProviderData>,
-    cloud: ProviderType,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    planned: &BTreeMap<String, DesiredNode>,
-) {
+pub(super) fn check_ingress_targets(context: Context<'_>) {
+    let Context {
+        cx, prior, plan, ..
+    } = context;
+    let (Some(region_id), Some(nodes)) = (context.region_id, context.nodes) else {
+        return;
+    };
     if plan.ingress.known() != Some(&true) {
         return;
     }
+    let cloud = region_id.cloud_region.provider_type;
+    let nodes = with_groups(None, plan, nodes);
     let existing: BTreeSet<&String> = prior.map(workers).unwrap_or_default();
-    let planned: BTreeSet<&String> = planned
+    let planned: BTreeSet<&String> = nodes
         .iter()
         .filter(|(_, node)| !node.is_control_plane())
         .map(|(name, _)| name)
@@ -76,12 +77,13 @@ fn targets_warning(cloud: ProviderType, workers: usize) -> Option<Diagnostic> {
 
 /// Tells the other clusters of this run that one has the ingress, or warns that it gives the
 /// ingress up.
-pub(super) fn note_ingress(
-    cx: &PlanContext<ProviderData>,
-    region_id: &RegionId,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-) {
+pub(super) fn note_ingress(context: Context<'_>) {
+    let Context {
+        cx, prior, plan, ..
+    } = context;
+    let Some(region_id) = context.region_id else {
+        return;
+    };
     match (
         prior.and_then(|prior| prior.ingress.known()),
         plan.ingress.known(),

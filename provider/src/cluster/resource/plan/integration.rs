@@ -8,6 +8,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use super::config::{dependent_attributes, patch_lists};
+use super::context::Context;
 use crate::cloud_blocks::{DigitalOceanCluster, Setting};
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cloud_controller::of_cloud;
@@ -489,13 +490,10 @@ pub(super) fn check_config(
 }
 
 /// Refuses a new public bucket for the issuer if the account blocks those.
-pub(super) async fn check_public_buckets(
-    cloud: &dyn Cloud,
-    config: &ClusterModel,
-    plan: &ClusterModel,
-    errors: &mut Diagnostics,
-) {
-    let Some(issuers) = cloud.token_issuers() else {
+pub(super) async fn check_public_buckets(context: Context<'_>, errors: &mut Diagnostics) {
+    let Context { config, plan, .. } = context;
+    let cloud = context.cloud().filter(|_| context.can_gain_integration());
+    let Some(issuers) = cloud.and_then(Cloud::token_issuers) else {
         return;
     };
     if !plan.has_integration() || !config.oidc_issuer_url.is_null() {

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::secret_sources::{self, Record, Secrets};
+use crate::cluster::access::secret_sources::{self, Secrets, SecretsLocation};
 use crate::cluster::access::secrets;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::resource::unchecked;
@@ -101,7 +101,7 @@ async fn load(
         return Ok(None);
     };
     let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
-    match secret_sources::read(cloud, anchor, &machines, Record::SecretStore).await? {
+    match secret_sources::read(cloud, anchor, &machines, SecretsLocation::SecretStore).await? {
         Secrets::Denied(error) => {
             let (summary, detail) = unchecked::without_secrets(&anchor.name, &error);
             cx.warn(Diagnostic::warning(summary).detail(detail));

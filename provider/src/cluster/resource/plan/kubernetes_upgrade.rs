@@ -1,11 +1,11 @@
 //! Plans of Kubernetes upgrades: one minor version at a time, and what else the new version must
 //! fit.
 
-use clouds::Cloud;
 use serde::Deserialize;
 use talos::version::KubernetesVersion;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
+use super::context::Context;
 use crate::cluster::access::region_context::check_kubernetes;
 use crate::cluster::model::ClusterModel;
 use crate::provider_data::ProviderData;
@@ -86,13 +86,13 @@ pub(crate) fn check_kubernetes_step(
 }
 
 /// Refuses a new version that the cloud's machines cannot run.
-pub(super) async fn check_cloud(
-    cloud: &dyn Cloud,
-    prior: &ClusterModel,
-    plan: &ClusterModel,
-    errors: &mut Diagnostics,
-) {
-    if let Some((_, version)) = upgrade(prior, plan) {
+pub(super) async fn check_cloud(context: Context<'_>, errors: &mut Diagnostics) {
+    let version = match context.prior {
+        Some(prior) => upgrade(prior, context.plan).map(|(_, version)| version),
+        None => (context.plan.kubernetes_version.as_str())
+            .and_then(|text| KubernetesVersion::parse(text).ok()),
+    };
+    if let (Some(cloud), Some(version)) = (context.cloud(), version) {
         errors.extend(check_kubernetes(cloud, &version).await.err());
     }
 }

@@ -170,10 +170,10 @@ fn check_update(
         }
     }
     let blocks = plan.machine_blocks();
-    let records = known.listed();
-    let mut leaving: BTreeMap<_, _> = records
+    let inventory = known.listed();
+    let mut leaving: BTreeMap<_, _> = inventory
         .iter()
-        .map(|(record, tags)| (&record.node, (record, *tags)))
+        .map(|(entry, tags)| (&entry.node, (entry, *tags)))
         .collect();
     let selector = |disk: &Value<InstallDisk>| disk.known()?.selector();
     let before = prior.machine_blocks();
@@ -182,19 +182,19 @@ fn check_update(
         .filter_map(|it| Some((it.node.as_ref()?, selector(&it.machine.install_disk)?)))
         .collect();
     for block in &blocks {
-        let Some((record, _)) = block.node.as_ref().and_then(|name| leaving.remove(name)) else {
+        let Some((entry, _)) = block.node.as_ref().and_then(|name| leaving.remove(name)) else {
             continue;
         };
-        let node = &record.node;
+        let node = &entry.node;
         if block
             .machine
             .uuid
             .as_str()
-            .is_some_and(|uuid| uuid.to_lowercase() != record.uuid)
+            .is_some_and(|uuid| uuid.to_lowercase() != entry.uuid)
         {
             let detail = format!(
                 "Node `{node}` is the machine `{}`. To use another machine, give it another `index`.",
-                record.uuid
+                entry.uuid
             );
             refuse(block.path.clone().attribute("uuid"), detail);
         }
@@ -209,13 +209,13 @@ fn check_update(
         }
     }
     // Kubernetes and etcd could not tell two nodes with one address apart.
-    for (record, tags) in leaving.into_values() {
+    for (entry, tags) in leaving.into_values() {
         if let Some(block) = blocks
             .iter()
             .find(|it| it.machine.address.known() == tags.get(ADDRESS))
         {
             errors.push(
-                Diagnostic::error(format!("Node `{}` still has this address", record.node))
+                Diagnostic::error(format!("Node `{}` still has this address", entry.node))
                     .detail("First apply only its removal. Then use the address for another node.")
                     .at(block.path.clone().attribute("address")),
             );
@@ -278,7 +278,7 @@ pub(super) async fn network(
     let (None, Some(connection)) = (known, connection) else {
         return Ok(known);
     };
-    let failed = |error| diagnostics::read_error("Cannot read the records", &error);
+    let failed = |error| diagnostics::read_error("Cannot read the inventory", &error);
     let Some(anchor) = ownership::region(&*connection.cloud, &region.scope())
         .await
         .map_err(failed)?

@@ -2,36 +2,34 @@
 
 use std::collections::BTreeMap;
 
-use clouds::Cloud;
-use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
+use tf_provider::{Diagnostic, Diagnostics, path};
 
+use super::context::Context;
 use super::groups::{check_node_templates, with_groups};
 use super::host_firewall::check_ports;
-use crate::cluster::model::{ClusterModel, parse_region_id};
-use crate::cluster::spec::machine_config::ConfigGenerator;
+use crate::cluster::access::secrets;
+use crate::cluster::spec::machine_config::ConfigInput;
 use crate::cluster::spec::nodes::DesiredNode;
-use crate::provider_data::ProviderData;
 
 /// Checks that Talos and Kubernetes accept the planned machine configs, and that the cloud accepts
 /// their size. The nodes of a pool differ only in their zone, so it checks the first of each.
-pub(super) async fn check_configs(
-    cx: &PlanContext<ProviderData>,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    configs: &ConfigGenerator<'_>,
-    planned: &BTreeMap<String, DesiredNode>,
+pub(super) fn check_configs(
+    context: Context<'_>,
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
-    let connection = if plan.region_id.is_known() {
-        cx.provider_data
-            .connection_if_known(&parse_region_id(&plan.region_id)?.cloud_region)
-            .await?
-    } else {
-        None
+    let Context {
+        cx, prior, plan, ..
+    } = context;
+    let (Some(planned), Some(input)) = (context.nodes, ConfigInput::new(plan)) else {
+        return Ok(());
     };
-    let cloud: Option<&dyn Cloud> = connection
-        .as_ref()
-        .map(|connection| connection.cloud.as_ref());
+    let secrets = match (prior, context.secrets) {
+        (None, _) => &secrets::placeholder()?,
+        (Some(_), Some(secrets)) => secrets,
+        (Some(_), None) => return Ok(()),
+    };
+    let configs = &input.with_secrets(secrets);
+    let cloud = context.cloud();
     if let Some(cloud) = cloud {
         check_node_templates(cloud, plan, configs, errors);
     }

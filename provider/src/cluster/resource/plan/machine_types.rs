@@ -5,26 +5,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use clouds::{Image, MachineType};
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, path};
 
+use super::context::Context;
 use super::groups::with_groups;
 use super::replacements::kept_node;
 use super::zones::region_zones;
-use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::diagnostics;
-use crate::ids::RegionId;
 use crate::provider_data::{Connection, ProviderData};
 
 /// Checks that the machine types of new nodes exist in all zones that the nodes need, and that they
-/// can boot the image. `prior` is the state of an existing cluster.
+/// can boot the image.
 pub(super) async fn check_machine_types(
-    cx: &PlanContext<ProviderData>,
-    connection: &Connection,
-    region_id: &RegionId,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    planned: &BTreeMap<String, DesiredNode>,
+    context: Context<'_>,
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
+    let Context {
+        cx, prior, plan, ..
+    } = context;
+    let (Some(connection), Some(region_id), Some(planned)) =
+        (context.connection, context.region_id, context.nodes)
+    else {
+        return Ok(());
+    };
     let cloud = region_id.cloud_region.provider_type;
     if plan.lists_machines() {
         return Ok(());

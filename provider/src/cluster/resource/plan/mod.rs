@@ -1,23 +1,19 @@
 //! Plans of `inferadb_cluster`.
 //!
-//! `config`, `talos_upgrade`, `kubernetes_upgrade` and `ingress_targets` have the checks that need
-//! only the configuration and the state, `addresses`, `cloud`, `firewall`, `machine_types` and
-//! `quota` those that read the cloud, and `machine_configs` those of the
-//! generated configs. `steps` asks the planner, `nodes` shows its result for each node,
-//! `config_changes` for each setting, `config_effects` what such a change loses or fails to do,
-//! `extensions` the schematic, `public_endpoint` the kind of the API load balancer, `integration`
-//! the cloud integration, and `credentials` the changes to `kubeconfig` and `talosconfig`. `groups`
-//! has the checks and warnings for spot and autoscaling pools, and `listed_config`, `listed` and
-//! `erasures` those for machines that the user lists. Checks pass while a value that they need is
-//! unknown. Terraform repeats them when it is known.
+//! [`create`] and [`update`] plan the computed attributes, and then run the list in `checks`. Each
+//! check reads the same `context`. `steps` asks the planner, `nodes` shows its result for each
+//! node, `config_changes` for each setting, and `config_effects` what such a change loses or fails
+//! to do. `listed_config`, `listed` and `erasures` are about machines that the user lists.
 
 mod addresses;
 pub(super) mod adoption;
+mod checks;
 mod cloud;
 mod cloud_id;
 pub(super) mod config;
 mod config_changes;
 mod config_effects;
+mod context;
 pub(super) mod credentials;
 mod disk_encryption;
 mod disk_key;
@@ -50,36 +46,26 @@ mod zones;
 
 use std::collections::BTreeMap;
 
-use clouds::ResourceKind;
+use clouds::{ProviderType, ResourceKind};
 use planner::Approval;
 use tf_provider::{Diagnostics, PlanContext, Value};
 
-use self::addresses::warn_about_addresses;
-use self::cloud::check_new_cluster;
-use self::config::{check_capabilities, check_overlap, check_tags, check_update};
+use self::config::check_update;
+use self::context::Context;
 use self::credentials::{plan_credentials, plan_new_credentials};
 use self::extensions::plan_extensions;
-use self::firewall::check_firewall;
-use self::groups::{check_groups, warn_about_groups, with_groups};
-use self::ingress_targets::{check_ingress_targets, note_ingress};
-use self::integration::check_public_buckets;
-use self::kubernetes_upgrade::{check_cloud, warn_about_addons};
-use self::machine_configs::check_configs;
-use self::machine_types::check_machine_types;
+use self::groups::warn_about_groups;
+use self::kubernetes_upgrade::warn_about_addons;
 use self::nodes::new_node;
 use self::public_endpoint::{has_private_nodes, plan_public_endpoint};
-use self::quota::warn_about_quota;
-use self::replacements::check_generations;
 use self::steps::check_new_steps;
 use super::delete::replacement_key;
 use crate::cluster::access::region_context::check_environment;
 use crate::cluster::access::secrets;
-use crate::cluster::model::{ClusterModel, Rollout, parse_region_id};
+use crate::cluster::model::{ClusterModel, Node, Rollout, parse_region_id};
 use crate::cluster::spec::endpoints::client_endpoint;
-use crate::cluster::spec::machine_config::ConfigInput;
-use crate::cluster::spec::nodes::desired_nodes;
+use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
 use crate::cluster::state::private::ClusterPrivate;
-use crate::ids::MemberId;
 use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
 use crate::safeguards::Disruption;
@@ -103,130 +89,71 @@ pub(super) async fn create(
     plan.environment = cx.provider_data.environment().clone();
     plan.unstored_patches = unstored_patches::planned(plan);
     plan_new_credentials(plan);
-    let mut errors = Diagnostics::new();
-    check_tags(plan, &mut errors);
-    check_generations(plan, &mut errors);
-    disk_key::check_region(plan, &mut errors);
-    let cloud = parse_region_id(&plan.region_id)
-        .ok()
-        .map(|region_id| region_id.cloud_region.provider_type);
+    let region_id = plan
+        .region_id
+        .is_known()
+        .then(|| parse_region_id(&plan.region_id))
+        .transpose()?;
+    let cloud = region_id.as_ref().map(|it| it.cloud_region.provider_type);
     plan_extensions(cx, cloud, None, config, plan).await?;
-    let planned = desired_nodes(plan);
-    let mut machine_types = BTreeMap::new();
-    if plan.region_id.is_known() {
-        let region_id = parse_region_id(&plan.region_id)?;
-        let cloud = region_id.cloud_region.provider_type;
-        plan.provider_type = cloud.as_str().into();
-        plan.provider_region = region_id.cloud_region.provider_region.as_str().into();
-        check_capabilities(config, cloud, &mut errors);
-        integration::plan_new(&region_id, config, plan, &mut errors);
-        for (name, node) in planned.iter().flatten() {
-            machine_types.insert(
-                name.clone(),
-                cloud
-                    .descriptor()
-                    .machine_type(&node.machine_type)
-                    .to_owned(),
-            );
-        }
-        let is_private = plan_public_endpoint(cx, &region_id, config, plan, &mut errors).await?;
-        if let Some(planned) = &planned {
-            check_firewall(cx, &region_id, None, plan, planned, is_private, &mut errors).await;
-            check_ingress_targets(cx, cloud, None, plan, &with_groups(None, plan, planned));
-        }
-        check_groups(cx, None, plan, is_private, &mut errors).await?;
-        check_environment(&cx.provider_data, &region_id)?;
-        if let Some(name) = plan.name.as_str() {
-            let id = MemberId {
-                region: region_id.clone(),
-                name: name.to_owned(),
-            };
+    let nodes = desired_nodes(plan);
+    let mut errors = Diagnostics::new();
+    let (mut is_private, mut connection) = (false, None);
+    if let Some(region_id) = &region_id {
+        let cloud_region = &region_id.cloud_region;
+        plan.provider_type = cloud_region.provider_type.as_str().into();
+        plan.provider_region = cloud_region.provider_region.as_str().into();
+        integration::plan_new(region_id, config, plan, &mut errors);
+        is_private = plan_public_endpoint(cx, region_id, config, plan, &mut errors).await?;
+        check_environment(&cx.provider_data, region_id)?;
+        // `id` stays unknown, so that ephemeral resources and data sources that refer to it wait
+        // until the cluster exists.
+        if let Some(id) = plan.configured_id() {
             cx.provider_data
                 .planned
-                .add_create(ResourceKind::Cluster, &id.to_string())?;
-            // `id` stays unknown, so that ephemeral resources and data sources that refer to it
-            // wait until the cluster exists.
+                .add_create(ResourceKind::Cluster, &id)?;
         }
-        note_ingress(cx, &region_id, None, plan);
-        if let Some(network) = cx.provider_data.planned.network(&region_id) {
-            check_overlap(plan, Some(&network.to_string()), &mut errors);
-        }
-        if let Some(connection) = cx
-            .provider_data
-            .connection_if_known(&region_id.cloud_region)
-            .await?
-        {
-            plan.account_id = connection.account_id.as_str().into();
-            check_new_cluster(
-                cx,
-                &connection,
-                &region_id,
-                plan,
-                planned.as_ref(),
-                &mut errors,
-            )
-            .await?;
-            check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
-            errors.extend(
-                cloud_id::check_cloud_id(cx, connection.cloud.as_ref(), &region_id, plan)
-                    .await
-                    .err(),
-            );
-            if let Some(planned) = &planned {
-                warn_about_quota(
-                    cx,
-                    connection.cloud.as_ref(),
-                    None,
-                    plan,
-                    planned,
-                    is_private,
-                )
-                .await;
-                warn_about_addresses(
-                    cx,
-                    connection.cloud.as_ref(),
-                    &region_id,
-                    None,
-                    plan,
-                    planned,
-                )
-                .await;
-            }
-            etcd_snapshots::check_store(&cx.provider_data, None, plan, &mut errors).await?;
-            etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
-        }
+        connection = cx.provider_data.connection_if_known(cloud_region).await?;
+    }
+    if let Some(connection) = &connection {
+        plan.account_id = connection.account_id.as_str().into();
+        etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
     }
     errors.extend(secrets::check_generation_of_user(plan).err());
-    pool_versions::check(None, plan, &mut errors);
-    plan.nodes = match &planned {
-        None => Value::unknown(),
-        Some(planned) => planned
-            .iter()
-            .map(|(name, node)| {
-                (
-                    name.clone(),
-                    new_node(plan, node, machine_types.get(name)).into(),
-                )
-            })
-            .collect::<BTreeMap<_, _>>()
-            .into(),
+    plan.nodes = nodes
+        .as_ref()
+        .map_or_else(Value::unknown, |nodes| new_nodes(cloud, plan, nodes).into());
+    let context = Context {
+        cx,
+        prior: None,
+        config,
+        plan,
+        region_id: region_id.as_ref(),
+        connection: connection.as_ref(),
+        nodes: nodes.as_ref(),
+        is_private,
+        secrets: None,
     };
-    if let (Some(planned), Some(input)) = (&planned, ConfigInput::new(plan)) {
-        let secrets = secrets::placeholder()?;
-        Box::pin(check_configs(
-            cx,
-            None,
-            plan,
-            &input.with_secrets(&secrets),
-            planned,
-            &mut errors,
-        ))
-        .await?;
-    }
-    errors.into_result()?;
+    Box::pin(checks::run(context, errors)).await?;
     Box::pin(adoption::plan_adoption(cx, plan)).await?;
     Box::pin(check_new_steps(cx, plan)).await?;
     Ok(replacement_key(plan))
+}
+
+fn new_nodes(
+    cloud: Option<ProviderType>,
+    plan: &ClusterModel,
+    nodes: &BTreeMap<String, DesiredNode>,
+) -> BTreeMap<String, Value<Node>> {
+    let entry = |(name, node): (&String, &DesiredNode)| {
+        let machine_type =
+            cloud.map(|it| it.descriptor().machine_type(&node.machine_type).to_owned());
+        (
+            name.clone(),
+            new_node(plan, node, machine_type.as_ref()).into(),
+        )
+    };
+    nodes.iter().map(entry).collect()
 }
 
 /// Plans the update or the replacement of a cluster.
@@ -269,22 +196,19 @@ pub(super) async fn update(
     }
     plan.drift = super::copies::remaining_drift(&prior.drift);
     plan_endpoints(prior, plan);
-    let planned = desired_nodes(plan);
+    let nodes = desired_nodes(plan);
     let region_id = parse_region_id(&plan.region_id)?;
     let cloud = region_id.cloud_region.provider_type;
     let expiring = private
         .map(|private| private.expiring.clone())
         .unwrap_or_default();
-    plan_credentials(cloud, prior, &expiring, plan, planned.as_ref());
+    plan_credentials(cloud, prior, &expiring, plan, nodes.as_ref());
     check_update(prior, plan, cloud)?;
     plan_extensions(cx, Some(cloud), Some(prior), config, plan).await?;
     warn_about_addons(cx, prior, plan);
     disk_key::warn_about_change(cx, prior, plan);
     etcd_snapshots::warn_about_restore(cx, prior, plan).await;
     let mut errors = Diagnostics::new();
-    check_tags(plan, &mut errors);
-    check_generations(plan, &mut errors);
-    disk_key::check_region(plan, &mut errors);
     keys::warn_about_move(cx, prior, plan);
     if let Some(keyring) = private
         .filter(|it| !it.is_assumed)
@@ -294,95 +218,22 @@ pub(super) async fn update(
     }
     let secrets = private.and_then(ClusterPrivate::bundle);
     integration::plan_existing(cx, &region_id, secrets, (prior, config), plan, &mut errors);
-    check_overlap(plan, None, &mut errors);
-    check_capabilities(config, cloud, &mut errors);
-    note_ingress(cx, &region_id, Some(prior), plan);
-    let (Some(planned), Some(input)) = (planned, ConfigInput::new(plan)) else {
-        // A value that the machine configs need is unknown, such as a version.
-        errors.into_result()?;
-        return Box::pin(unstored_patches::plan_update(
-            cx,
-            private,
-            (prior, config),
-            plan,
-        ))
-        .await;
-    };
-    check_firewall(
-        cx,
-        &region_id,
-        Some(prior),
-        plan,
-        &planned,
-        has_private_nodes(prior),
-        &mut errors,
-    )
-    .await;
-    check_ingress_targets(
-        cx,
-        cloud,
-        Some(prior),
-        plan,
-        &with_groups(None, plan, &planned),
-    );
-    check_groups(cx, Some(prior), plan, has_private_nodes(prior), &mut errors).await?;
-    if let Some(connection) = cx
+    let connection = cx
         .provider_data
         .connection_if_known(&region_id.cloud_region)
-        .await?
-    {
-        check_machine_types(
-            cx,
-            &connection,
-            &region_id,
-            Some(prior),
-            plan,
-            &planned,
-            &mut errors,
-        )
         .await?;
-        warn_about_quota(
-            cx,
-            connection.cloud.as_ref(),
-            Some(prior),
-            plan,
-            &planned,
-            has_private_nodes(prior),
-        )
-        .await;
-        warn_about_addresses(
-            cx,
-            connection.cloud.as_ref(),
-            &region_id,
-            Some(prior),
-            plan,
-            &planned,
-        )
-        .await;
-        if !prior.has_integration() {
-            check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
-            errors.extend(
-                cloud_id::check_cloud_id(cx, connection.cloud.as_ref(), &region_id, plan)
-                    .await
-                    .err(),
-            );
-        }
-        check_cloud(connection.cloud.as_ref(), prior, plan, &mut errors).await;
-        etcd_snapshots::check_store(&cx.provider_data, Some(prior), plan, &mut errors).await?;
-    }
-    pool_versions::check(Some(prior), plan, &mut errors);
-    if let Some(secrets) = secrets {
-        check_configs(
-            cx,
-            Some(prior),
-            plan,
-            &input.with_secrets(secrets),
-            &planned,
-            &mut errors,
-        )
-        .await?;
-    }
-    errors.into_result()?;
+    let context = Context {
+        cx,
+        prior: Some(prior),
+        config,
+        plan,
+        region_id: Some(&region_id),
+        connection: connection.as_ref(),
+        nodes: nodes.as_ref(),
+        is_private: has_private_nodes(prior),
+        secrets,
+    };
+    Box::pin(checks::run(context, errors)).await?;
     warn_about_groups(cx, prior, plan);
     Box::pin(unstored_patches::plan_update(
         cx,

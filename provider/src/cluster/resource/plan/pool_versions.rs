@@ -3,6 +3,7 @@
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
 
+use super::context::Context;
 use crate::cluster::model::ClusterModel;
 
 fn parse(version: &Value<String>) -> Option<TalosVersion> {
@@ -56,7 +57,8 @@ pub(super) fn validate(config: &ClusterModel, errors: &mut Diagnostics) {
 
 /// Checks that the planned versions can read the cluster's machine configs, and the disks that
 /// they are rebuilt on.
-pub(super) fn check(prior: Option<&ClusterModel>, plan: &ClusterModel, errors: &mut Diagnostics) {
+pub(super) fn check(context: Context<'_>, errors: &mut Diagnostics) {
+    let Context { prior, plan, .. } = context;
     let rebuilds = plan
         .cloud()
         .is_some_and(|cloud| cloud.descriptor().capabilities.rebuilds_machines);

@@ -2,26 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{Cloud, Demand, MachineDemand, Pricing, ProviderType};
-use tf_provider::PlanContext;
+use clouds::{Demand, MachineDemand, Pricing, ProviderType};
 
+use super::context::Context;
 use super::replacements::kept_node;
 use crate::cluster::model::{ClusterModel, firewall_rules};
 use crate::cluster::spec::groups::{DesiredGroup, desired_groups};
 use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
 use crate::firewall::is_restricted;
-use crate::provider_data::ProviderData;
 use crate::quotas;
 
 /// Makes no call unless the plan adds something.
-pub(super) async fn warn_about_quota(
-    cx: &PlanContext<ProviderData>,
-    cloud: &dyn Cloud,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    planned: &BTreeMap<String, DesiredNode>,
-    is_private: bool,
-) {
+pub(super) async fn warn_about_quota(context: Context<'_>) {
+    let Context {
+        cx, prior, plan, ..
+    } = context;
+    let (Some(cloud), Some(planned)) = (context.cloud(), context.nodes) else {
+        return;
+    };
     let (machines, replaced) = new_nodes(cloud.cloud_region().provider_type, prior, plan, planned);
     let added = |count: fn(&ClusterModel) -> usize| {
         count(plan).saturating_sub(prior.map_or(0, count)) as u64
@@ -35,7 +33,7 @@ pub(super) async fn warn_about_quota(
     };
     let released = Demand {
         machines: replaced,
-        has_public_machines: !is_private,
+        has_public_machines: !context.is_private,
         ..Demand::default()
     };
     let restricted = |model: &ClusterModel| {
@@ -59,7 +57,7 @@ pub(super) async fn warn_about_quota(
         Some(_) => {}
     }
     if demand != Demand::default() {
-        demand.has_public_machines = !is_private;
+        demand.has_public_machines = !context.is_private;
         quotas::warn(
             cx,
             cloud,

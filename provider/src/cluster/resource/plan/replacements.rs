@@ -3,9 +3,10 @@
 use clouds::ProviderType;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
+use super::context::Context;
 use crate::cluster::model::{ClusterModel, Node};
 use crate::cluster::spec::machine_config::ConfigGenerator;
-use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
+use crate::cluster::spec::nodes::DesiredNode;
 
 /// Returns the existing node, unless the apply creates a new machine for it.
 pub(super) fn kept_node<'m>(
@@ -51,8 +52,8 @@ pub(super) fn check_hostname(
 }
 
 /// Refuses generations of nodes that the configuration does not have.
-pub(super) fn check_generations(plan: &ClusterModel, errors: &mut Diagnostics) {
-    let (Some(generations), Some(nodes)) = (plan.node_generations.known(), desired_nodes(plan))
+pub(super) fn check_generations(context: Context<'_>, errors: &mut Diagnostics) {
+    let (Some(generations), Some(nodes)) = (context.plan.node_generations.known(), context.nodes)
     else {
         return;
     };

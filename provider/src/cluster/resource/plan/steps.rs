@@ -19,7 +19,7 @@ use crate::cluster::observe::compare::Comparison;
 use crate::cluster::observe::journal::Journal;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::state::private::ClusterPrivate;
-use crate::cluster::state::recorder::records_of;
+use crate::cluster::state::recorder::saved_nodes_of;
 use crate::provider_data::ProviderData;
 
 /// Plans the steps of an update and the attributes that they change. Returns what the apply may
@@ -72,14 +72,14 @@ pub(super) async fn plan_steps(
     let facts = &Box::pin(facts.clone().with_withheld_configs(spec, keyring)).await?;
     let keyring = &keyring.clone().for_generation(spec.ca_generation)?;
     let prior_spec = Spec::parse(prior);
-    let records = &records_of(prior);
+    let saved_nodes = &saved_nodes_of(prior);
     let journal = &Journal::default();
     let comparison = &Comparison {
         spec,
         prior: prior_spec.as_ref(),
         keyring,
         facts,
-        records,
+        saved_nodes,
         journal,
         phase: Phase::Running,
     };

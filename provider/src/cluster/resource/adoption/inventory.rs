@@ -1,10 +1,10 @@
-//! What the records already have about a cluster to adopt.
+//! What the inventory already has about a cluster to adopt.
 
 use clouds::{AnchorResource, Cloud, ResourceKind};
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
-use crate::cluster::access::secret_sources::{self, Record};
+use crate::cluster::access::secret_sources::{self, SecretsLocation};
 use crate::cluster::access::secrets;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::{diagnostics, ownership};
@@ -18,10 +18,10 @@ pub(in crate::cluster::resource) async fn existing_anchor(
         return Ok(None);
     };
     let anchor = ownership::find(cloud, ResourceKind::Cluster, &region.scope(), name).await;
-    Ok(anchor.map_err(|error| diagnostics::read_error("Cannot read the records", &error))?)
+    Ok(anchor.map_err(|error| diagnostics::read_error("Cannot read the inventory", &error))?)
 }
 
-/// Returns the secrets of the user, or else those in the records. `None` while they are unknown.
+/// Returns the secrets of the user, or else those in the inventory. `None` while they are unknown.
 pub(super) async fn cluster_secrets(
     cloud: Option<&dyn Cloud>,
     plan: &ClusterModel,
@@ -32,7 +32,7 @@ pub(super) async fn cluster_secrets(
     if let Some(cloud) = cloud
         && let Some(anchor) = &existing_anchor(cloud, plan).await?
     {
-        let stored = secret_sources::read(cloud, anchor, &[], Record::SecretStore).await?;
+        let stored = secret_sources::read(cloud, anchor, &[], SecretsLocation::SecretStore).await?;
         if let Some(keyring) = stored.readable(anchor)? {
             return Ok(Some(keyring.bundle));
         }

@@ -6,17 +6,17 @@ use clouds_macros::async_trait;
 use http::{Method, Response};
 use quick_xml::escape::escape;
 
-use super::bucket::Space;
-use super::responses::{NewUpload, ObjectList, UploadList};
-use crate::requests::{Failure, if_exists};
+use crate::bucket::S3Bucket;
+use crate::failure::{Failure, if_exists};
+use crate::responses::{NewUpload, ObjectList, UploadList};
 
 /// All parts of an upload but the last need at least 5 MiB.
 const PART_SIZE: usize = 8 << 20;
 
 #[async_trait]
-impl Bucket for Space {
+impl Bucket for S3Bucket {
     fn region(&self) -> &str {
-        &self.spaces.region
+        &self.client.region
     }
 
     fn needs_encryption_key(&self) -> bool {
@@ -128,7 +128,7 @@ fn header<'r>(response: &'r Response<Bytes>, name: &str) -> &'r str {
 }
 
 /// Returns whether the upload existed.
-async fn abort(bucket: &Space, key: &str, id: &str) -> Result<bool> {
+async fn abort(bucket: &S3Bucket, key: &str, id: &str) -> Result<bool> {
     Ok(if_exists(
         bucket
             .object("s3:AbortMultipartUpload", Method::DELETE, key)
@@ -140,7 +140,7 @@ async fn abort(bucket: &Space, key: &str, id: &str) -> Result<bool> {
 }
 
 struct MultipartUpload {
-    bucket: Space,
+    bucket: S3Bucket,
     key: String,
     id: String,
     buffer: Vec<u8>,
@@ -196,7 +196,7 @@ impl Upload for MultipartUpload {
 }
 
 struct RangeDownload {
-    bucket: Space,
+    bucket: S3Bucket,
     key: String,
     /// The version that is downloaded, so that the parts of two versions are not mixed. It is not
     /// sent as `If-Match`, which Spaces can misread (slatedb/slatedb#1818).

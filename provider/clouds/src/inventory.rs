@@ -1,4 +1,4 @@
-//! Clouds that have nothing but the provider's records.
+//! Clouds that have nothing but the provider's inventory.
 
 use clouds_macros::async_trait;
 
@@ -6,17 +6,17 @@ use crate::{AnchorResource, ClusterState, OwnershipId, Result};
 
 /// Records what another cloud would report by itself.
 ///
-/// On such a cloud, [`crate::MachineApi`] only writes and deletes records. The caller installs and
+/// On such a cloud, [`crate::MachineApi`] only writes and deletes entries. The caller installs and
 /// resets the machines.
 #[async_trait]
-pub trait RecordsApi: Send + Sync {
+pub trait InventoryApi: Send + Sync {
     /// Records where a cluster is reached, and returns the cluster.
     async fn set_endpoints(&self, anchor_id: &str, endpoints: &Endpoints) -> Result<ClusterState>;
 
-    /// Returns whether a cluster has no record, although its owner has not deleted it.
+    /// Returns whether a cluster has no entry, although its owner has not deleted it.
     async fn is_lost(&self, anchor_id: &str, owner: &OwnershipId) -> Result<bool>;
 
-    /// Writes the record of a cluster again, without machines, unless it exists.
+    /// Writes the entry of a cluster again, without machines, unless it exists.
     async fn restore_cluster(&self, anchor: &AnchorResource) -> Result<()>;
 }
 

@@ -9,28 +9,30 @@ use http::Method;
 use quick_xml::escape::escape;
 use zeroize::Zeroizing;
 
-use super::request::{Request, Spaces};
-use super::responses::{BucketList, Lifecycle, LifecycleRule, VersionList};
-use crate::requests::if_exists;
+use crate::failure::if_exists;
+use crate::request::{Request, S3Client};
+use crate::responses::{BucketList, Lifecycle, LifecycleRule, VersionList};
 
 /// A bucket, which need not exist.
 #[derive(Clone)]
-pub(crate) struct Space {
-    pub(super) spaces: Spaces,
-    pub(crate) name: String,
+pub struct S3Bucket {
+    pub(crate) client: S3Client,
+    /// The name of the bucket.
+    pub name: String,
 }
 
-impl Spaces {
-    pub(crate) fn bucket(&self, name: &str) -> Space {
-        Space {
-            spaces: self.clone(),
+impl S3Client {
+    /// Returns a bucket without asking whether it exists.
+    pub fn bucket(&self, name: &str) -> S3Bucket {
+        S3Bucket {
+            client: self.clone(),
             name: name.to_owned(),
         }
     }
 
     /// Lists the team's buckets in this region. Only this shows who owns one: a stranger's bucket
     /// can allow every request.
-    pub(crate) async fn own_buckets(&self) -> Result<Vec<String>> {
+    pub async fn own_buckets(&self) -> Result<Vec<String>> {
         let list: BucketList = self
             .request("s3:ListBuckets", Method::GET, String::new())
             .read("ListAllMyBucketsResult")
@@ -40,22 +42,25 @@ impl Spaces {
     }
 }
 
-impl Space {
-    pub(crate) fn request(&self, operation: &'static str, method: Method) -> Request<'_> {
-        self.spaces.request(operation, method, self.name.clone())
+impl S3Bucket {
+    /// Starts a request for the bucket itself.
+    pub fn request(&self, operation: &'static str, method: Method) -> Request<'_> {
+        self.client.request(operation, method, self.name.clone())
     }
 
-    pub(crate) fn object(&self, operation: &'static str, method: Method, key: &str) -> Request<'_> {
-        self.spaces
+    /// Starts a request for an object.
+    pub fn object(&self, operation: &'static str, method: Method, key: &str) -> Request<'_> {
+        self.client
             .request(operation, method, format!("{}/{key}", self.name))
     }
 
-    pub(crate) async fn is_own(&self) -> Result<bool> {
-        Ok(self.spaces.own_buckets().await?.contains(&self.name))
+    /// Returns whether the owner of the key owns the bucket.
+    pub async fn is_own(&self) -> Result<bool> {
+        Ok(self.client.own_buckets().await?.contains(&self.name))
     }
 
     /// Creates the bucket unless the team has it.
-    pub(crate) async fn ensure(&self) -> Result<()> {
+    pub async fn ensure(&self) -> Result<()> {
         if self.is_own().await? {
             return Ok(());
         }
@@ -107,7 +112,8 @@ impl Space {
         Ok(())
     }
 
-    pub(crate) async fn get(&self, key: &str) -> Result<Option<Bytes>> {
+    /// Returns the content of a small object, or `None` if it does not exist.
+    pub async fn get(&self, key: &str) -> Result<Option<Bytes>> {
         Ok(
             if_exists(self.object("s3:GetObject", Method::GET, key).send().await)?
                 .map(http::Response::into_body),
@@ -115,12 +121,12 @@ impl Space {
     }
 
     /// Decrypts the content of an object, which need not be encrypted.
-    pub(crate) fn decrypt(&self, key: &str, file: &[u8]) -> Result<Zeroizing<Vec<u8>>> {
+    pub fn decrypt(&self, key: &str, file: &[u8]) -> Result<Zeroizing<Vec<u8>>> {
         clouds::encryption::decrypt(file, &format!("`{key}` in bucket `{}`", self.name))
     }
 
     /// Returns key and version of the first objects and delete markers.
-    pub(crate) async fn first_versions(&self) -> Result<Vec<(String, Option<String>)>> {
+    pub async fn first_versions(&self) -> Result<Vec<(String, Option<String>)>> {
         let list: VersionList = self
             .request("s3:ListObjectVersions", Method::GET)
             .query("versions", "")
@@ -132,7 +138,7 @@ impl Space {
             .collect())
     }
 
-    pub(super) async fn delete_versions(&self, objects: &[(String, Option<String>)]) -> Result<()> {
+    pub(crate) async fn delete_versions(&self, objects: &[(String, Option<String>)]) -> Result<()> {
         for batch in objects.chunks(1000) {
             let entry = |(key, version): &(String, Option<String>)| {
                 let version = version
@@ -155,7 +161,7 @@ impl Space {
     }
 
     /// Deletes all objects with all their versions.
-    pub(crate) async fn empty(&self) -> Result<()> {
+    pub async fn empty(&self) -> Result<()> {
         let mut deleted = Vec::new();
         loop {
             let versions = self.first_versions().await?;
@@ -169,14 +175,15 @@ impl Space {
     }
 
     /// Deletes the bucket, which must be empty.
-    pub(crate) async fn delete_bucket(&self) -> Result<()> {
+    pub async fn delete_bucket(&self) -> Result<()> {
         match if_exists(self.request("s3:DeleteBucket", Method::DELETE).send().await) {
             Err(failure) if failure.code == "BucketNotEmpty" => Err(self.not_empty()),
             deleted => Ok(deleted.map(drop)?),
         }
     }
 
-    pub(crate) fn not_empty(&self) -> Error {
+    /// Returns the error for a bucket that cannot be deleted because of its objects.
+    pub fn not_empty(&self) -> Error {
         let object = format!("bucket `{}`", self.name);
         Error::NotEmpty {
             message: format!("there are objects in {object}"),

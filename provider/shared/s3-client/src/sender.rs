@@ -1,4 +1,4 @@
-//! Retries, rate limits and errors of requests, for the API and for Spaces.
+//! Sends requests, with retries and within rate limits.
 
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
@@ -12,10 +12,11 @@ use http::{HeaderMap, Request, Response, Uri};
 use http_body_util::{BodyExt, Limited};
 use reqwest::Client;
 use reqwest::redirect::Policy;
-use tokio::sync::{OnceCell, Semaphore};
-use tokio::time::Instant;
+use tokio::sync::{Mutex, OnceCell, Semaphore};
+use tokio::time::{Instant, sleep_until};
 
-use crate::pacing::Pacing;
+use crate::failure::Cause;
+use crate::limits::Limits;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout of one attempt, with its body.
@@ -24,18 +25,16 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 const THROTTLE_TIMEOUT: Duration = Duration::from_mins(15);
 const MAX_CONCURRENT: usize = 10;
 const MAX_RESPONSE_SIZE: usize = 32 << 20;
-/// Part of the message with which a load balancer refuses a change (403) while it is still applying
-/// another one (digitalocean/openapi#1173).
-pub(crate) const BUSY: &str = "processes previous actions";
 
-pub(crate) type Cause = Box<dyn std::error::Error + Send + Sync>;
 /// Called for each attempt, because a signature expires.
 type BuildRequest<'a> = dyn Fn() -> Result<Request<Bytes>, Cause> + Sync + 'a;
 
 /// Whether a request may be sent again if it is unknown whether it had an effect.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Repeat {
+pub enum Repeat {
+    /// A second request changes nothing more.
     Safe,
+    /// A second request could create a second object.
     Unsafe,
 }
 
@@ -47,94 +46,9 @@ enum FailedAttempt {
     ServerError(Box<Response<Bytes>>),
 }
 
-/// A failed call.
-#[derive(Debug)]
-pub(crate) struct Failure {
-    pub(crate) operation: &'static str,
-    pub(crate) object: String,
-    /// `None` if there was no valid response.
-    pub(crate) status: Option<u16>,
-    pub(crate) code: String,
-    pub(crate) message: String,
-}
-
-impl Failure {
-    pub(crate) fn without_response(operation: &'static str, object: &str, message: String) -> Self {
-        Self {
-            operation,
-            object: object.to_owned(),
-            status: None,
-            code: String::new(),
-            message,
-        }
-    }
-
-    /// Returns whether the call may have had its effect anyway.
-    pub(crate) fn is_ambiguous(&self) -> bool {
-        self.status.is_none_or(|status| status >= 500)
-    }
-}
-
-impl From<Failure> for Error {
-    fn from(
-        Failure {
-            operation,
-            object,
-            status,
-            code,
-            message,
-        }: Failure,
-    ) -> Self {
-        match (status, code.as_str()) {
-            (Some(401), _) => Self::Credentials {
-                operation,
-                object,
-                message,
-                remedy: "Check that the API token is correct and has not expired.",
-            },
-            (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => Self::Credentials {
-                operation,
-                object,
-                message,
-                remedy: "Check the ID and the secret of the access key.",
-            },
-            (Some(403), _) if !message.contains(BUSY) => Self::Denied {
-                operation,
-                object,
-                message,
-            },
-            // The API has one code for all requests that it cannot process.
-            (Some(422), _) if message.contains(" limit") => Self::Quota {
-                operation,
-                object,
-                message,
-            },
-            (Some(422), _) if message.contains("Size is not available") => Self::Capacity {
-                operation,
-                object,
-                message,
-            },
-            _ => Self::Api {
-                operation,
-                object,
-                code,
-                message,
-            },
-        }
-    }
-}
-
-/// Turns the status 404 into `None`.
-pub(crate) fn if_exists<T>(result: Result<T, Failure>) -> Result<Option<T>, Failure> {
-    match result {
-        Err(failure) if failure.status == Some(404) => Ok(None),
-        result => result.map(Some),
-    }
-}
-
 /// Parses the URL in a setting. Requests contain secrets, so only those to this computer may be
 /// without TLS.
-pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
+pub fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
     let is_loopback = |host: &str| {
         host == "localhost"
             || host
@@ -155,32 +69,36 @@ pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
         })
 }
 
-pub(crate) struct Sender {
+/// The connections that all requests to a service share.
+pub struct Sender {
     secure: OnceCell<Client>,
     /// The client for an [`endpoint`] without TLS.
     loopback: OnceCell<Client>,
     slots: Semaphore,
-    pacing: Pacing,
+    limits: Limits,
+    next_turn: Mutex<Instant>,
 }
 
 impl Sender {
-    pub(crate) fn new(pacing: Pacing) -> Self {
+    /// Returns a sender. Its first request connects.
+    pub fn new(limits: Limits) -> Self {
         Self {
             secure: OnceCell::new(),
             loopback: OnceCell::new(),
             slots: Semaphore::new(MAX_CONCURRENT),
-            pacing,
+            limits,
+            next_turn: Mutex::new(Instant::now()),
         }
     }
 
     /// Sends a request until it gets a final response, whatever its status. The error is a message.
-    pub(crate) async fn send(
+    pub async fn send(
         &self,
         repeat: Repeat,
         request: &BuildRequest<'_>,
     ) -> Result<Response<Bytes>, String> {
         let started = Instant::now();
-        let mut pauses = self.pacing.pauses();
+        let mut pauses = self.limits.pauses();
         let pause = move |failed: &FailedAttempt, throttled: Option<Duration>| match failed {
             FailedAttempt::Throttled(response) if started.elapsed() < THROTTLE_TIMEOUT => {
                 let pause = throttled? + time_until_reset(response.headers(), SystemTime::now());
@@ -209,8 +127,16 @@ impl Sender {
         })
     }
 
+    async fn wait_for_turn(&self) {
+        if !self.limits.interval.is_zero() {
+            let mut next_turn = self.next_turn.lock().await;
+            sleep_until(*next_turn).await;
+            *next_turn = Instant::now() + self.limits.interval;
+        }
+    }
+
     async fn attempt(&self, request: &BuildRequest<'_>) -> Result<Response<Bytes>, FailedAttempt> {
-        self.pacing.wait_for_turn().await;
+        self.wait_for_turn().await;
         let request = request().map_err(FailedAttempt::InvalidRequest)?;
         tracing::debug!(method = %request.method(), uri = %request.uri(), "sending a request");
         let _slot = self.slots.acquire().await;
@@ -308,6 +234,18 @@ mod tests {
         ] {
             assert!(endpoint("api_endpoint", url).is_err(), "{url}");
         }
+    }
+
+    #[tokio::test]
+    async fn concurrent_requests_take_turns() {
+        let started = Instant::now();
+        let sender = Sender::new(Limits {
+            interval: Duration::from_millis(16),
+            ..Limits::default()
+        });
+        let turn = || sender.wait_for_turn();
+        tokio::join!(turn(), turn(), turn());
+        assert!(started.elapsed() >= Duration::from_millis(32));
     }
 
     #[test]

@@ -4,11 +4,11 @@ use clouds::{Result, policy};
 use http::Method;
 use serde_json::Value as Json;
 
-use super::bucket::Space;
-use super::responses::AccessControlPolicy;
-use crate::requests::{Failure, if_exists};
+use crate::bucket::S3Bucket;
+use crate::failure::{Failure, if_exists};
+use crate::responses::AccessControlPolicy;
 
-impl Space {
+impl S3Bucket {
     /// Returns whether the ACL grants something to anyone but the owner.
     async fn has_foreign_acl(&self) -> Result<bool> {
         let request = self
@@ -42,8 +42,8 @@ impl Space {
             .then_some(document))
     }
 
-    /// Reports access that [`Space::make_private`] revokes.
-    pub(crate) async fn access_drift(&self) -> Result<Vec<String>> {
+    /// Reports access that [`S3Bucket::make_private`] revokes.
+    pub async fn access_drift(&self) -> Result<Vec<String>> {
         let (has_acl, policy) = tokio::try_join!(self.has_foreign_acl(), self.granting_policy())?;
         let settings = [has_acl.then_some("ACL"), policy.map(|_| "policy")]
             .into_iter()
@@ -58,8 +58,8 @@ impl Space {
             .collect())
     }
 
-    /// Reports what lets others use a bucket of records, or lets its records expire.
-    pub(crate) async fn record_drift(&self) -> Result<Vec<String>> {
+    /// Reports what lets others use the bucket, or lets its objects expire.
+    pub async fn privacy_drift(&self) -> Result<Vec<String>> {
         let (mut drift, rules) = tokio::try_join!(self.access_drift(), self.lifecycle_rules())?;
         if !rules.is_empty() {
             drift.push(format!(
@@ -70,12 +70,13 @@ impl Space {
         Ok(drift)
     }
 
-    /// Removes what [`Space::record_drift`] reports.
-    pub(crate) async fn protect_records(&self) -> Result<()> {
+    /// Removes what [`S3Bucket::privacy_drift`] reports.
+    pub async fn protect(&self) -> Result<()> {
         tokio::try_join!(self.make_private(), self.delete_lifecycle_rules()).map(drop)
     }
 
-    pub(crate) async fn make_private(&self) -> Result<()> {
+    /// Revokes all grants in the ACL and the policy.
+    pub async fn make_private(&self) -> Result<()> {
         if self.has_foreign_acl().await? {
             self.request("s3:PutBucketAcl", Method::PUT)
                 .query("acl", "")

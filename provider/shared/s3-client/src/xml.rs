@@ -4,10 +4,10 @@
 use quick_xml::Reader;
 use quick_xml::events::Event;
 
-use crate::requests::Cause;
+use crate::failure::Cause;
 
 /// Returns the name of the root, and its children with this name, including their tags.
-pub(super) fn split<'a>(document: &'a str, child: &str) -> Result<(String, Vec<&'a str>), Cause> {
+pub(crate) fn split<'a>(document: &'a str, child: &str) -> Result<(String, Vec<&'a str>), Cause> {
     let document = document.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(document);
     reader.config_mut().expand_empty_elements = true;

@@ -1,13 +1,13 @@
-//! Whether the machine at an address is the one that the records know.
+//! Whether the machine at an address is the one that the inventory knows.
 
 use serde::{Deserialize, Serialize};
 
 use crate::identity::MachineId;
 
-/// What the records say about a machine.
+/// What the inventory says about a machine.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Record {
-    /// The ID of the record.
+pub struct InventoryEntry {
+    /// The ID of the entry.
     pub id: MachineId,
     /// The name of its node.
     pub node: String,
@@ -55,9 +55,9 @@ pub enum Presence {
 /// What to do with a machine that leaves the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reset {
-    /// Erase its system volumes, and then delete its record.
+    /// Erase its system volumes, and then delete its entry.
     Erase,
-    /// Only delete its record.
+    /// Only delete its entry.
     Skip,
 }
 
@@ -72,7 +72,7 @@ pub enum ResetRefusal {
     Unreachable,
 }
 
-impl Record {
+impl InventoryEntry {
     /// Interprets the answer at the machine's address.
     pub fn presence(&self, answer: &Answer) -> Presence {
         match answer {
@@ -89,7 +89,7 @@ impl Record {
     /// `is_given_up` is the user's word that it is gone.
     ///
     /// Without that word, silence is never enough. And maintenance mode, which anybody can
-    /// fake, counts only where the records expect it: before the first config, or after a reset.
+    /// fake, counts only where the inventory expects it: before the first config, or after a reset.
     pub fn may_skip_reset(&self, answer: &Answer, is_given_up: bool) -> bool {
         let has_no_config = matches!(answer, Answer::Waiting(uuid) if *uuid == self.uuid);
         is_given_up || (has_no_config && self.stage != Stage::Known)

@@ -2,14 +2,14 @@
 //!
 //! | key | content |
 //! | --- | --- |
-//! | `region.json` | [`RegionRecord`] |
-//! | `cluster/NAME.json` | [`Record`], the anchor of a cluster |
+//! | `region.json` | [`RegionData`] |
+//! | `cluster/NAME.json` | [`AnchorData`], the anchor of a cluster |
 //! | `images/CLUSTER_ID/NAME` | the ID of an image of Talos, or nothing until that is known |
 //! | `secrets/CLUSTER_ID.yaml` | the encrypted secrets of a cluster whose state does not have them |
 //! | `user-data/CLUSTER_ID/NODE/DROPLET` | the user data of a Droplet, encrypted if the user has a key |
 //! | `user-data/CLUSTER_ID/NODE/DROPLET.ID` | nothing: the key has the ID of that Droplet |
 //!
-//! A backup store has such a bucket too, with only its own record.
+//! A backup store has such a bucket too, with only its own anchor.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,19 +23,19 @@ use clouds::{
 };
 use futures_util::future::try_join_all;
 use http::Method;
+use s3_client::{S3Bucket, S3Client};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::naming;
-use crate::spaces::{Space, Spaces};
 
 const REGION: &str = "region.json";
 pub(crate) const USER_DATA: &str = "user-data/";
 
 /// The anchor of a cluster or backup store.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Record {
+pub(crate) struct AnchorData {
     pub(crate) id: String,
     pub(crate) name: String,
     pub(crate) ownership_id: Option<String>,
@@ -67,7 +67,7 @@ pub(crate) struct Integration {
     pub(crate) previous_issuer: Option<String>,
 }
 
-impl Record {
+impl AnchorData {
     pub(crate) fn new(id: &str, name: &str, owner: &OwnershipId, tags: &Tags) -> Self {
         Self {
             id: id.to_owned(),
@@ -120,7 +120,7 @@ impl Record {
 }
 
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct RegionRecord {
+pub(crate) struct RegionData {
     /// The user's tags.
     pub(crate) tags: Tags,
     /// The DNS records that the region may have created.
@@ -135,17 +135,17 @@ pub(crate) struct DnsEntry {
     pub(crate) address: String,
 }
 
-type Cache = Arc<SharedRead<Vec<Record>>>;
+type Cache = Arc<SharedRead<Vec<AnchorData>>>;
 
-/// The records of all regions, by the ID of their VPC.
-pub(crate) struct Records {
-    spaces: Spaces,
-    caches: SharedReads<Vec<Record>>,
+/// The private buckets of all regions, by the ID of their VPC.
+pub(crate) struct PrivateBuckets {
+    spaces: S3Client,
+    caches: SharedReads<Vec<AnchorData>>,
     pub(crate) user_data: SharedReads<Vec<StoredObject>>,
 }
 
-impl Records {
-    pub(crate) fn new(spaces: Spaces) -> Self {
+impl PrivateBuckets {
+    pub(crate) fn new(spaces: S3Client) -> Self {
         Self {
             spaces,
             caches: SharedReads::default(),
@@ -153,13 +153,13 @@ impl Records {
         }
     }
 
-    pub(crate) fn bucket(&self, vpc: &str) -> Space {
+    pub(crate) fn bucket(&self, vpc: &str) -> S3Bucket {
         self.spaces.bucket(&naming::object(vpc))
     }
 
     /// Returns the bucket if the team has it. Fails if another team has it, so that a wrong key
     /// makes nothing look deleted.
-    pub(crate) async fn existing_bucket(&self, vpc: &str) -> Result<Option<Space>> {
+    pub(crate) async fn existing_bucket(&self, vpc: &str) -> Result<Option<S3Bucket>> {
         let bucket = self.bucket(vpc);
         Ok(exists(&bucket).await?.then_some(bucket))
     }
@@ -190,7 +190,7 @@ impl Records {
         vpc: &str,
         kind: ResourceKind,
         max_age: Duration,
-    ) -> Result<Arc<Vec<Record>>> {
+    ) -> Result<Arc<Vec<AnchorData>>> {
         let bucket = self.bucket(vpc);
         let read_all = || async move {
             if !exists(&bucket).await? {
@@ -200,7 +200,7 @@ impl Records {
             Ok(try_join_all(
                 objects
                     .iter()
-                    .map(|object| read::<Record>(&bucket, &object.key)),
+                    .map(|object| read::<AnchorData>(&bucket, &object.key)),
             )
             .await?
             .into_iter()
@@ -210,19 +210,19 @@ impl Records {
         self.cache(vpc, kind).get(max_age, read_all).await
     }
 
-    /// Writes a record unless one with its name exists, so that concurrent applies agree on one.
+    /// Writes an anchor unless one with its name exists, so that concurrent applies agree on one.
     pub(crate) async fn create(
         &self,
         vpc: &str,
         kind: ResourceKind,
-        record: &Record,
+        data: &AnchorData,
     ) -> Result<()> {
         let bucket = self.bucket(vpc);
         let request = bucket
-            .object("s3:PutObject", Method::PUT, &key(kind, record))
+            .object("s3:PutObject", Method::PUT, &key(kind, data))
             .header("if-none-match", "*");
         let written = request
-            .body(json!(record).to_string().as_bytes())
+            .body(json!(data).to_string().as_bytes())
             .send()
             .await;
         self.cache(vpc, kind).invalidate();
@@ -232,14 +232,15 @@ impl Records {
         }
     }
 
-    pub(crate) async fn write(&self, vpc: &str, kind: ResourceKind, record: &Record) -> Result<()> {
+    pub(crate) async fn write(
+        &self,
+        vpc: &str,
+        kind: ResourceKind,
+        data: &AnchorData,
+    ) -> Result<()> {
         let written = self
             .bucket(vpc)
-            .put(
-                &key(kind, record),
-                json!(record).to_string().as_bytes(),
-                None,
-            )
+            .put(&key(kind, data), json!(data).to_string().as_bytes(), None)
             .await;
         self.cache(vpc, kind).invalidate();
         written
@@ -249,14 +250,14 @@ impl Records {
         &self,
         vpc: &str,
         kind: ResourceKind,
-        record: &Record,
+        data: &AnchorData,
     ) -> Result<()> {
-        let deleted = self.bucket(vpc).delete(&[key(kind, record)]).await;
+        let deleted = self.bucket(vpc).delete(&[key(kind, data)]).await;
         self.cache(vpc, kind).invalidate();
         deleted
     }
 
-    /// Deletes a bucket whose records have one kind, if the team has it.
+    /// Deletes a bucket whose anchors have one kind, if the team has it.
     pub(crate) async fn delete_bucket(&self, id: &str, kind: ResourceKind) -> Result<()> {
         let bucket = self.bucket(id);
         if bucket.is_own().await? {
@@ -268,21 +269,21 @@ impl Records {
     }
 
     /// Returns `None` if the bucket is missing.
-    pub(crate) async fn region(&self, vpc: &str) -> Result<Option<RegionRecord>> {
+    pub(crate) async fn region(&self, vpc: &str) -> Result<Option<RegionData>> {
         let Some(bucket) = self.existing_bucket(vpc).await? else {
             return Ok(None);
         };
         Ok(Some(read(&bucket, REGION).await?.unwrap_or_default()))
     }
 
-    pub(crate) async fn write_region(&self, vpc: &str, record: &RegionRecord) -> Result<()> {
+    pub(crate) async fn write_region(&self, vpc: &str, data: &RegionData) -> Result<()> {
         self.bucket(vpc)
-            .put(REGION, json!(record).to_string().as_bytes(), None)
+            .put(REGION, json!(data).to_string().as_bytes(), None)
             .await
     }
 }
 
-async fn exists(bucket: &Space) -> Result<bool> {
+async fn exists(bucket: &S3Bucket) -> Result<bool> {
     if bucket.is_own().await? {
         return Ok(true);
     }
@@ -300,11 +301,11 @@ async fn exists(bucket: &Space) -> Result<bool> {
     }
 }
 
-fn key(kind: ResourceKind, record: &Record) -> String {
-    format!("{}/{}.json", tags::kind_name(kind), record.name)
+fn key(kind: ResourceKind, data: &AnchorData) -> String {
+    format!("{}/{}.json", tags::kind_name(kind), data.name)
 }
 
-async fn read<T: DeserializeOwned>(bucket: &Space, key: &str) -> Result<Option<T>> {
+async fn read<T: DeserializeOwned>(bucket: &S3Bucket, key: &str) -> Result<Option<T>> {
     bucket
         .get(key)
         .await?
@@ -314,7 +315,7 @@ async fn read<T: DeserializeOwned>(bucket: &Space, key: &str) -> Result<Option<T
             operation: "s3:GetObject",
             object: format!("`{key}` in bucket `{}`", bucket.name),
             message: format!(
-                "it is not a record of this provider ({error}). Restore it, or move it out of the \
+                "it is not a file of this provider ({error}). Restore it, or move it out of the \
                  bucket"
             ),
         })

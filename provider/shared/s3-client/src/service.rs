@@ -1,15 +1,15 @@
-//! The same client for a bucket of any other service with the API of S3.
+//! Opens an existing bucket of any service with the API of S3.
 
 use std::sync::Arc;
 
-use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{Bucket, Error, Result};
 use http::Method;
 use zeroize::Zeroizing;
 
-use super::{AccessKey, Spaces};
-use crate::pacing::Pacing;
-use crate::requests::{self, Sender};
+use crate::limits::Limits;
+use crate::request::S3Client;
+use crate::sender::Sender;
+use crate::signature::AccessKey;
 
 /// A service with the API of S3. Has no `Debug`, because the key is secret.
 pub struct S3Service {
@@ -35,14 +35,20 @@ pub async fn s3_bucket(service: S3Service, name: &str) -> Result<Box<dyn Bucket>
         key_id,
         secret_key,
     } = service;
-    requests::endpoint("s3_endpoint", &endpoint)?;
-    let sender = Sender::new(Pacing::new(&DigitalOceanSettings::default(), |_| None)?);
+    let sender = Sender::new(Limits::default());
     let key = AccessKey {
         id: key_id,
         secret: secret_key,
+        token: None,
         region: region.clone(),
     };
-    let bucket = Spaces::new(Arc::new(sender), &endpoint, &region, Arc::new(key))?.bucket(name);
+    let bucket = S3Client::new(
+        Arc::new(sender),
+        ("s3_endpoint", &endpoint),
+        &region,
+        Arc::new(key),
+    )?
+    .bucket(name);
     let object = format!("bucket `{name}` at `{endpoint}`");
     let head = bucket.request("s3:HeadBucket", Method::HEAD).send().await;
     match head {

@@ -1,4 +1,4 @@
-//! The directory or bucket with the records.
+//! The directory or bucket with the inventory.
 
 use std::path::Path;
 
@@ -32,20 +32,20 @@ pub(super) fn files(folder: &Path) -> Vec<String> {
 }
 
 #[acceptance(slow)]
-async fn rebuilds_lost_records_from_the_state(kind: Kind) {
+async fn rebuilds_lost_inventory_from_the_state(kind: Kind) {
     let mut lab = Lab::with_cluster(kind, 1, 1).await;
-    std::fs::remove_dir_all(lab.records()).unwrap();
-    std::fs::create_dir(lab.records()).unwrap();
+    std::fs::remove_dir_all(lab.inventory()).unwrap();
+    std::fs::create_dir(lab.inventory()).unwrap();
     let before = lab.world.ledger().newest();
     lab.plan()
         .await
         .has_changes()
-        .warns(&["records of cluster `demo` are missing"]);
-    assert_eq!(files(&lab.records()), [""; 0], "a plan writes nothing");
+        .warns(&["inventory of cluster `demo` is missing"]);
+    assert_eq!(files(&lab.inventory()), [""; 0], "a plan writes nothing");
     lab.workspace.apply_plan().await.unwrap().succeeds();
     lab.world.assert_unchanged_since(before);
     lab.plan().await.is_empty_plan();
-    // The command has only the records.
+    // The command has only the inventory.
     assert_eq!(node_names(&lab.workspace).await.len(), 2);
 
     lab.cluster.metal = "wipe_on_destroy = true".to_owned();
@@ -56,7 +56,7 @@ async fn rebuilds_lost_records_from_the_state(kind: Kind) {
         "SYSTEM2",
     ]);
     assert_eq!(lab.nodes().take_erasures(), reset(&[1, 2]));
-    assert_eq!(files(&lab.records()), [""; 0]);
+    assert_eq!(files(&lab.inventory()), [""; 0]);
 }
 
 #[acceptance(slow)]
@@ -140,7 +140,7 @@ async fn another_state_takes_a_finished_cluster_only_with_its_ownership_id(kind:
 }
 
 #[acceptance(slow)]
-async fn the_records_of_a_destroyed_cluster_are_not_taken_for_lost(kind: Kind) {
+async fn the_inventory_of_a_destroyed_cluster_is_not_taken_for_lost(kind: Kind) {
     let mut lab = Lab::start(kind).await;
     lab.use_bucket();
     lab.list(1, 0).await;

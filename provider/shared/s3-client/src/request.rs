@@ -1,4 +1,4 @@
-//! Signed requests to Spaces in one region.
+//! Signed requests to a service in one region.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -15,57 +15,63 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
-use super::responses::ErrorResponse;
-use super::signature::AccessKey;
-use super::xml;
-use crate::requests::{self, Failure, Repeat, Sender};
+use crate::failure::{Failure, FailureKind};
+use crate::responses::ErrorResponse;
+use crate::sender::{Repeat, Sender, endpoint};
+use crate::signature::{AccessKey, Payload};
+use crate::xml;
 
+/// A service in one region.
 #[derive(Clone)]
-pub(crate) struct Spaces {
+pub struct S3Client {
     sender: Arc<Sender>,
     key: Arc<AccessKey>,
-    template: String,
+    /// The name of the setting with the URL, and its value.
+    setting: (&'static str, String),
     endpoint: Uri,
-    pub(super) region: String,
+    pub(crate) region: String,
 }
 
-impl Spaces {
-    pub(crate) fn new(
+impl S3Client {
+    /// Takes the URL of the service from a setting. In it, `{{.Region}}` stands for the region.
+    pub fn new(
         sender: Arc<Sender>,
-        template: &str,
+        (setting, template): (&'static str, &str),
         region: &str,
         key: Arc<AccessKey>,
     ) -> clouds::Result<Self> {
-        let endpoint = requests::endpoint(
-            "spaces_endpoint",
+        let endpoint = endpoint(
+            setting,
             &template.replace(' ', "").replace("{{.Region}}", region),
         )?;
         Ok(Self {
             sender,
             key,
-            template: template.to_owned(),
+            setting: (setting, template.to_owned()),
             endpoint,
             region: region.to_owned(),
         })
     }
 
-    pub(crate) fn in_region(&self, region: &str) -> clouds::Result<Self> {
+    /// Returns the same service in another region.
+    pub fn in_region(&self, region: &str) -> clouds::Result<Self> {
         Self::new(
             Arc::clone(&self.sender),
-            &self.template,
+            (self.setting.0, &self.setting.1),
             region,
             Arc::clone(&self.key),
         )
     }
 
-    pub(crate) fn host(&self) -> &str {
+    /// Returns the host of the service, with its port.
+    pub fn host(&self) -> &str {
         self.endpoint
             .authority()
             .map_or("", |authority| authority.as_str())
     }
 
     /// Starts a request for `BUCKET` or `BUCKET/KEY`.
-    pub(super) fn request(
+    pub(crate) fn request(
         &self,
         operation: &'static str,
         method: Method,
@@ -73,7 +79,7 @@ impl Spaces {
     ) -> Request<'_> {
         let headers = BTreeMap::from([("host", self.host().to_owned())]);
         Request {
-            spaces: self,
+            client: self,
             operation,
             method,
             path,
@@ -84,9 +90,10 @@ impl Spaces {
     }
 }
 
+/// A request that is not sent yet.
 #[must_use]
-pub(crate) struct Request<'a> {
-    spaces: &'a Spaces,
+pub struct Request<'a> {
+    client: &'a S3Client,
     operation: &'static str,
     method: Method,
     path: String,
@@ -97,16 +104,18 @@ pub(crate) struct Request<'a> {
 
 impl Request<'_> {
     pub(crate) fn query(mut self, name: &'static str, value: &str) -> Self {
-        self.query.insert(name, encode(value));
+        self.query.insert(name, value.to_owned());
         self
     }
 
-    pub(crate) fn header(mut self, name: &'static str, value: &str) -> Self {
+    /// Sets a header.
+    pub fn header(mut self, name: &'static str, value: &str) -> Self {
         self.headers.insert(name, value.to_owned());
         self
     }
 
-    pub(crate) fn body(mut self, body: &[u8]) -> Self {
+    /// Sets the body, which can be secret.
+    pub fn body(mut self, body: &[u8]) -> Self {
         self.body = Bytes::from_owner(Zeroizing::new(body.to_vec()));
         self
     }
@@ -122,7 +131,7 @@ impl Request<'_> {
 
     /// Retries while a bucket is being created or deleted, as
     /// digitalocean/terraform-provider-digitalocean does.
-    pub(crate) async fn send(&self) -> Result<Response<Bytes>, Failure> {
+    pub async fn send(&self) -> Result<Response<Bytes>, Failure> {
         let mut poll = Poll::new(Duration::from_mins(5), Duration::from_secs(5));
         // `NoSuchBucket` is temporary here, because callers have seen the bucket in the list.
         let is_early = |code: &str| {
@@ -139,38 +148,28 @@ impl Request<'_> {
     }
 
     async fn send_signed(&self) -> Result<Response<Bytes>, Failure> {
-        let Spaces {
+        let S3Client {
             sender,
             key,
             endpoint,
             ..
-        } = self.spaces;
-        let segments: Vec<String> = self.path.split('/').map(encode).collect();
-        let path = format!(
-            "{}/{}",
-            endpoint.path().trim_end_matches('/'),
-            segments.join("/")
-        );
-        let query = self
-            .query
-            .iter()
-            .map(|(name, value)| format!("{name}={value}"))
-            .collect::<Vec<_>>()
-            .join("&");
-        let url = format!(
-            "{}://{}{path}?{query}",
-            endpoint.scheme_str().unwrap_or_default(),
-            self.spaces.host()
-        );
+        } = self.client;
+        let origin = endpoint.to_string();
+        let query = self.query.iter().map(|(name, value)| (*name, &**value));
+        let url = url(&origin, &self.path, query);
         let request = || {
-            let mut builder = http::Request::builder()
-                .method(&self.method)
-                .uri(url.trim_end_matches('?'));
+            let mut builder = http::Request::builder().method(&self.method).uri(&url);
             for (name, value) in &self.headers {
                 builder = builder.header(*name, value);
             }
             let mut request = builder.body(self.body.clone())?;
-            key.sign(&mut request, SystemTime::now())?;
+            let payload = Payload::Signed(&self.body);
+            key.sign(
+                (&self.method, &url),
+                request.headers_mut(),
+                payload,
+                SystemTime::now(),
+            )?;
             // hyper leaves out `content-length` for an empty body.
             if [Method::PUT, Method::POST].contains(&self.method) {
                 request
@@ -220,7 +219,7 @@ impl Request<'_> {
     fn failure(&self, message: String) -> Failure {
         Failure::without_response(
             self.operation,
-            &format!("`{}/{}`", self.spaces.host(), self.path),
+            &format!("`{}/{}`", self.client.host(), self.path),
             message,
         )
     }
@@ -232,11 +231,37 @@ impl Request<'_> {
             text.filter(|text| !text.is_empty())
                 .unwrap_or_else(|| status.to_string())
         };
+        let code = text(error.code);
+        let kind = if status == StatusCode::UNAUTHORIZED
+            || ["InvalidAccessKeyId", "SignatureDoesNotMatch"].contains(&&*code)
+        {
+            FailureKind::Credentials("Check the ID and the secret of the access key.")
+        } else if status == StatusCode::FORBIDDEN {
+            FailureKind::Denied
+        } else {
+            FailureKind::Other
+        };
         Failure {
             status: Some(status.as_u16()),
-            code: text(error.code),
+            code,
+            kind,
             ..self.failure(text(error.message))
         }
+    }
+}
+
+/// Returns the URL for `BUCKET` or `BUCKET/KEY` at a service, encoded as signatures need it.
+pub fn url<'a>(
+    service: &str,
+    path: &str,
+    query: impl Iterator<Item = (&'a str, &'a str)>,
+) -> String {
+    let segments: Vec<String> = path.split('/').map(encode).collect();
+    let url = format!("{}/{}", service.trim_end_matches('/'), segments.join("/"));
+    let pairs = query.map(|(name, value)| format!("{name}={}", encode(value)));
+    match pairs.collect::<Vec<_>>().join("&") {
+        query if query.is_empty() => url,
+        query => format!("{url}?{query}"),
     }
 }
 

@@ -3,20 +3,21 @@
 use clouds::Result;
 use http::Method;
 
-use super::bucket::Space;
-use super::responses::{LifecycleRule, Versioning};
+use crate::bucket::S3Bucket;
+use crate::responses::{LifecycleRule, Versioning};
 
 /// ID of the provider's lifecycle rule. Any other is drift, because it could delete backups.
 const RULE: &str = "inferadb";
 
 /// The days of the provider's rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Retention {
+pub struct Retention {
     /// For replaced and deleted objects.
-    pub(crate) noncurrent: Option<u32>,
+    pub noncurrent: Option<u32>,
     /// For multipart uploads.
-    pub(crate) incomplete: Option<u32>,
-    pub(crate) current: Option<u32>,
+    pub incomplete: Option<u32>,
+    /// For the newest version of each object.
+    pub current: Option<u32>,
 }
 
 fn is_own(rule: &LifecycleRule) -> bool {
@@ -30,8 +31,9 @@ fn is_own(rule: &LifecycleRule) -> bool {
         && prefixes.flatten().all(String::is_empty)
 }
 
-impl Space {
-    pub(crate) async fn is_versioned(&self) -> Result<bool> {
+impl S3Bucket {
+    /// Returns whether the bucket keeps replaced and deleted objects.
+    pub async fn is_versioned(&self) -> Result<bool> {
         let request = self
             .request("s3:GetBucketVersioning", Method::GET)
             .query("versioning", "");
@@ -39,7 +41,8 @@ impl Space {
         Ok(versioning.status.as_deref() == Some("Enabled"))
     }
 
-    pub(crate) async fn enable_versioning(&self) -> Result<()> {
+    /// Lets the bucket keep replaced and deleted objects.
+    pub async fn enable_versioning(&self) -> Result<()> {
         self.request("s3:PutBucketVersioning", Method::PUT)
             .query("versioning", "")
             .xml("VersioningConfiguration", "<Status>Enabled</Status>")
@@ -48,8 +51,8 @@ impl Space {
         Ok(())
     }
 
-    /// Also returns whether the bucket has a foreign rule.
-    pub(crate) async fn retention(&self) -> Result<(Retention, bool)> {
+    /// Returns the provider's rule, and whether the bucket has a foreign rule.
+    pub async fn retention(&self) -> Result<(Retention, bool)> {
         let rules = self.lifecycle_rules().await?;
         let rule = rules.iter().find(|rule| is_own(rule));
         let retention = Retention {
@@ -61,7 +64,7 @@ impl Space {
     }
 
     /// Replaces all rules.
-    pub(crate) async fn set_retention(&self, retention: Retention) -> Result<()> {
+    pub async fn set_retention(&self, retention: Retention) -> Result<()> {
         let action = |name: &str, field: &str, days: Option<u32>| {
             days.map(|days| format!("<{name}><{field}>{days}</{field}></{name}>"))
         };
