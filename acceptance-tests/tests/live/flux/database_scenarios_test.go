@@ -222,8 +222,8 @@ func (d databaseScenario) testRestore() {
 	before := time.Now().Add(margin)
 	d.eventually("the time to restore has passed", func() error { return expect(time.Since(before) > margin, "it has not") })
 	d.eventually("the app has stored a mistake", func() error { return d.client.send("notes", "PUT", notesHost+"/mistake", "mistake") })
-	d.command("backup", "now", databaseCluster)
-	d.command("restore", databaseCluster, "--to", before.UTC().Format(time.RFC3339), "--yes")
+	d.command("backup", "now", databaseEnvironment)
+	d.command("restore", databaseEnvironment, "--to", before.UTC().Format(time.RFC3339), "--yes")
 	d.eventually("the mistake is gone", func() error {
 		body, err := d.read("mistake")
 		return expect(isMissing(err), "%q, %v", body, err)
@@ -261,7 +261,7 @@ func (d databaseScenario) testRotation() {
 		return d.cluster.fetch(entry{"Secret", namespace, name}).text("data", "ca.crt")
 	}
 	old, servers := trusted(databaseNamespace, "fdb-server-tls"), d.cluster.servers()
-	d.command("secrets", "rotate", "foundationdb-ca", "--env", databaseEnvironment, "--yes")
+	d.command("secrets", "rotate", databaseEnvironment, "foundationdb-ca", "--yes")
 	if current := trusted(databaseNamespace, "fdb-server-tls"); current == old || current != trusted("notes", "fdb-client-tls") {
 		d.Fatal("the servers and the app do not trust the same new CA")
 	}

@@ -37,7 +37,7 @@ mkdir -p "$results"
 trap clean_up EXIT
 
 "$plugin" bootstrap dev --yes --until infrastructure
-"$plugin" kubeconfig dev-local --file "$work/kubeconfig"
+"$plugin" kubeconfig dev --file "$work/kubeconfig"
 "$plugin" bootstrap dev --yes
 flux-live "-test.run=TestTraffic/${1:-}" -test.v -test.timeout=100m -patience=5m -repository "$PWD" -build "$build" -plugin "$plugin" \
   -cluster-kubeconfig "$work/kubeconfig" -registry "$(docker port inferadb-dev-registry 5000)" -record "$results"

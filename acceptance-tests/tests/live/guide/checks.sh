@@ -78,7 +78,7 @@ measure_idle() {
 save_diagnostics() {
   local container
   flux inferadb status dev >"$RESULTS/status.txt" 2>&1 || true
-  if flux inferadb kubeconfig dev-local >/dev/null 2>&1; then
+  if flux inferadb kubeconfig dev >/dev/null 2>&1; then
     timeout 30 kubectl get pods --all-namespaces --output wide >"$RESULTS/pods.txt" 2>&1 || true
     timeout 30 kubectl events --all-namespaces >"$RESULTS/events.txt" 2>&1 || true
   fi

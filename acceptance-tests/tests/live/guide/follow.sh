@@ -133,7 +133,7 @@ fi
 
 phase 'init and create app' write_files
 phase 'bootstrap and curl' create_cluster
-flux inferadb kubeconfig dev-local
+flux inferadb kubeconfig dev
 check_images_are_cached
 check_memory
 measure_idle >"$RESULTS/idle.txt"

@@ -121,7 +121,7 @@ async fn rotate_the_engine_key(laptop: &Laptop, cluster: &LiveCluster, smoke: &s
     let read = "get secret engine -n secret-store -o jsonpath={.data.private_key}";
     let old = cluster.kubectl(read).await;
     let mut session = laptop.spawn(&format!(
-        "flux inferadb secrets rotate engine --env trial --yes {smoke}"
+        "flux inferadb secrets rotate trial engine --yes {smoke}"
     ));
     session.wait_for("Stored secrets/trial/engine.yaml").await;
     cluster

@@ -121,7 +121,7 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str, region: &str) {
     assert_eq!(generated["DNS_ZONE"], "staging.example.com");
     assert_eq!(generated["PROVIDER_TYPE"], cloud);
     laptop
-        .run("flux inferadb kubeconfig staging-nyc1")
+        .run("flux inferadb kubeconfig staging nyc1")
         .await
         .succeeds();
 

@@ -139,7 +139,7 @@ async fn the_trial_of_the_guide_needs_no_aws() {
 
     let old = laptop.in_secret_manager("engine", "private_key");
     let mut session = laptop.spawn(&format!(
-        "flux inferadb secrets rotate engine --env trial --yes {smoke}"
+        "flux inferadb secrets rotate trial engine --yes {smoke}"
     ));
     session.wait_for("Stored engine").await;
     let new = laptop.in_secret_manager("engine", "private_key");

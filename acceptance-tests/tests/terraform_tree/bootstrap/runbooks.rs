@@ -48,8 +48,8 @@ pub(super) async fn assert_can_investigate(laptop: &Laptop, smoke: &str) {
         command
             .replace("production", "qa")
             .replace("staging", "qa")
-            .replace("prod-nyc1", "qa-fra1")
-            .replace("prod-sfo1", "qa-fra1")
+            .replace("qa nyc1", "qa fra1")
+            .replace("qa sfo1", "qa fra1")
             .replace("--connect-to 127.0.0.1:1", smoke)
     };
     let commands: BTreeSet<String> = commands().iter().map(on_qa).collect();

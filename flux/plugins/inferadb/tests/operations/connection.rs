@@ -10,7 +10,7 @@ use crate::fake_api::{self, FakeApi, Refusal};
 use crate::workspace::{ADMIN_TOKEN, Workspace};
 
 /// Any command that runs a program in a pod.
-const COMMAND: &str = "backup now prod-nyc1 --dry-run";
+const COMMAND: &str = "backup now prod nyc1 --dry-run";
 /// What that program prints before it fails.
 const REACHED: &str = "the program has run";
 

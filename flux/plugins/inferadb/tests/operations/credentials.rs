@@ -76,7 +76,7 @@ fn chooses_the_file_and_renews_only_for_admins() {
         };
         Run::of(
             workspace
-                .command(&format!("{arguments} prod-nyc1"))
+                .command(&format!("{arguments} prod nyc1"))
                 .env(variable, files),
         )
         .exits(0)
@@ -87,7 +87,7 @@ fn chooses_the_file_and_renews_only_for_admins() {
         workspace.assert_last_request(&expected);
     }
     assert_eq!(
-        workspace.run("kubeconfig prod-nyc1 -o json").json()["context"],
+        workspace.run("kubeconfig prod nyc1 -o json").json()["context"],
         "admin@prod-nyc1"
     );
 }
@@ -102,7 +102,7 @@ fn only_the_provider_says_that_a_context_uses_oidc() {
     ] {
         set_answer(&workspace, context, oidc);
         workspace
-            .run("kubeconfig prod-nyc1")
+            .run("kubeconfig prod nyc1")
             .exits(0)
             .says(expected);
     }
@@ -116,12 +116,12 @@ fn passes_on_why_the_provider_fails() {
         &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local")],
     );
     workspace
-        .run("kubeconfig dev-local")
+        .run("kubeconfig dev")
         .exits(2)
         .says("Cluster `dev/docker/local/local/dev-local` does not exist");
     workspace.add_cluster("dev-local", &[("ENVIRONMENT", "--output=/etc/passwd")]);
     workspace
-        .run("kubeconfig dev-local")
+        .run("kubeconfig dev")
         .exits(2)
         .says("has no valid `ENVIRONMENT`");
 }
@@ -133,7 +133,7 @@ fn names_a_provider_of_another_version() {
     workspace.write("provider/version", "0.0.1");
     workspace.install("other-answer", "#!/bin/sh\necho '{\"Ok\": \"planted\"}'");
     for provider in ["provider/run", "home/bin/other-answer"] {
-        let mut command = workspace.command("kubeconfig prod-nyc1");
+        let mut command = workspace.command("kubeconfig prod nyc1");
         Run::of(command.env("INFERADB_PROVIDER", provider))
             .exits(2)
             .says(&format!("{provider}` has another version than this plugin"))

@@ -17,50 +17,49 @@ fn refuses_the_master_key_and_values_that_do_not_fit() {
     let master_key = "control's master key cannot be rotated. It encrypts";
     for (arguments, values, message) in [
         ("master_key", "", master_key),
-        ("control-master-key --env prod", "", master_key),
-        ("control/MASTER_KEY --env prod", "", master_key),
+        ("prod control-master-key", "", master_key),
+        ("prod control/MASTER_KEY", "", master_key),
         (
-            "control --env prod --values a",
+            "prod control --values a",
             r#"{"smtp_host": "a", "master_key": "planted"}"#,
             master_key,
         ),
         (
-            "control --env prod --values a",
+            "prod control --values a",
             r#"{"planted": "a"}"#,
             "smtp_host, smtp_username, smtp_password",
         ),
         (
-            "slack --env prod --values a",
+            "prod slack --values a",
             "planted",
             "the values do not fit the key `slack`",
         ),
         (
-            "slack --env prod --values a",
+            "prod slack --values a",
             r#"{"token": ""}"#,
             "the values do not fit the key `slack`",
         ),
         (
-            "slack --env prod --values planted",
+            "prod slack --values planted",
             "",
             "cannot read the file in `--values`",
         ),
         (
-            "engine --env prod --values a",
+            "prod engine --values a",
             r#"{"private_key": "planted"}"#,
             "It is generated",
         ),
         (
-            "slack --env prod",
+            "prod slack",
             "",
             "the token of the Slack bot cannot be generated. Pass `--values FILE`",
         ),
         (
-            "engines --env prod",
+            "prod engines",
             "",
             "unknown key `engines`. Available: foundationdb-ca, engine,",
         ),
-        ("engine", "", "Pass `--env`"),
-        ("engine --env dev", "", "`dev` has no secret store"),
+        ("dev engine", "", "`dev` has no secret store"),
     ] {
         workspace.write("a", values);
         workspace
@@ -78,7 +77,7 @@ fn refuses_credentials_of_another_account() {
     workspace.add_cluster("trial-nyc1", &[("ACCOUNT_ID", "111111111111")]);
     workspace.edit_account(|account| account.id = "222222222222".to_owned());
     workspace
-        .run("secrets rotate engine --env trial --yes")
+        .run("secrets rotate trial engine --yes")
         .exits(2)
         .says("account 222222222222, but trial is in 111111111111");
     assert_eq!(workspace.read("provider/calls").lines().count(), 1);

@@ -35,7 +35,7 @@ fn stored(workspace: &Workspace) -> Value {
 
 fn import(workspace: &Workspace, input: &str) -> Run {
     let input = File::open(workspace.write("input", input)).unwrap();
-    Run::of(workspace.command("secrets import --env prod").stdin(input)).hides(&["planted"])
+    Run::of(workspace.command("secrets import prod").stdin(input)).hides(&["planted"])
 }
 
 #[test]
@@ -48,7 +48,7 @@ fn each_recipient_can_fill_an_empty_account() {
             "'{age}-keygen' -o {name} && '{age}-keygen' -y {name}"
         ))
     });
-    let export = format!("secrets export --env prod --file keys.age --recipient {first}");
+    let export = format!("secrets export prod --file keys.age --recipient {first}");
     lost.run(&format!("{export} --recipient typo")).exits(2);
     lost.write("provider/prod-nyc1.error", "error: No credentials");
     lost.run("status").says("an export of the secrets");
@@ -76,7 +76,7 @@ fn exports_nothing_without_the_master_key() {
     secrets["control"] = json!({ "private_key": "planted" });
     let workspace = account(&secrets);
     workspace
-        .run("secrets export --env prod --file keys.age --recipient age1")
+        .run("secrets export prod --file keys.age --recipient age1")
         .exits(2)
         .says("no `master_key`");
     assert!(!workspace.path("keys.age").exists());

@@ -28,7 +28,7 @@ fn smoke(workspace: &Workspace, services: &Services, arguments: &str) -> Run {
 #[test]
 fn passes_without_credentials_and_leaves_nothing() {
     let (workspace, services) = start(PUBLIC_NAME, "nyc1");
-    let run = smoke(&workspace, &services, "prod-nyc1").exits(0);
+    let run = smoke(&workspace, &services, "prod").exits(0);
     let expected = "\
 ✓ tls     trusted by this machine's CAs, expires in 89d
 ✓ region  nyc1 answers
@@ -43,7 +43,7 @@ prod-nyc1 serves InferaDB at https://api.example.com
         (run.stdout.as_str(), run.stderr.as_str()),
         (expected, "► Testing prod-nyc1\n")
     );
-    let json = smoke(&workspace, &services, "prod-nyc1 --output json")
+    let json = smoke(&workspace, &services, "prod nyc1 --output json")
         .exits(0)
         .json();
     assert!(
@@ -103,12 +103,12 @@ fn names_the_check_and_the_next_step_of_each_fault() {
         ),
     ] {
         services.inject(fault);
-        smoke(&workspace, &services, "prod-nyc1")
+        smoke(&workspace, &services, "prod nyc1")
             .exits(1)
             .says(&format!("✗ {check}"))
             .says(detail)
             .says(next_step);
-        let json = smoke(&workspace, &services, "prod-nyc1 -o json")
+        let json = smoke(&workspace, &services, "prod nyc1 -o json")
             .exits(1)
             .json();
         let last = json["checks"].as_array().unwrap().last().unwrap();
@@ -130,9 +130,7 @@ fn known_bugs_fail_unless_the_file_accepts_each() {
     workspace.write("ca.crt", services.ca_certificate());
     let smoke = |options: &str| {
         let url = format!("https://api.localhost:{}", services.port());
-        workspace.run(&format!(
-            "smoke dev-local --ca-file ca.crt --url {url} {options}"
-        ))
+        workspace.run(&format!("smoke dev --ca-file ca.crt --url {url} {options}"))
     };
     smoke("--known-bugs")
         .exits(0)
@@ -159,12 +157,12 @@ fn known_bugs_fail_unless_the_file_accepts_each() {
 #[test]
 fn fails_if_another_region_answers() {
     let (workspace, services) = start(PUBLIC_NAME, "sfo1");
-    smoke(&workspace, &services, "prod-nyc1")
+    smoke(&workspace, &services, "prod nyc1")
         .exits(1)
         .says("sfo1 answers instead of nyc1")
         .says("which region is active");
     let (workspace, services) = start(PUBLIC_NAME, "nyc1");
-    smoke(&workspace, &services, "prod-sfo1")
+    smoke(&workspace, &services, "prod sfo1")
         .exits(1)
         .says("A standby serves no requests");
     assert!(services.secrets().is_empty());
@@ -173,7 +171,7 @@ fn fails_if_another_region_answers() {
 #[test]
 fn sends_nothing_to_a_server_that_it_cannot_trust() {
     let (workspace, services) = start("other.example.com", "nyc1");
-    smoke(&workspace, &services, "prod-nyc1")
+    smoke(&workspace, &services, "prod nyc1")
         .exits(1)
         .says("✗ tls")
         .says("not valid for name");
@@ -184,16 +182,16 @@ fn sends_nothing_to_a_server_that_it_cannot_trust() {
         "other.crt",
         Services::start(PUBLIC_NAME, "nyc1").ca_certificate(),
     );
-    smoke(&workspace, &services, "prod-nyc1 --ca-file other.crt")
+    smoke(&workspace, &services, "prod nyc1 --ca-file other.crt")
         .exits(1)
         .says("✗ tls")
         .says("The test trusts `other.crt`");
     workspace
-        .run("smoke prod-nyc1 --url http://api.example.com")
+        .run("smoke prod nyc1 --url http://api.example.com")
         .exits(2)
         .says("without TLS");
     workspace
-        .run("smoke prod-nyc1 --url http://localhost --connect-to 192.0.2.1")
+        .run("smoke prod nyc1 --url http://localhost --connect-to 192.0.2.1")
         .exits(2)
         .says("without TLS");
     assert!(services.secrets().is_empty());
@@ -212,22 +210,28 @@ fn reaches_dev_on_this_machine() {
     );
     workspace
         .run(&format!(
-            "smoke dev-local --ca-file ca.crt --url https://api.localhost:{}",
+            "smoke dev --ca-file ca.crt --url https://api.localhost:{}",
             services.port()
         ))
         .exits(0);
-    smoke(&workspace, &services, "dev-local")
+    smoke(&workspace, &services, "dev")
         .exits(0)
         .says("at https://api.localhost:8443");
 }
 
 #[test]
-fn lists_the_clusters_for_an_unknown_name() {
+fn lists_the_choices_for_an_unknown_environment_or_region() {
     let (workspace, _services) = start(PUBLIC_NAME, "nyc1");
     workspace
-        .run("smoke prod")
+        .run("smoke prod-nyc1")
         .exits(2)
-        .says("error: unknown cluster `prod`. Available: prod-nyc1, prod-sfo1.");
+        .says("error: unknown environment `prod-nyc1`. Available: prod.");
+    for command in ["smoke", "status", "backup now"] {
+        workspace
+            .run(&format!("{command} prod lon1"))
+            .exits(2)
+            .says("prod has no cluster in `lon1`. Use nyc1 or sfo1");
+    }
 }
 
 #[test]
@@ -249,7 +253,7 @@ fn each_app_must_answer_its_health_path() {
         settings["metadata"]["annotations"][APP_HOSTS] = json!(hosts.to_string());
         workspace.write(file, &settings.to_string());
         let mut command =
-            workspace.command(&format!("smoke prod-nyc1 --connect-to {}", gateway.address));
+            workspace.command(&format!("smoke prod nyc1 --connect-to {}", gateway.address));
         Run::of(command.env("SSL_CERT_FILE", workspace.path("ca.crt")))
     };
     let run =

@@ -34,7 +34,7 @@ fn only_changing_commands_write_a_private_transcript() {
         "restore a --to latest",
         "drill a",
         "backup now a",
-        "secrets rotate engine",
+        "secrets rotate a engine",
     ] {
         let run = workspace.run(command).exits(2).hides(&["DEBUG"]);
         let transcripts = workspace.transcripts();
@@ -61,7 +61,7 @@ fn redacts_what_programs_quote() {
         "provider/prod-nyc1.error",
         "refused planted-in-a-file, planted-variable and https://a:planted@example.com\x1b[2J",
     );
-    let mut command = workspace.command("secrets rotate slack --env prod --values values --yes");
+    let mut command = workspace.command("secrets rotate prod slack --values values --yes");
     Run::of(command.env("GIT_PASSWORD", "planted-variable"))
         .exits(2)
         .says("the transcript is in");
@@ -82,7 +82,7 @@ fn a_command_runs_without_a_place_for_its_transcript() {
     workspace.add_cluster("prod-nyc1", &[]);
     workspace.write(FOLDER, "");
     workspace
-        .run("kubeconfig prod-nyc1")
+        .run("kubeconfig prod nyc1")
         .says("warning: this run has no transcript")
         .says("does not exist");
 }

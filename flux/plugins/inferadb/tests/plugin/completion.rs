@@ -44,17 +44,11 @@ fn completes_commands_options_and_values() {
             "digitalocean\ndocker\n:4\n",
         ),
         (&["init", ""], "dev\nstaging\n:4\n"),
-        (
-            &["secrets", "rotate", "engine", "--env=s"],
-            "--env=staging\n:4\n",
-        ),
+        (&["create", "app", "shop", "--env=s"], "--env=staging\n:4\n"),
         (&["status", ""], "dev\nstaging\n:4\n"),
         (&["smoke", "d"], "dev\n:4\n"),
         (&["secrets", "r"], "rotate\n:4\n"),
-        (
-            &["secrets", "rotate", "engine", "--env", "s"],
-            "staging\n:4\n",
-        ),
+        (&["secrets", "rotate", "s"], "staging\n:4\n"),
         (&["nonsense", ""], ":4\n"),
         (&[], ":4\n"),
     ] {

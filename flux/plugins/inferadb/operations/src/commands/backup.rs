@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::database::{Backup, Bucket, Timestamp};
 use crate::duration;
-use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
+use crate::inventory::{AccessArgs, ClusterArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, Table, bytes};
 use crate::procedures::{Plan, Region};
 use crate::progress::{Poll, Step, wait_until};
@@ -39,14 +39,13 @@ enum Command {
 /// cannot reach the cluster.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  flux inferadb backup list prod-nyc1
+  flux inferadb backup list production nyc1
 
   # Read the replica of nyc1's backups, while nyc1 is down
-  flux inferadb backup list prod-sfo1 --from nyc1")]
+  flux inferadb backup list production sfo1 --from nyc1")]
 struct ListArgs {
-    /// Cluster that reads the bucket, such as `prod-nyc1`
-    #[arg(value_name = "CLUSTER")]
-    cluster: String,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// Region whose backups to read, or `s3://BUCKET` [default: that of the cluster]
     #[arg(long, value_name = "REGION")]
     from: Option<String>,
@@ -65,11 +64,10 @@ struct ListArgs {
 /// Exit codes: 0 for success, 2 if the backup does not catch up, 3 if it cannot reach the cluster.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  flux inferadb backup now prod-nyc1")]
+  flux inferadb backup now production nyc1")]
 struct NowArgs {
-    /// Active cluster, such as `prod-nyc1`
-    #[arg(value_name = "CLUSTER")]
-    cluster: String,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// Stop after the checks
     #[arg(long)]
     dry_run: bool,
@@ -102,6 +100,8 @@ struct Entry {
 #[derive(Serialize)]
 struct Checkpoint<'a> {
     cluster: &'a str,
+    #[serde(skip)]
+    arguments: String,
     backup: String,
     time: String,
 }
@@ -115,7 +115,7 @@ pub(crate) async fn run(args: &BackupArgs) -> Result<Status> {
 
 async fn list(args: &ListArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
-    let cluster = fleet.cluster(&args.cluster)?;
+    let cluster = args.cluster.find(&fleet)?;
     let bucket = Bucket::select(&fleet, cluster, args.from.as_deref())?;
     let step = Step::start(format!("Reading {}", bucket.name));
     let backups = Region::connect(cluster)
@@ -151,7 +151,7 @@ async fn list(args: &ListArgs) -> Result<Status> {
 
 async fn now(args: &NowArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
-    let cluster = fleet.cluster(&args.cluster)?;
+    let cluster = args.cluster.find(&fleet)?;
     let bucket = Bucket::of(cluster, cluster)?;
     let region = Region::connect(cluster).await?;
     let state = region.state().await?;
@@ -182,6 +182,7 @@ async fn now(args: &NowArgs) -> Result<Status> {
         let (backup, time) = checkpoint(&region, &bucket, args.timeout).await?;
         args.output.print(&Checkpoint {
             cluster: &cluster.name,
+            arguments: cluster.arguments(),
             backup,
             time: time.to_string(),
         })?;
@@ -245,7 +246,7 @@ impl Report for Checkpoint<'_> {
     fn text(&self) -> String {
         format!(
             "To return to this state, run `flux inferadb restore {} --to {}`.\n",
-            self.cluster, self.time
+            self.arguments, self.time
         )
     }
 }

@@ -58,7 +58,7 @@ const CANARY_TIMEOUT: Duration = Duration::from_secs(3);
   flux inferadb failover production --to sfo1 --abort")]
 pub struct FailoverArgs {
     /// Environment, such as `production`
-    #[arg(value_name = "ENVIRONMENT")]
+    #[arg(value_name = "ENV")]
     pub(crate) environment: String,
     /// Region that becomes active
     #[arg(long, value_name = "REGION")]

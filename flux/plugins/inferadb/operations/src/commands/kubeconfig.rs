@@ -12,7 +12,7 @@ use provider_requests::Request;
 use provider_requests::cluster::{Login, MergeKubeconfig, MergeTalosconfig, Merged};
 
 use crate::duration;
-use crate::inventory::{Cluster, Fleet, RepositoryArgs};
+use crate::inventory::{Cluster, ClusterArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, count};
 use crate::progress::Step;
 use crate::provider::Provider;
@@ -27,13 +27,13 @@ use crate::provider::Provider;
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Use a cluster as an admin
-  flux inferadb kubeconfig prod-nyc1
+  flux inferadb kubeconfig production nyc1
 
   # Give a colleague read access for a working day
-  flux inferadb kubeconfig prod-nyc1 --user ada@example.com --group inferadb:viewers --ttl 8h --file viewer.kubeconfig
+  flux inferadb kubeconfig production nyc1 --user ada@example.com --group inferadb:viewers --ttl 8h --file viewer.kubeconfig
 
   # Write a file without secrets, with which everybody logs in at your identity provider
-  flux inferadb kubeconfig prod-nyc1 --oidc --file team.kubeconfig")]
+  flux inferadb kubeconfig production nyc1 --oidc --file team.kubeconfig")]
 pub struct KubeconfigArgs {
     #[command(flatten)]
     common: CommonArgs,
@@ -63,11 +63,11 @@ pub struct KubeconfigArgs {
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Check the health of a cluster
-  flux inferadb talosconfig prod-nyc1
+  flux inferadb talosconfig production nyc1
   talosctl health
 
   # Give a colleague read access for a working day
-  flux inferadb talosconfig prod-nyc1 --role os:reader --ttl 8h --file reader.talosconfig")]
+  flux inferadb talosconfig production nyc1 --role os:reader --ttl 8h --file reader.talosconfig")]
 pub struct TalosconfigArgs {
     #[command(flatten)]
     common: CommonArgs,
@@ -81,9 +81,8 @@ pub struct TalosconfigArgs {
 
 #[derive(Args, Debug)]
 struct CommonArgs {
-    /// Cluster to get credentials for, such as `prod-nyc1`
-    #[arg(value_name = "CLUSTER")]
-    cluster: String,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// How long the certificate is valid. It cannot be revoked
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = duration::parse)]
     ttl: Duration,
@@ -114,7 +113,7 @@ impl Report for Merged {
 
 pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?;
-    let cluster = fleet.cluster(&args.common.cluster)?;
+    let cluster = args.common.cluster.find(&fleet)?;
     let login = if args.oidc {
         oidc_login(&fleet.root, &cluster.environment)?
     } else if args.groups.is_empty() && args.user.is_none() && !args.is_static {
@@ -149,7 +148,7 @@ fn oidc_login(root: &Path, name: &str) -> Result<Login> {
 
 pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?;
-    let cluster = fleet.cluster(&args.common.cluster)?;
+    let cluster = args.common.cluster.find(&fleet)?;
     let chosen = inferadb_terminal::process::path_from_env("TALOSCONFIG");
     let request = MergeTalosconfig {
         file: or_in_home(args.file.clone().or(chosen), ".talos/config")?,

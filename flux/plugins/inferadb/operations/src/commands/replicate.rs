@@ -29,13 +29,13 @@ use crate::procedures::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resum
   flux inferadb replicate production
 
   # Start the replication to a third region
-  flux inferadb replicate production --region lon1")]
+  flux inferadb replicate production lon1")]
 pub struct ReplicateArgs {
     /// Environment, such as `production`
-    #[arg(value_name = "ENVIRONMENT")]
+    #[arg(value_name = "ENV")]
     pub(crate) environment: String,
     /// Region that becomes a standby [default: the only one that is not active]
-    #[arg(long, value_name = "REGION")]
+    #[arg(value_name = "REGION")]
     region: Option<String>,
     /// Copy all data again, even if the replication runs
     #[arg(long)]

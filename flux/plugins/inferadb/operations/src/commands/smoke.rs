@@ -5,7 +5,7 @@ use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 
-use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
+use crate::inventory::{AccessArgs, ClusterArgs, Fleet, RepositoryArgs};
 use crate::output::OutputArgs;
 use crate::process::blocking;
 use crate::progress::Step;
@@ -22,17 +22,16 @@ use crate::smoke::{self, Target, TargetArgs};
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Test a cluster
-  flux inferadb smoke prod-nyc1
+  flux inferadb smoke production nyc1
 
   # Test a region before DNS points to it
-  flux inferadb smoke prod-sfo1 --connect-to LOAD_BALANCER
+  flux inferadb smoke production sfo1 --connect-to LOAD_BALANCER
 
   # Test dev on another port
-  flux inferadb smoke dev-local --url https://api.localhost:9443")]
+  flux inferadb smoke dev --url https://api.localhost:9443")]
 pub struct SmokeArgs {
-    /// Cluster to test, such as `prod-nyc1`
-    #[arg(value_name = "CLUSTER")]
-    cluster: String,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// Also try the inputs to which InferaDB's images are known to give wrong answers. It fails for
     /// each that is not among the environment's `accepted_bugs`
     #[arg(long)]
@@ -49,7 +48,7 @@ pub struct SmokeArgs {
 
 pub(crate) async fn run(args: &SmokeArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
-    let cluster = fleet.cluster(&args.cluster)?;
+    let cluster = args.cluster.find(&fleet)?;
     let step = Step::start(format!("Testing {}", cluster.name));
     let target = Target::with_apps(cluster, &args.target).await?;
     let outcome = if args.known_bugs {

@@ -45,6 +45,9 @@ pub struct StatusArgs {
     /// Environment to show [default: all]
     #[arg(value_name = "ENV")]
     environment: Option<String>,
+    /// Region to show. The others are still read, to compare their data [default: all]
+    #[arg(value_name = "REGION")]
+    region: Option<String>,
     /// Check again until you interrupt it. JSON then has one line for each check
     #[arg(long, short)]
     watch: bool,
@@ -68,13 +71,16 @@ pub struct StatusArgs {
 pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let clusters = fleet.select(args.environment.as_deref())?;
+    if let (Some(environment), Some(region)) = (&args.environment, &args.region) {
+        fleet.region(environment, region)?;
+    }
     let provider = Provider::locate()?;
     let mut monitors: Vec<Monitor<'_>> = clusters
         .iter()
         .map(|cluster| Monitor::new(&fleet.root, &provider, cluster))
         .collect();
     let step = Step::start(format!("Checking {}", count(clusters.len(), "cluster")));
-    let mut status = check(&fleet, &provider, &mut monitors, args.timeout).await;
+    let mut status = check(&fleet, &provider, &mut monitors, args).await;
     drop(step);
     if !args.watch {
         args.output.print(&status)?;
@@ -90,7 +96,7 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
     }
     while show(&status, args.output).is_ok() {
         tokio::time::sleep(args.interval).await;
-        status = check(&fleet, &provider, &mut monitors, args.timeout).await;
+        status = check(&fleet, &provider, &mut monitors, args).await;
     }
     Ok(Status::Success)
 }
@@ -99,15 +105,20 @@ async fn check(
     fleet: &Fleet,
     provider: &Provider,
     monitors: &mut [Monitor<'_>],
-    timeout: Duration,
+    args: &StatusArgs,
 ) -> FleetStatus {
+    let timeout = args.timeout;
     let deadline = tokio::time::Instant::now() + timeout;
     let mut clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
     diagnose_router_keys(provider, fleet, deadline, &mut clusters).await;
     compare_copies(&mut clusters);
+    let recovery_gaps = recovery_gaps(fleet, &clusters).await;
+    if let Some(region) = &args.region {
+        clusters.retain(|cluster| cluster.region == *region);
+    }
     FleetStatus {
         time: format_time(OffsetDateTime::now_utc()),
-        recovery_gaps: recovery_gaps(fleet, &clusters).await,
+        recovery_gaps,
         clusters,
     }
 }

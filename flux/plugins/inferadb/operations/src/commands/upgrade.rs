@@ -29,17 +29,17 @@ use crate::releases;
   flux inferadb upgrade staging --to 0.2.0
 
   # Try a commit that you have built in one standby
-  flux inferadb upgrade production --to 1aba257 --region sfo1")]
+  flux inferadb upgrade production sfo1 --to 1aba257")]
 pub struct UpgradeArgs {
     /// Environment to upgrade, such as `staging`
     #[arg(value_name = "ENV")]
     pub(crate) environment: String,
+    /// Region that gets the release [default: all]
+    #[arg(value_name = "REGION")]
+    region: Option<String>,
     /// Version or commit of an installed release. It can be an earlier one
     #[arg(long, value_name = "RELEASE")]
     to: String,
-    /// Region that gets the release [default: all]
-    #[arg(long)]
-    region: Option<String>,
     #[command(flatten)]
     report: ReportArgs,
     #[command(flatten)]

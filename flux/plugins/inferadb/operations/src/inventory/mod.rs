@@ -3,6 +3,7 @@
 
 mod access;
 mod role;
+mod target;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,6 +18,7 @@ use serde_json::{Value as Json, json};
 pub(crate) use access::has_spare_access;
 pub use access::{AccessArgs, KubeconfigContext};
 pub use role::Role;
+pub(crate) use target::ClusterArgs;
 
 const CLUSTERS: &str = "flux/clusters";
 const SETTINGS: &str = "cluster-settings.yaml";
@@ -141,16 +143,10 @@ impl Fleet {
         Ok(self)
     }
 
-    /// Returns the cluster with this short name, or the only one of the environment with this name.
+    /// Returns the cluster with this short name.
     pub fn cluster(&self, name: &str) -> Result<&Cluster> {
         let cluster = self.clusters.iter().find(|cluster| cluster.name == name);
-        let only_member = || match self.environment(name).ok()?[..] {
-            [only] => Some(only),
-            _ => None,
-        };
-        cluster
-            .or_else(only_member)
-            .ok_or_else(|| self.unknown("cluster", name, |cluster| &cluster.name))
+        cluster.ok_or_else(|| self.unknown("cluster", name, |cluster| &cluster.name))
     }
 
     /// Returns the clusters of an environment. There is at least one.

@@ -256,7 +256,7 @@ fn warning(regions: &Regions, stake: Stake) -> Option<String> {
         )),
         Stake::CutsOff(name) => Some(format!(
             "The replication to {} ends too. To give it a new copy, run `flux inferadb replicate \
-             {} --region {name}` afterwards.",
+             {} {name}` afterwards.",
             title(name),
             regions.environment
         )),

@@ -151,8 +151,8 @@ impl Wording<'_> {
                 let point = details.and_then(|it| it.restore.as_ref());
                 let options = point.map_or("--abort", |it| &it.options);
                 format!(
-                    "Run `flux inferadb restore {} {options}`.",
-                    self.regions.title(*name)
+                    "Run `flux inferadb restore {} {name} {options}`.",
+                    self.regions.environment
                 )
             }
             Advice::Repair(name) => format!(
@@ -182,7 +182,10 @@ impl Wording<'_> {
             }
             Advice::Choose(names) => {
                 let names: Vec<String> = names.iter().map(Name::to_string).collect();
-                format!("Pass `--region` with {}.", names.join(" or "))
+                format!(
+                    "Name the region after the environment: {}.",
+                    names.join(" or ")
+                )
             }
             Advice::ByHand => {
                 format!(
@@ -194,8 +197,7 @@ impl Wording<'_> {
 
     fn command(&self, request: &Request) -> String {
         let environment = &self.regions.environment;
-        let region =
-            |name: &Option<Name>| name.map(|it| format!(" --region {it}")).unwrap_or_default();
+        let region = |name: &Option<Name>| name.map(|it| format!(" {it}")).unwrap_or_default();
         let arguments = match request {
             Request::Failover { to, discard, .. } => {
                 let discard: String = discard
@@ -207,16 +209,15 @@ impl Wording<'_> {
             Request::Replicate { standby, .. } => {
                 format!("replicate {environment}{}", region(standby))
             }
-            Request::Restore(name) => format!(
-                "restore {} --from REGION --to latest",
-                self.regions.title(*name)
-            ),
+            Request::Restore(name) => {
+                format!("restore {environment} {name} --from REGION --to latest")
+            }
             Request::AbortFailover(to) => format!("failover {environment} --to {to} --abort"),
             Request::AbortReplicate(standby) => {
                 format!("replicate {environment}{} --abort", region(standby))
             }
-            Request::AbortRestore(name) => format!("restore {} --abort", self.regions.title(*name)),
-            Request::EndDrill(_) => "drill --clean-up".to_owned(),
+            Request::AbortRestore(name) => format!("restore {environment} {name} --abort"),
+            Request::EndDrill(_) => format!("drill {environment} --clean-up"),
             Request::Retire { region, .. } => format!("destroy {environment} {region}"),
             Request::Create { region, .. } => format!("bootstrap {environment} {region}"),
         };

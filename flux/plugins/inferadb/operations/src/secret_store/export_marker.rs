@@ -37,7 +37,7 @@ pub(crate) async fn advice(root: &Path, cluster: &Cluster) -> Option<String> {
     let has_master_key = cluster.has_inferadb() && cluster.setting("FDB_BACKUP_URL").is_some();
     (has_master_key && !is_exported.unwrap_or(false)).then(|| {
         format!(
-            "Without its master key, no backup can be used. Run `flux inferadb secrets export --env \
+            "Without its master key, no backup can be used. Run `flux inferadb secrets export \
              {name} --recipient KEY --file FILE`"
         )
     })

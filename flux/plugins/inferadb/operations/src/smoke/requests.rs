@@ -290,7 +290,7 @@ impl<'a> Session<'a> {
     fn logs(&self, component: &str) -> String {
         format!(
             "Read the {component} logs in `flux inferadb support-bundle {}`.",
-            self.target.cluster.name
+            self.target.cluster.arguments()
         )
     }
 }

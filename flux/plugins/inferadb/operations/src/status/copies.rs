@@ -14,8 +14,8 @@ pub(crate) fn compare_copies(clusters: &mut [ClusterStatus]) {
         let Some(finding) = finding else { continue };
         // `status` cannot tell which copy may be deleted, so it only advises a dry run.
         let cause = format!(
-            "{finding}. Do not unlock or delete a database. `flux inferadb replicate {} --region \
-             {} --dry-run` gives the next step",
+            "{finding}. Do not unlock or delete a database. `flux inferadb replicate {} {} \
+             --dry-run` gives the next step",
             cluster.environment, cluster.region
         );
         // First, because it explains unready pods and a stopped replication.

@@ -63,8 +63,8 @@ pub(crate) async fn diagnose_router_keys(
                 .and_then(|changed| announcement(changed + ROUTER_KEY_LIFETIME))
                 .map(|expiry| {
                     format!(
-                        "{expiry}, or earlier. Run `flux inferadb secrets rotate {ROUTER_KEY} \
-                         --env {name}`"
+                        "{expiry}, or earlier. Run `flux inferadb secrets rotate {name} \
+                         {ROUTER_KEY}`"
                     )
                 }),
             Err(error) => Some(format!("expiry not checked: {}", error.problem())),

@@ -110,9 +110,10 @@ async fn spare_access(cluster: &Cluster) -> Option<String> {
     let has_access = blocking(move || Ok(has_spare_access(&name, given.as_ref(), time))).await;
     (has_access != Ok(true)).then(|| {
         format!(
-            "a kubeconfig for {0} that works for a week without the cloud's login. Run `flux \
-             inferadb kubeconfig {0}` with `--oidc`, or with `--static --ttl 720h`",
-            cluster.name
+            "a kubeconfig for {} that works for a week without the cloud's login. Run `flux \
+             inferadb kubeconfig {}` with `--oidc`, or with `--static --ttl 720h`",
+            cluster.name,
+            cluster.arguments()
         )
     })
 }

@@ -33,9 +33,7 @@ fn a_region_gets_its_release_only_after_its_terraform() {
         .exits(2)
         .says("the release 9.9.9 is not installed");
     production
-        .run(&format!(
-            "upgrade production --to {second:.7} --region sfo1"
-        ))
+        .run(&format!("upgrade production sfo1 --to {second:.7}"))
         .exits(0);
     production
         .run("plan production nyc1")

@@ -102,7 +102,7 @@ fn deploy(cluster: &Cluster) -> Controllers<'_> {
 fn rotate(workspace: &Workspace, services: &Services, arguments: &str) -> Command {
     workspace.write("gateway.crt", services.ca_certificate());
     workspace.command(&format!(
-        "secrets rotate {arguments} --env prod --ca-file gateway.crt --connect-to 127.0.0.1:{}",
+        "secrets rotate prod {arguments} --ca-file gateway.crt --connect-to 127.0.0.1:{}",
         services.port()
     ))
 }
@@ -243,7 +243,7 @@ prod         foundationdb-ca  40d  Deployment inferadb/fdb-status
 
     workspace.shell("rm provider/store/engine");
     workspace
-        .run("secrets list --env prod")
+        .run("secrets list prod")
         .exits(1)
         .says("engine           missing");
     assert!(

@@ -64,7 +64,7 @@ fn reports_each_gap_and_a_fenced_database() {
         .says("standby, fenced")
         .says("prod-nyc1  deadbeef  3      -     prepared")
         .says("prod-nyc1\n  ✗ Data: fenced")
-        .says("`flux inferadb replicate prod --region nyc1 --dry-run`");
+        .says("`flux inferadb replicate prod nyc1 --dry-run`");
 
     let secret = "inferadb/control-identity";
     cluster.delete(kinds::EXTERNAL_SECRET, secret);

@@ -344,7 +344,7 @@ prod-nyc1  healthy  2/2    3/3   v1.14.1  v1.36.2     {applied} current  active,
     cluster
         .workspace
         .add_cluster(NAME, &[("TLS_ISSUER", "cluster-ca")]);
-    let smoke = format!("smoke {NAME} --connect-to 127.0.0.1:{}", services.port());
+    let smoke = format!("smoke prod nyc1 --connect-to 127.0.0.1:{}", services.port());
     cluster
         .workspace
         .run(&smoke)

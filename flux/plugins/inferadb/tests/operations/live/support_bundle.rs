@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use inferadb_operations::kubernetes::kinds;
 use serde_json::json;
 
-use super::cluster::{Cluster, NAME, flux_ready};
+use super::cluster::{Cluster, flux_ready};
 
 /// Every planted secret contains it.
 const PLANTED: &str = "planted";
@@ -102,7 +102,7 @@ fn has_states_events_and_logs_but_no_secret() {
     plant(&cluster);
     let run = cluster
         .workspace
-        .run(&format!("support-bundle {NAME} --file a.tar.gz"))
+        .run(&format!("support-bundle prod nyc1 --file a.tar.gz"))
         .exits(0)
         .hides(&[PLANTED]);
     run.says("Wrote a.tar.gz, with ").says(" and 3 logs.");
@@ -139,7 +139,7 @@ fn has_states_events_and_logs_but_no_secret() {
     }
     cluster
         .workspace
-        .run(&format!("support-bundle {NAME} --file a.tar.gz"))
+        .run(&format!("support-bundle prod nyc1 --file a.tar.gz"))
         .exits(2)
         .says("`a.tar.gz` exists");
 
@@ -147,7 +147,7 @@ fn has_states_events_and_logs_but_no_secret() {
     cluster.add_pod("silent", "a", "i-0b", &json!({}));
     let json = cluster
         .workspace
-        .run(&format!("support-bundle {NAME} --output json"))
+        .run(&format!("support-bundle prod nyc1 --output json"))
         .exits(1)
         .json();
     assert!(
@@ -161,7 +161,7 @@ fn has_states_events_and_logs_but_no_secret() {
         .without_etcd(|| {
             cluster
                 .workspace
-                .run(&format!("support-bundle {NAME} --timeout 2s --file b"))
+                .run(&format!("support-bundle prod nyc1 --timeout 2s --file b"))
         })
         .exits(3);
     assert_eq!(cluster.workspace.shell("ls -A"), before);

@@ -135,7 +135,7 @@ impl<'a> Progression<'a> {
             } = cluster;
             print_note(&format!(
                 "to start the replication to {name}, run `flux inferadb replicate {environment} \
-                 --region {region}` after this apply."
+                 {region}` after this apply."
             ));
         }
         Ok(())

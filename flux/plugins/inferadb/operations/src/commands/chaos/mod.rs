@@ -10,7 +10,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::duration::{self, short};
-use crate::inventory::Fleet;
+use crate::inventory::{ClusterArgs, Fleet};
 use crate::procedures::{Plan, RecoveryArgs, Region};
 use crate::smoke::{self, Target, TargetArgs};
 use fault::Fault;
@@ -28,9 +28,9 @@ const MAX_DURATION: Duration = Duration::from_mins(30);
 /// cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  flux inferadb chaos kill-process staging-nyc1 --class log
-  flux inferadb chaos lose-zone staging-nyc1 --duration 5m
-  flux inferadb chaos partition prod-nyc1 --allow-production")]
+  flux inferadb chaos kill-process staging nyc1 --class log
+  flux inferadb chaos lose-zone staging nyc1 --duration 5m
+  flux inferadb chaos partition production nyc1 --allow-production")]
 pub struct ChaosArgs {
     #[command(subcommand)]
     experiment: Experiment,
@@ -62,9 +62,8 @@ enum Experiment {
 
 #[derive(Args, Debug)]
 struct ExperimentArgs {
-    /// Active cluster, such as `staging-nyc1`
-    #[arg(value_name = "CLUSTER")]
-    cluster: String,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// How long a fault of the network lasts, at most 30m
     #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = parse_duration)]
     duration: Duration,
@@ -90,7 +89,7 @@ pub(crate) async fn run(ChaosArgs { experiment }: &ChaosArgs) -> Result<Status> 
     | Experiment::KillProcess { args, .. }
     | Experiment::LoseZone { args, .. }) = experiment;
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
-    let cluster = fleet.cluster(&args.cluster)?;
+    let cluster = args.cluster.find(&fleet)?;
     if cluster.is_production() && !args.allow_production {
         return Err(
             Error::new(format!("{} is a cluster of production", cluster.name))

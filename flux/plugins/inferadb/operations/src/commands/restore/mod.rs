@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::abort;
 use crate::database::{Bucket, Timestamp};
-use crate::inventory::{Cluster, Fleet};
+use crate::inventory::{Cluster, ClusterArgs, Fleet};
 use crate::output::Report;
 use crate::procedures::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
 use crate::progress::Step;
@@ -28,17 +28,16 @@ use source::Selection;
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Return to a time
-  flux inferadb restore prod-nyc1 --to 2027-01-15T09:30:00Z
+  flux inferadb restore production nyc1 --to 2027-01-15T09:30:00Z
 
   # Restore the replica of a lost region's backup
-  flux inferadb restore prod-sfo1 --from nyc1 --to latest
+  flux inferadb restore production sfo1 --from nyc1 --to latest
 
   # Stop a restore
-  flux inferadb restore prod-nyc1 --abort")]
+  flux inferadb restore production nyc1 --abort")]
 pub struct RestoreArgs {
-    /// Cluster whose data is replaced, such as `prod-nyc1`
-    #[arg(value_name = "CLUSTER")]
-    cluster: String,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// Time with a zone, such as `2027-01-15T09:30:00Z`, or `latest`
     #[arg(long, value_name = "TIME", required_unless_present = "abort")]
     to: Option<String>,
@@ -72,7 +71,7 @@ struct Outcome {
 
 pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
-    let cluster = fleet.cluster(&args.cluster)?;
+    let cluster = args.cluster.find(&fleet)?;
     let own_bucket = Bucket::of(cluster, cluster)?;
     let name = Regions::name_of(cluster)?;
     let regions = Regions::open(&fleet, &cluster.environment).await?;
@@ -138,7 +137,7 @@ async fn report(
     if state.fence.is_some() {
         outcome.next_steps.push(format!(
             "Another region has taken over, so {name} does not serve this data. To make it a \
-             standby, run `flux inferadb replicate {environment} --region {}`.",
+             standby, run `flux inferadb replicate {environment} {}`.",
             region.cluster.region
         ));
     } else if state.is_locked {
@@ -157,8 +156,9 @@ async fn report(
     }
     if let Some(backup) = details.and_then(|it| it.undo.as_ref()) {
         outcome.next_steps.push(format!(
-            "To get the replaced data back, run `flux inferadb restore {name} --backup {backup} \
-             --to latest`."
+            "To get the replaced data back, run `flux inferadb restore {} --backup {backup} --to \
+             latest`.",
+            region.cluster.arguments()
         ));
     }
     args.common.output.print(&outcome)?;
@@ -190,7 +190,7 @@ fn selection<'a>(
             ))
             .next(format!(
                 "Pass a time or `--backup`. `flux inferadb backup list {}` shows both.",
-                cluster.name
+                cluster.arguments()
             )));
         }
         "latest" => None,

@@ -91,7 +91,8 @@ impl Selection<'_> {
             Err(error) => return Err(error),
         }
         text.warnings.push(format!(
-            "Ctrl-C does not stop the restore. `flux inferadb restore {cluster} --abort` does."
+            "Ctrl-C does not stop the restore. `flux inferadb restore {} --abort` does.",
+            region.cluster.arguments()
         ));
         Ok(Source {
             point,
@@ -113,7 +114,8 @@ impl Selection<'_> {
                 self.options
             ))
             .next(format!(
-                "Run `flux inferadb backup list {name} --from s3://{bucket}`."
+                "Run `flux inferadb backup list {} --from s3://{bucket}`.",
+                region.cluster.arguments()
             ))
         })?;
         // Whoever asks for `latest` wants the newest data. Restoring would replace a standby's

@@ -29,10 +29,10 @@ use crate::secret_store::{Properties, SecretStore, export_marker, expose};
 /// Exit codes: 0 for success, 2 if the command fails, 3 if it cannot reach the store.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  flux inferadb secrets export --env production --recipient age1… --file ~/production.age")]
+  flux inferadb secrets export production --recipient age1… --file ~/production.age")]
 pub(super) struct ExportArgs {
     /// Environment to read
-    #[arg(long = "env", value_name = "ENV")]
+    #[arg(value_name = "ENV")]
     environment: String,
     /// Public age or SSH key that can decrypt the file; can be repeated
     #[arg(long = "recipient", value_name = "KEY", required = true)]

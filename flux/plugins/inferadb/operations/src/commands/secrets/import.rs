@@ -26,10 +26,10 @@ use crate::secret_store::catalog::SECRETS;
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   age -d -i key.txt production.age |
-    flux inferadb secrets import --env production")]
+    flux inferadb secrets import production")]
 pub(super) struct ImportArgs {
     /// Environment to change
-    #[arg(long = "env", value_name = "ENV")]
+    #[arg(value_name = "ENV")]
     environment: String,
     #[command(flatten)]
     output: OutputArgs,

@@ -30,10 +30,10 @@ use crate::secret_store::SecretStore;
   flux inferadb secrets list
 
   # Show when each secret of production last changed
-  flux inferadb secrets list --env production --output json | jq '.secrets[] | {key, changed}'")]
+  flux inferadb secrets list production --output json | jq '.secrets[] | {key, changed}'")]
 pub(super) struct ListArgs {
     /// Environment to list [default: all]
-    #[arg(long = "env", value_name = "ENV")]
+    #[arg(value_name = "ENV")]
     environment: Option<String>,
     #[command(flatten)]
     output: OutputArgs,

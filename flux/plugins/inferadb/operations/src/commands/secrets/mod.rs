@@ -14,7 +14,7 @@ use inferadb_terminal::error::Result;
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb secrets list
-  flux inferadb secrets rotate engine --env staging")]
+  flux inferadb secrets rotate staging engine")]
 pub struct SecretsArgs {
     #[command(subcommand)]
     action: Action,

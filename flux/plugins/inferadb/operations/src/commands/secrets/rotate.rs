@@ -40,17 +40,17 @@ const SMOKE_PAUSE: Duration = Duration::from_secs(15);
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Generate a new signing key for the engine
-  flux inferadb secrets rotate engine --env staging
+  flux inferadb secrets rotate staging engine
 
   # Set a value that another service has issued. The file has {\"smtp_password\": \"…\"}
-  flux inferadb secrets rotate control --env production --values ~/smtp.json")]
+  flux inferadb secrets rotate production control --values ~/smtp.json")]
 pub(super) struct RotateArgs {
+    /// Environment to change
+    #[arg(value_name = "ENV")]
+    environment: String,
     /// Key of the store, as `secrets list` shows it
     #[arg(value_name = "KEY")]
     key: String,
-    /// Environment to change
-    #[arg(long = "env", value_name = "ENV")]
-    environment: Option<String>,
     /// JSON file with the properties to set, or `-` for standard input [default: generate new keys]
     #[arg(long, value_name = "FILE")]
     values: Option<PathBuf>,
@@ -98,10 +98,7 @@ impl Report for Rotated<'_> {
 pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     let entry = change::entry(&args.key)?;
     let fleet = Fleet::open(&args.repository)?;
-    let environment = args
-        .environment
-        .as_deref()
-        .ok_or_else(|| Error::new("no environment was chosen").next("Pass `--env`."))?;
+    let environment = args.environment.as_str();
     let mut clusters = fleet.environment(environment)?;
     clusters.sort_by_key(|cluster| !cluster.is_standby());
     let values = change::new_values(entry, args.values.as_deref()).await?;

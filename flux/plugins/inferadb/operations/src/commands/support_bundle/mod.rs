@@ -14,7 +14,7 @@ use time::OffsetDateTime;
 use tokio::time::Instant;
 
 use crate::duration::{self, before, format_time};
-use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
+use crate::inventory::{AccessArgs, ClusterArgs, Fleet, RepositoryArgs};
 use crate::kubernetes::Kubernetes;
 use crate::output::{OutputArgs, Report, count};
 use crate::progress::Step;
@@ -38,14 +38,13 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Write support-prod-nyc1-TIME.tar.gz
-  flux inferadb support-bundle prod-nyc1
+  flux inferadb support-bundle production nyc1
 
   # Include more of each log
-  flux inferadb support-bundle prod-nyc1 --lines 10000 --file incident.tar.gz")]
+  flux inferadb support-bundle production nyc1 --lines 10000 --file incident.tar.gz")]
 pub struct SupportBundleArgs {
-    /// Cluster to read, such as `prod-nyc1`
-    #[arg(value_name = "CLUSTER")]
-    cluster: String,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// Archive to create [default: support-CLUSTER-TIME.tar.gz]
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
@@ -96,7 +95,7 @@ impl Report for Bundle {
 
 pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
-    let cluster = fleet.cluster(&args.cluster)?;
+    let cluster = args.cluster.find(&fleet)?;
     let provider = Provider::locate()?;
     let name = format!(
         "support-{}-{}",

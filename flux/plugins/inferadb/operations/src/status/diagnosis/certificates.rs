@@ -51,7 +51,7 @@ pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
         subject: "CA of the database".to_owned(),
         time,
         overdue: Some(time.saturating_sub(CA_NOTICE)),
-        advice: "Run `flux inferadb secrets rotate foundationdb-ca`",
+        advice: "Run `flux inferadb secrets rotate ENV foundationdb-ca`",
     });
     let expiries = managed.chain(ca).collect::<Vec<_>>();
     let now = OffsetDateTime::now_utc();

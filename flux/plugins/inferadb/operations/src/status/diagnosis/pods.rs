@@ -230,7 +230,7 @@ fn crash(cluster: &Cluster, pod: &Object, container: &Value, exit: &Value) -> Op
             cause.advice = Some(format!(
                 "To see why, run `flux inferadb kubeconfig {}` and `kubectl -n {} logs {} -c \
                  {name}`.",
-                cluster.name,
+                cluster.arguments(),
                 pod.namespace().unwrap_or_default(),
                 pod.name()
             ));

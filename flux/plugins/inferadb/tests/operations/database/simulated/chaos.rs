@@ -7,7 +7,7 @@ use super::world::{NYC1, World};
 use crate::database::cluster::{self, Cluster, PODS};
 
 const POLICY: &str = "/apis/cilium.io/v2/namespaces/inferadb/ciliumnetworkpolicies/inferadb-chaos";
-const LOSE_ZONE: &str = "chaos lose-zone prod-nyc1 --zone a --allow-production --yes";
+const LOSE_ZONE: &str = "chaos lose-zone production nyc1 --zone a --allow-production --yes";
 
 fn add_server(cluster: &Cluster, class: &str, zone: &str, uid: &str) {
     let name = format!("{class}-{zone}");
@@ -29,7 +29,7 @@ fn chaos_in_production_needs_a_flag() {
         "lose-zone",
     ] {
         world
-            .run_without_changes(&format!("chaos {fault} prod-nyc1 --yes"))
+            .run_without_changes(&format!("chaos {fault} production nyc1 --yes"))
             .exits(2)
             .says("`--allow-production`");
     }

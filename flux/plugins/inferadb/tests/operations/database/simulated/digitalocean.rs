@@ -71,13 +71,13 @@ fn a_lost_region_is_restored_from_its_own_bucket() {
     let bucket = "test-production-nyc1-fdb-backup";
     let url = format!("blobstore://@sfo3.digitaloceanspaces.com/old?bucket={bucket}&region=sfo3&");
     for from in ["nyc1", &format!("s3://{bucket}")] {
-        let restore = format!("restore prod-sfo1 --from {from} --backup old --to latest");
+        let restore = format!("restore production sfo1 --from {from} --backup old --to latest");
         world.run(&format!("{restore} --dry-run")).exits(0);
         assert!(world.fork.workspace.transcripts().contains(&url), "{from}");
         world.fork.workspace.shell("rm -r home/.local/state");
     }
     world
-        .run("restore prod-sfo1 --from nyc1 --backup old --to latest --yes")
+        .run("restore production sfo1 --from nyc1 --backup old --to latest --yes")
         .exits(0);
     assert_eq!(world.writes(SFO1), [0]);
 }

@@ -195,7 +195,7 @@ fn a_region_without_a_copy_is_not_promoted() {
     world
         .run_without_changes(PROMOTE)
         .exits(2)
-        .says("restore prod-sfo1 --from REGION");
+        .says("restore production sfo1 --from REGION");
 }
 
 #[test]

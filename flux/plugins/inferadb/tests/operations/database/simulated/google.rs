@@ -28,7 +28,7 @@ fn a_lost_region_is_restored_from_its_dual_region_bucket() {
     let world = World::around(Fork::on_google());
     world.set_running(NYC1, false);
     world
-        .run("restore prod-sfo1 --from nyc1 --backup old --to latest --yes")
+        .run("restore production sfo1 --from nyc1 --backup old --to latest --yes")
         .exits(0);
     let url = "blobstore://@storage.googleapis.com/old?bucket=test-production-nyc1-fdb-backup&";
     assert!(world.fork.workspace.transcripts().contains(url));

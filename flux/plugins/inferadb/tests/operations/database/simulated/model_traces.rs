@@ -17,17 +17,14 @@ fn arguments(request: &Request) -> String {
         }
         Request::Replicate { standby, rebuilds } => {
             let option = if *rebuilds { "--rebuild" } else { "" };
-            format!(
-                "replicate production --region {} {option}",
-                standby.unwrap()
-            )
+            format!("replicate production {} {option}", standby.unwrap())
         }
-        Request::Restore(region) => format!("restore prod-{region} --backup old --to latest"),
+        Request::Restore(region) => format!("restore production {region} --backup old --to latest"),
         Request::AbortFailover(to) => format!("failover production --to {to} --abort"),
         Request::AbortReplicate(standby) => {
-            format!("replicate production --region {} --abort", standby.unwrap())
+            format!("replicate production {} --abort", standby.unwrap())
         }
-        Request::AbortRestore(region) => format!("restore prod-{region} --abort"),
+        Request::AbortRestore(region) => format!("restore production {region} --abort"),
         Request::EndDrill(_) | Request::Retire { .. } | Request::Create { .. } => {
             panic!("no trace has {request:?}")
         }

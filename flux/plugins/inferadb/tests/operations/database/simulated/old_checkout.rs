@@ -4,7 +4,7 @@ use super::world::{LON1, NYC1, RESTORE, SFO1, World};
 
 const COMMANDS: [&str; 5] = [
     "replicate production",
-    "replicate production --region sfo1 --rebuild",
+    "replicate production sfo1 --rebuild",
     "failover production --to nyc1 --accept-any-loss",
     "failover production --to sfo1 --accept-any-loss",
     RESTORE,

@@ -169,9 +169,7 @@ fn a_lost_standby_goes_once_a_person_says_so() {
         .says("prod-lon1 does not answer")
         .says("The replication to prod-sfo1 ends too");
     assert!(standbys(world, NYC1).is_empty());
-    world
-        .run("replicate production --region sfo1 --yes")
-        .exits(0);
+    world.run("replicate production sfo1 --yes").exits(0);
     assert_eq!(standbys(world, NYC1), [SFO1]);
 }
 

@@ -32,7 +32,7 @@ fn a_rebuilt_region_never_replaces_the_data() {
     world.rebuild(NYC1);
     world.pass(1);
     for command in [
-        "replicate production --region sfo1 --rebuild --yes",
+        "replicate production sfo1 --rebuild --yes",
         "failover production --to nyc1 --yes --accept-any-loss",
     ] {
         world
@@ -156,10 +156,10 @@ fn other_standbys_stay_intact_and_are_copied_one_at_a_time() {
 
     world.databases().sites[NYC1].is_stalled = true;
     world
-        .run(&format!("{REPLICATE} --region nyc1"))
+        .run(&format!("{REPLICATE} nyc1"))
         .exits(2)
         .says("no progress");
-    let last = format!("{REPLICATE} --region lon1");
+    let last = format!("{REPLICATE} lon1");
     let refusal = world.run_without_changes(&last).exits(2);
     world.databases().sites[NYC1].is_stalled = false;
     world.follow(&refusal, "--yes").exits(0);

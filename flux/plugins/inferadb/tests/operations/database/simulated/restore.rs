@@ -10,7 +10,9 @@ fn restore() -> String {
 fn the_backups_of_a_lost_region_are_listed_from_their_replica() {
     let world = World::new(2);
     world.set_running(NYC1, false);
-    world.run_without_changes("backup list prod-nyc1").exits(3);
+    world
+        .run_without_changes("backup list production nyc1")
+        .exits(3);
     for (from, bucket) in [
         ("nyc1", "test-production-nyc1-fdb-backup-replica-usw2"),
         ("sfo1", "test-production-sfo1-fdb-backup"),
@@ -18,7 +20,7 @@ fn the_backups_of_a_lost_region_are_listed_from_their_replica() {
     ] {
         let listing = world
             .run_without_changes(&format!(
-                "backup list prod-sfo1 --from {from} --output json"
+                "backup list production sfo1 --from {from} --output json"
             ))
             .exits(0)
             .json();
@@ -27,7 +29,7 @@ fn the_backups_of_a_lost_region_are_listed_from_their_replica() {
         assert!(backups.iter().any(|backup| backup["name"] == "old"));
     }
     world
-        .run_without_changes("backup list prod-sfo1 --from s3://elsewhere/path")
+        .run_without_changes("backup list production sfo1 --from s3://elsewhere/path")
         .exits(2)
         .says("is not a bucket");
 }
@@ -45,7 +47,7 @@ fn checks_before_it_deletes() {
         ("--to 09:30", "invalid time"),
     ] {
         world
-            .run_without_changes(&format!("restore prod-nyc1 {options} --yes"))
+            .run_without_changes(&format!("restore production nyc1 {options} --yes"))
             .exits(2)
             .says(message);
     }
@@ -78,7 +80,7 @@ fn can_be_undone_even_if_the_continuous_backup_is_gone() {
         let run = world
             .run(&restore())
             .exits(0)
-            .says("restore prod-nyc1 --abort");
+            .says("restore production nyc1 --abort");
         assert_eq!(run.stdout.contains("-saved"), is_gone);
         assert_eq!(world.writes(NYC1), [0]);
         assert_eq!(world.writes(SFO1), [0, 1]);
@@ -97,7 +99,7 @@ fn deletes_nothing_without_a_way_back() {
     world.databases().sites[NYC1].is_bucket_broken = true;
     world.run(&restore()).exits(2).says("No data was deleted");
     world
-        .run("restore prod-nyc1 --abort --yes")
+        .run("restore production nyc1 --abort --yes")
         .exits(0)
         .says("The data is unchanged");
     world.pass(1);
@@ -173,9 +175,7 @@ fn a_restore_that_the_pods_finish_yields_to_a_promotion() {
     world.databases().exchange_epochs();
     assert_eq!(world.writers(), [LON1]);
     world.fork.pull();
-    world
-        .run("replicate production --region nyc1 --yes")
-        .exits(0);
+    world.run("replicate production nyc1 --yes").exits(0);
     assert_eq!(world.writes(NYC1), [0, 1, 2]);
 }
 
@@ -207,7 +207,7 @@ fn an_aborted_restore_serves_nothing() {
         .exits(2)
         .says("the restore of prod-nyc1 is not finished");
     world
-        .run("restore prod-nyc1 --abort --yes")
+        .run("restore production nyc1 --abort --yes")
         .exits(0)
         .says("To get the deleted data back");
     world.databases().catch_up();
@@ -221,7 +221,7 @@ fn restored_data_in_a_standby_waits_for_its_promotion() {
     let world = World::new(2);
     world.set_running(NYC1, false);
     let run = world
-        .run("restore prod-sfo1 --from nyc1 --backup old --to latest --yes")
+        .run("restore production sfo1 --from nyc1 --backup old --to latest --yes")
         .exits(0);
     assert!(world.is_locked(SFO1));
     world

@@ -90,19 +90,19 @@ fn three_nodes_survive_a_lost_zone_and_a_killed_server() {
     };
     lose_a_zone(world, "double");
     world
-        .run("chaos partition staging-nyc1 --yes")
+        .run("chaos partition staging nyc1 --yes")
         .exits(2)
         .says("would change nothing");
     world
-        .run("chaos lose-zone staging-nyc1 --dry-run")
+        .run("chaos lose-zone staging nyc1 --dry-run")
         .exits(0)
         .says("Isolate 3 pods");
     world
-        .run("chaos kill-process staging-nyc1 --yes")
+        .run("chaos kill-process staging nyc1 --yes")
         .exits(0)
         .says("Healthy again");
     world
-        .run("chaos lose-zone staging-nyc1 --duration 40s --yes")
+        .run("chaos lose-zone staging nyc1 --duration 40s --yes")
         .exits(0)
         .says("Healthy again");
     assert!(world.lost_in(&world.regions[0]).is_empty());
@@ -114,14 +114,14 @@ fn a_killed_experiment_ends_by_itself() {
     let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
         return;
     };
-    world.run("replicate staging --region sfo1 --yes").exits(0);
+    world.run("replicate staging sfo1 --yes").exits(0);
     world.await_commits();
     let first = world.commits().len();
     world
-        .run_with_kills("chaos partition staging-nyc1 --duration 5s --yes")
+        .run_with_kills("chaos partition staging nyc1 --duration 5s --yes")
         .exits(0);
     world
-        .run("chaos disconnect-tailscale staging-nyc1 --duration 20s --yes")
+        .run("chaos disconnect-tailscale staging nyc1 --duration 20s --yes")
         .exits(0)
         .says("Failed smoke tests        0 of");
     println!(

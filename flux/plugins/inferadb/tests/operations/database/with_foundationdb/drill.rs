@@ -32,7 +32,7 @@ fn assert_is_as_before(world: &World) {
         )
         .contains("DR")
     );
-    world.run("backup now staging-nyc1").exits(0);
+    world.run("backup now staging nyc1").exits(0);
 }
 
 #[test]

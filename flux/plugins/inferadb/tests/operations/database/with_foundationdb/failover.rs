@@ -153,14 +153,14 @@ fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
         .says("Save the data of prod-nyc1");
     world.run_with_kills("replicate production --yes").exits(0);
     assert!(keys(nyc1).is_subset(&keys(sfo1)));
-    let listing = world.run("backup list prod-nyc1").exits(0).stdout;
+    let listing = world.run("backup list production nyc1").exits(0).stdout;
     let saved = listing
         .split_whitespace()
         .find(|word| word.ends_with("-saved"))
         .unwrap();
     world
         .run(&format!(
-            "restore prod-nyc1 --backup {saved} --to latest --yes"
+            "restore production nyc1 --backup {saved} --to latest --yes"
         ))
         .exits(0);
     let restored = keys(nyc1);
@@ -270,7 +270,7 @@ fn a_removed_standby_looks_current_but_is_not_promoted() {
     world.run("replicate production --yes").exits(0);
     world.is_cut.store(true, SeqCst);
     world.await_commits();
-    world.run("backup now prod-nyc1").exits(0);
+    world.run("backup now production nyc1").exits(0);
     // It removes the copy that is furthest behind.
     let cleanup = [
         "fdbbackup",

@@ -55,7 +55,7 @@ fn a_third_region_stays_intact_until_it_is_copied_again() {
     let [nyc1, sfo1, lon1] = [0, 1, 2].map(|index| &world.regions[index]);
     for region in ["sfo1", "lon1"] {
         world
-            .run(&format!("replicate production --region {region} --yes"))
+            .run(&format!("replicate production {region} --yes"))
             .exits(0);
     }
     let copied = keys(lon1);
@@ -76,11 +76,9 @@ fn a_third_region_stays_intact_until_it_is_copied_again() {
 
     world.fork.pull();
     // The data of lon1 cannot be deleted until the copy in nyc1 is complete. This waits for that.
+    world.run("replicate production nyc1 --yes").exits(0);
     world
-        .run("replicate production --region nyc1 --yes")
-        .exits(0);
-    world
-        .run("replicate production --region lon1 --yes")
+        .run("replicate production lon1 --yes")
         .exits(0)
         .says("-saved");
     world

@@ -14,11 +14,11 @@ use crate::workspace::Run;
 /// Returns a time in the middle of the backup, after a recovery has made the version jump.
 fn choose_time(world: &World) -> String {
     let server = &world.regions[0].servers()[0];
-    world.run("backup now prod-nyc1").exits(0);
+    world.run("backup now production nyc1").exits(0);
     server.restart("foundationdb");
     world.await_commits();
     let time = world
-        .run("backup now prod-nyc1 --output json")
+        .run("backup now production nyc1 --output json")
         .exits(0)
         .json()["time"]
         .as_str()
@@ -63,12 +63,15 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     let nyc1 = &world.regions[0];
     let time = choose_time(world);
     world
-        .run(&format!("restore prod-nyc1 --to {time} --dry-run"))
+        .run(&format!("restore production nyc1 --to {time} --dry-run"))
         .exits(0);
     let count = world.commits().len();
     let before = keys(nyc1);
     let run = world
-        .record("restore", &format!("restore prod-nyc1 --to {time} --yes"))
+        .record(
+            "restore",
+            &format!("restore production nyc1 --to {time} --yes"),
+        )
         .exits(0);
     assert_data_as_of(world, nyc1, &time, count);
     let undo = format!(
@@ -85,7 +88,7 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     // An abort before the first deletion lets the clients return, and a later one does not.
     assert!((0..3).all(|_| world.run_one_step(&undo).is_none()));
     world
-        .run("restore prod-nyc1 --abort --yes")
+        .run("restore production nyc1 --abort --yes")
         .exits(0)
         .says("The data is unchanged");
     world.await_commits();
@@ -96,11 +99,11 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     agents.signal("STOP", Some("foundationdb"));
     assert!(world.run_one_step(&undo).is_none());
     world
-        .run(&format!("restore prod-nyc1 --to {time} --yes"))
+        .run(&format!("restore production nyc1 --to {time} --yes"))
         .exits(2)
         .says("is not finished");
     world
-        .run("restore prod-nyc1 --abort --yes")
+        .run("restore production nyc1 --abort --yes")
         .exits(0)
         .says("The data is incomplete");
     let count = world.commits().len();
@@ -112,7 +115,7 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     agents.signal("CONT", None);
     wait_until("the gate opens", || nyc1.gate() == "open");
     world
-        .run("restore prod-nyc1 --abort --yes")
+        .run("restore production nyc1 --abort --yes")
         .exits(2)
         .says("cannot abort");
     world.await_commits();
@@ -132,7 +135,7 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
 /// Returns the numbers of continuous and of saved backups.
 fn count_backups(world: &World) -> (usize, usize) {
     let listing = world
-        .run("backup list prod-nyc1 --output json")
+        .run("backup list production nyc1 --output json")
         .exits(0)
         .json();
     let backups = listing["backups"].as_array().unwrap();
@@ -184,7 +187,7 @@ fn the_replica_and_the_exported_keys_are_enough() {
     ));
     world
         .run(&format!(
-            "secrets export --env production --file keys.age --recipient {recipient}"
+            "secrets export production --file keys.age --recipient {recipient}"
         ))
         .exits(0);
     let time = choose_time(world);
@@ -194,12 +197,14 @@ fn the_replica_and_the_exported_keys_are_enough() {
         "rm provider/store/* && mv nyc1/s3/test-production-nyc1-fdb-backup \
          sfo1/s3/test-production-nyc1-fdb-backup-replica-usw2",
     );
-    world.run("backup list prod-sfo1 --from nyc1").exits(0);
+    world
+        .run("backup list production sfo1 --from nyc1")
+        .exits(0);
     wait_until("the new cluster has a backup near version 0", || {
         sfo1.is("fdb_backup_running")
     });
     let restore = format!(
-        "restore prod-sfo1 --from s3://test-production-nyc1-fdb-backup-replica-usw2 --to {time} --yes"
+        "restore production sfo1 --from s3://test-production-nyc1-fdb-backup-replica-usw2 --to {time} --yes"
     );
     workspace.write(
         "secrets/master-key-fingerprint/fingerprint",
@@ -210,12 +215,7 @@ fn the_replica_and_the_exported_keys_are_enough() {
         "'{age}' --decrypt --identity identity keys.age >keys.json"
     ));
     let keys = File::open(workspace.path("keys.json")).unwrap();
-    Run::of(
-        workspace
-            .command("secrets import --env production")
-            .stdin(keys),
-    )
-    .exits(0);
+    Run::of(workspace.command("secrets import production").stdin(keys)).exits(0);
     deliver_fingerprint(workspace);
     world.run_with_kills(&restore).exits(0);
     assert_data_as_of(world, sfo1, &time, count);

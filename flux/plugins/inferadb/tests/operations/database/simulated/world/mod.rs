@@ -20,7 +20,7 @@ pub(super) const SFO1: usize = 1;
 pub(super) const LON1: usize = 2;
 pub(super) const PROMOTE: &str = "failover production --to sfo1 --yes --max-loss 1h";
 /// Restores the commits of minute 0.
-pub(super) const RESTORE: &str = "restore prod-nyc1 --backup old --to latest";
+pub(super) const RESTORE: &str = "restore production nyc1 --backup old --to latest";
 
 type Hook = Box<dyn FnOnce() -> Option<Answer> + Send>;
 
