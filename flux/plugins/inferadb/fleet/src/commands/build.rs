@@ -1,6 +1,6 @@
 //! `build`: prints what Flux would apply.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::ManuallyDrop;
 
 use inferadb_go_compat::yaml;
@@ -56,6 +56,11 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     // Not dropped: freeing so many objects takes time, and the process ends anyway.
     let mut fleet = ManuallyDrop::new(fleet);
     let only = Only::new(&args.only, &fleet.clusters)?;
+    // Before `--only` removes the parents.
+    let definitions = match args.output {
+        BuildOutput::Origins => fleet.clusters.iter().map(definitions).collect(),
+        BuildOutput::Yaml | BuildOutput::Json | BuildOutput::Images => BTreeMap::new(),
+    };
     if !only.is_everything() {
         fleet.clusters.iter_mut().for_each(|one| only.retain(one));
         fleet.clusters.retain(|one| !one.kustomizations.is_empty());
@@ -96,7 +101,11 @@ pub(super) fn run(args: &BuildArgs) -> Result<Status> {
             .map(|(cluster, documents)| cluster_yaml(cluster, documents))
             .collect(),
         BuildOutput::Images => image_list(&fleet.clusters),
-        BuildOutput::Origins => fleet.clusters.iter().map(origin_list).collect(),
+        BuildOutput::Origins => fleet
+            .clusters
+            .iter()
+            .filter_map(|cluster| Some(origin_list(cluster, definitions.get(&cluster.name)?)))
+            .collect(),
         BuildOutput::Json => format!(
             "{:#}\n",
             json!({"clusters": fleet.clusters.iter().map(cluster_json).collect::<Vec<_>>()})
@@ -119,14 +128,16 @@ fn image_list(clusters: &[Cluster]) -> String {
 }
 
 /// Lists each object with its files. Below a patch are the fields that it sets.
-fn origin_list(cluster: &Cluster) -> String {
+fn origin_list(cluster: &Cluster, definitions: &BTreeMap<String, String>) -> String {
     let mut lines = Vec::new();
     for applier in active_kustomizations(cluster) {
         lines.push(format!("# {}: {}", cluster.name, applier.title()));
         for object in applier.objects() {
             lines.push(object.id().to_string());
             for origin in origins_of(object, applier.spec()) {
-                lines.push(format!("  {}", file_name(cluster, applier, origin.file)));
+                let file = origin.file.map(|file| with_source(applier, file));
+                let file = file.or_else(|| definitions.get(&applier.id()).cloned());
+                lines.extend(file.map(|file| format!("  {file}")));
                 lines.extend(origin.fields.iter().map(|field| format!("    {field}")));
             }
         }
@@ -134,23 +145,30 @@ fn origin_list(cluster: &Cluster) -> String {
     lines.iter().map(|line| escape_line(line) + "\n").collect()
 }
 
-/// Returns the path of an applier's file, after the name of its source unless that source is this
-/// repository. Without a file, it returns the one that defines the applier.
-fn file_name(cluster: &Cluster, applier: &Applier, file: Option<String>) -> String {
-    let mut parents = cluster.kustomizations.iter();
-    let parent = parents.find(|one| Some(one.id()) == applier.parent);
-    match (file, parent) {
-        (Some(file), _) if applier.files.is_empty() => {
-            format!("{}:{file}", source_id(&applier.object).name)
-        }
-        (Some(file), _) => file,
-        (None, Some(parent)) => {
-            let first = origins_of(&applier.object, parent.spec())
-                .into_iter()
-                .next();
-            file_name(cluster, parent, first.and_then(|origin| origin.file))
-        }
-        (None, None) => cluster.location.file.clone(),
+/// Returns the name of a cluster, and the file that defines each of its appliers, by their IDs.
+fn definitions(cluster: &Cluster) -> (String, BTreeMap<String, String>) {
+    let mut files: BTreeMap<String, String> = BTreeMap::new();
+    for applier in &cluster.kustomizations {
+        let mut parents = cluster.kustomizations.iter();
+        let file = match parents.find(|one| Some(one.id()) == applier.parent) {
+            Some(parent) => {
+                let first = origins_of(&applier.object, parent.spec()).into_iter().next();
+                let own = first.and_then(|origin| Some(with_source(parent, origin.file?)));
+                own.or_else(|| files.get(&parent.id()).cloned())
+            }
+            None => Some(cluster.location.file.clone()),
+        };
+        files.extend(file.map(|file| (applier.id(), file)));
+    }
+    (cluster.name.clone(), files)
+}
+
+/// Puts the name of an applier's source before a path, unless that source is this repository.
+fn with_source(applier: &Applier, file: String) -> String {
+    if applier.files.is_empty() {
+        format!("{}:{file}", source_id(&applier.object).name)
+    } else {
+        file
     }
 }
 

@@ -2,6 +2,7 @@
 //! needs no Terraform state.
 
 mod access;
+mod target;
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -15,6 +16,7 @@ use inferadb_terminal::error::{Error, Result};
 pub(crate) use access::has_spare_access;
 pub use access::{AccessArgs, KubeconfigContext};
 pub use inferadb_environment::Role;
+pub(crate) use target::ClusterArgs;
 
 const CLUSTERS: &str = "flux/clusters";
 
@@ -130,16 +132,10 @@ impl Fleet {
         Ok(self)
     }
 
-    /// Returns the cluster with this short name, or the only one of the environment with this name.
+    /// Returns the cluster with this short name.
     pub fn cluster(&self, name: &str) -> Result<&Cluster> {
         let cluster = self.clusters.iter().find(|cluster| cluster.name == name);
-        let only_member = || match self.environment(name).ok()?[..] {
-            [only] => Some(only),
-            _ => None,
-        };
-        cluster
-            .or_else(only_member)
-            .ok_or_else(|| self.unknown("cluster", name, |cluster| &cluster.name))
+        cluster.ok_or_else(|| self.unknown("cluster", name, |cluster| &cluster.name))
     }
 
     /// Returns the clusters of an environment. There is at least one.

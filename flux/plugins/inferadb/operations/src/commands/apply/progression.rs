@@ -136,7 +136,7 @@ impl<'a> Progression<'a> {
             } = &cluster.file;
             print_note(&format!(
                 "to start the replication to {name}, run `flux inferadb replicate {environment} \
-                 --region {region}` after this apply."
+                 {region}` after this apply."
             ));
         }
         Ok(())
