@@ -2,16 +2,12 @@
 //! both read the messages of containerd and the kubelet with this crate.
 
 mod exits;
+mod problems;
 mod pulls;
 
 pub use exits::exit_reason;
+pub use problems::{Exit, Problem};
 pub use pulls::{PullCause, PullError};
-
-/// The reasons with which the kubelet reports a container whose image it cannot pull.
-pub const PULL_REASONS: [&str; 3] = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName"];
-
-/// The reasons with which the kubelet reports a container that a reboot of its node has ended.
-pub const REBOOT_REASONS: [&str; 2] = ["Unknown", "ContainerStatusUnknown"];
 
 /// Returns the name of an image without its digest, unless the image has no tag.
 pub fn short_image(image: &str) -> &str {

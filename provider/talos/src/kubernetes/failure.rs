@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use container_errors::{PULL_REASONS, PullError, REBOOT_REASONS, exit_reason, short_image};
+use container_errors::{Problem, PullError, short_image};
 use k8s_openapi::api::core::v1 as corev1;
 
 /// The failure of a container.
@@ -23,31 +23,19 @@ pub enum Failure {
 
 impl Failure {
     pub(super) fn of(container: &corev1::ContainerStatus) -> Option<Self> {
-        let state = container.state.as_ref()?;
-        let exit = match &state.waiting {
-            None => state.terminated.as_ref()?,
-            Some(waiting) => {
-                let reason = waiting.reason.as_deref()?;
-                if PULL_REASONS.contains(&reason) {
-                    let message = waiting.message.as_deref().unwrap_or(reason);
-                    let error = PullError::parse(message);
-                    let error = error.unwrap_or_else(|| PullError::new(&container.image, message));
-                    return Some(Self::Pull(error));
-                }
-                let last = container.last_state.as_ref()?.terminated.as_ref();
-                last.filter(|_| ["CrashLoopBackOff", "RunContainerError"].contains(&reason))?
+        match Problem::of(container)? {
+            Problem::Pull(error) => Some(Self::Pull(error)),
+            Problem::Exit(exit)
+                if exit.code != 0 && container.restart_count > 0 && !exit.is_reboot() =>
+            {
+                Some(Self::Crash {
+                    image: container.image.clone(),
+                    code: exit.code,
+                    reason: exit.line.unwrap_or(exit.reason),
+                })
             }
-        };
-        let reason = exit.reason.as_deref().unwrap_or("Error");
-        if exit.exit_code == 0 || container.restart_count == 0 || REBOOT_REASONS.contains(&reason) {
-            return None;
+            Problem::Exit(_) | Problem::Config(_) => None,
         }
-        let message = exit.message.as_deref().filter(|_| reason != "OOMKilled");
-        Some(Self::Crash {
-            image: container.image.clone(),
-            code: exit.exit_code,
-            reason: message.and_then(exit_reason).unwrap_or(reason).to_owned(),
-        })
     }
 
     /// Returns a few words that stay the same between attempts.

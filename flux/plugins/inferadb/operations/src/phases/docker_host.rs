@@ -28,15 +28,10 @@ echo "bpf: $(grep -w bpf /proc/filesystems || echo not supported)""#;
 /// Fails with everything that the host lacks.
 pub(super) async fn check(deployment: &Deployment, cluster: &Cluster) -> Result<()> {
     let region = deployment.region(cluster)?;
-    let init = format!(
-        "flux inferadb init {} --set regions.{}",
-        deployment.name(),
-        region.name
-    );
     let report = probe(deployment).await?;
-    let mut errors = missing_features(&report, region, &init);
+    let mut errors = missing_features(&report, deployment, region);
     errors.extend(check_memory(&report, region).err());
-    errors.extend(check_ports(deployment, region, &init).await.err());
+    errors.extend(check_ports(deployment, cluster, region).await.err());
     joined("prerequisites", errors).map_or(Ok(()), Err)
 }
 
@@ -63,11 +58,13 @@ fn value<'r>(report: &'r str, key: &str) -> Option<&'r str> {
     lines.find_map(|line| Some(line.strip_prefix(key)?.strip_prefix(':')?.trim()))
 }
 
-fn missing_features(report: &str, region: &Region, init: &str) -> Vec<Error> {
+fn missing_features(report: &str, deployment: &Deployment, region: &Region) -> Vec<Error> {
     let update = "Cilium needs Linux 5.10 or later with that feature. Update the host's kernel.";
     let without_encryption = format!(
         "Load the module with `sudo modprobe wireguard`. If the kernel has none, run \
-         `{init}.pod_encryption=false`."
+         `flux inferadb init {} --set regions.{}.pod_encryption=false`.",
+        deployment.name(),
+        region.name
     );
     let features = [
         ("bpf", "eBPF", true, update),
@@ -125,7 +122,7 @@ fn check_memory(report: &str, region: &Region) -> Result<()> {
 }
 
 /// Fails for a port of the ingress that something else listens on, and proposes free ones.
-async fn check_ports(deployment: &Deployment, region: &Region, init: &str) -> Result<()> {
+async fn check_ports(deployment: &Deployment, cluster: &Cluster, region: &Region) -> Result<()> {
     let docker = |arguments: [&str; 3]| Program::new("docker").args(arguments).output();
     let engine = docker(["context", "inspect", "--format={{.Endpoints.docker.Host}}"]).await?;
     let is_local = ["unix://", "tcp://127.", "tcp://localhost"];
@@ -134,7 +131,7 @@ async fn check_ports(deployment: &Deployment, region: &Region, init: &str) -> Re
         return Ok(());
     }
     let containers = docker(["container", "ls", "--format={{.Names}} {{.Ports}}"]).await?;
-    let own = format!("inferadb.{}.{}_", deployment.name(), region.name);
+    let own = format!("{}_", cluster.docker_network().unwrap_or_default());
     let (mut problems, mut settings) = (Vec::new(), Vec::new());
     for (listener, default) in region.cloud.descriptor().ingress_ports {
         let ports = region.options.ports.as_ref();
@@ -156,9 +153,10 @@ async fn check_ports(deployment: &Deployment, region: &Region, init: &str) -> Re
     if problems.is_empty() {
         return Ok(());
     }
-    let (start, key) = init.rsplit_once(' ').unwrap_or_default();
     Err(Error::new(problems.join(", and ")).next(format!(
-        "Stop what listens there, or run `{start} '{key}.ports={{{}}}'`.",
+        "Stop what listens there, or run `flux inferadb init {} --set 'regions.{}.ports={{{}}}'`.",
+        deployment.name(),
+        region.name,
         settings.join(", ")
     )))
 }

@@ -42,6 +42,7 @@ fn inject(cluster: &Cluster, kind: Kind, name: &str, fault: &Value, lines: &str)
 
 fn unready_container(mut container: Value) -> Value {
     (container["name"], container["ready"]) = (json!("engine"), json!(false));
+    container["image"] = json!("engine:v1");
     json!({ "conditions": [{ "type": "Ready", "status": "False" }], "containerStatuses": [container] })
 }
 
@@ -67,6 +68,28 @@ fn faults_of_nodes(cluster: &Cluster) {
     cluster.workspace.set_healthy_members(NAME, 3);
 }
 
+/// The status of a container does not say that the kubelet has stopped it.
+fn failed_liveness_probe(cluster: &Cluster) {
+    let name = "inferadb/probed";
+    let container = json!({ "name": "engine", "image": "engine:v1", "livenessProbe": { "tcpSocket": { "port": 80 } } });
+    let spec = json!({ "nodeName": "i-0a", "terminationGracePeriodSeconds": 0, "containers": [container] });
+    let status = unready_container(json!({
+        "state": { "waiting": { "reason": "CrashLoopBackOff" } }, "restartCount": 3,
+        "lastState": { "terminated": { "exitCode": 0, "reason": "Completed" } },
+    }));
+    cluster.put(kinds::POD, name, json!({ "spec": spec, "status": status }));
+    assert_reported(
+        cluster,
+        &format!(
+            "✗ Pod {name}: CrashLoopBackOff: container engine exits with code 0 (Completed), 3 \
+             restarts, with image `engine:v1` on node `i-0a`. Its liveness or startup probe may \
+             fail. To see the probe's error, run `flux inferadb kubeconfig {NAME}` and `kubectl -n \
+             inferadb describe pod probed`."
+        ),
+    );
+    cluster.delete(kinds::POD, name);
+}
+
 fn faults_of_workloads(cluster: &Cluster) {
     let pod = |fault: Value, cause: &str| {
         inject(
@@ -80,7 +103,8 @@ fn faults_of_workloads(cluster: &Cluster) {
     let waiting = json!({ "waiting": { "reason": "ImagePullBackOff", "message": "Back-off pulling image \"engine:v9\"" } });
     pod(
         unready_container(json!({ "state": waiting })),
-        "ImagePullBackOff: node `i-0a` cannot pull `engine:v9`",
+        "ImagePullBackOff: node `i-0a` cannot pull `engine:v9`. Check the name of the image, and \
+         that the node can reach its registry.",
     );
     let crash = json!({
         "state": { "waiting": { "reason": "CrashLoopBackOff" } }, "restartCount": 7,
@@ -88,7 +112,8 @@ fn faults_of_workloads(cluster: &Cluster) {
     });
     pod(
         unready_container(crash),
-        "CrashLoopBackOff: container engine exits with code 137 (OOMKilled), 7 restarts",
+        "CrashLoopBackOff: container engine exits with code 137 (OOMKilled), 7 restarts, with image \
+         `engine:v1` on node `i-0a`",
     );
     pod(
         unready_container(json!({ "state": { "running": {} } })),
@@ -320,6 +345,7 @@ prod-nyc1  healthy  2/2    3/3   v1.14.1  v1.36.2     {applied} current  active,
 
     faults_of_nodes(&cluster);
     faults_of_workloads(&cluster);
+    failed_liveness_probe(&cluster);
     faults_of_controllers(&cluster);
     faults_of_the_database(&cluster);
     faults_of_monitoring(&cluster);

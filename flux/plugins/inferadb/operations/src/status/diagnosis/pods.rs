@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use container_errors::{PULL_REASONS, PullError, REBOOT_REASONS, exit_reason, short_image};
+use container_errors::{Exit, Problem, short_image};
+use k8s_openapi::api::core::v1::ContainerStatus;
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::subject;
@@ -177,70 +179,73 @@ pub(super) fn cause(cluster: &Cluster, pod: &Object) -> Option<Cause> {
     Some(Cause::new(None, text))
 }
 
-fn container_failure(cluster: &Cluster, pod: &Object, container: &Value) -> Option<Cause> {
-    let state = &container["state"];
-    let reason = match state["waiting"]["reason"].as_str() {
-        Some("ContainerCreating" | "PodInitializing") => return None,
-        None => return crash(cluster, pod, container, &state["terminated"]),
-        Some(reason) => reason,
-    };
-    let name = container["name"].as_str()?;
-    let image = container["image"].as_str().unwrap_or_default();
-    let message = state["waiting"]["message"].as_str();
-    let mut cause = if PULL_REASONS.contains(&reason) {
-        let message = message.unwrap_or_default();
-        let error = PullError::parse(message).unwrap_or_else(|| PullError::new(image, message));
-        Cause {
+fn container_failure(cluster: &Cluster, pod: &Object, status: &Value) -> Option<Cause> {
+    let container = ContainerStatus::deserialize(status).ok()?;
+    let mut cause = match Problem::of(&container)? {
+        Problem::Pull(error) => Cause {
             failure: Some(Failure::Pull),
             text: format!("node `{}` {error}", node(pod)),
             advice: Some(error.cause().advice(cluster.is_on_docker())),
+        },
+        Problem::Config(message) => {
+            let text = format!("{message}, {}", place(pod, &container));
+            Cause::new(Some(Failure::Config), text)
         }
-    } else if reason == "CrashLoopBackOff" {
-        let exit = &container["lastState"]["terminated"];
-        // A program that exits without an error, or after a failed probe, is also restarted.
-        crash(cluster, pod, container, exit).unwrap_or_else(|| {
-            let text = format!("container {name} keeps exiting, {}", place(pod, container));
-            Cause::new(Some(Failure::Crash), text)
-        })
-    } else {
-        let text = format!("{}, {}", message.unwrap_or(name), place(pod, container));
-        Cause::new(Some(Failure::Config), text)
+        Problem::Exit(exit) => crash(cluster, pod, &container, &exit),
     };
-    cause.text = format!("{reason}: {}", cause.text);
+    if let Some(reason) = status["state"]["waiting"]["reason"].as_str() {
+        cause.text = format!("{reason}: {}", cause.text);
+    }
     Some(cause)
 }
 
-fn crash(cluster: &Cluster, pod: &Object, container: &Value, exit: &Value) -> Option<Cause> {
-    let name = container["name"].as_str()?;
-    let code = exit["exitCode"].as_i64().filter(|code| *code != 0)?;
-    let reason = exit["reason"].as_str()?;
+fn crash(cluster: &Cluster, pod: &Object, container: &ContainerStatus, exit: &Exit) -> Cause {
+    let name = &container.name;
     let text = format!(
-        "container {name} exits with code {code} ({reason}), {} restarts, {}",
-        container["restartCount"],
+        "container {name} exits with code {} ({}), {} restarts, {}",
+        exit.code,
+        exit.reason,
+        container.restart_count,
         place(pod, container)
     );
-    if REBOOT_REASONS.contains(&reason) {
-        return Some(Cause::new(None, text));
+    if exit.is_reboot() {
+        return Cause::new(None, text);
     }
+    let run = |verb: &str, rest: &str| {
+        let namespace = pod.namespace().unwrap_or_default();
+        format!(
+            "run `flux inferadb kubeconfig {}` and `kubectl -n {namespace} {verb} {}{rest}`.",
+            cluster.name,
+            pod.name()
+        )
+    };
     let mut cause = Cause::new(Some(Failure::Crash), text);
-    match exit["message"].as_str().and_then(exit_reason) {
-        _ if reason == "OOMKilled" => {}
-        Some(line) => cause.text = format!("{}: {line}", cause.text),
-        None => {
-            cause.advice = Some(format!(
-                "To see why, run `flux inferadb kubeconfig {}` and `kubectl -n {} logs {} -c \
-                 {name}`.",
-                cluster.name,
-                pod.namespace().unwrap_or_default(),
-                pod.name()
-            ));
-        }
+    if exit.may_be_stopped() && has_restarting_probe(pod, name) {
+        cause.advice = Some(format!(
+            "Its liveness or startup probe may fail. To see the probe's error, {}",
+            run("describe pod", "")
+        ));
+    } else if let Some(line) = &exit.line {
+        cause.text = format!("{}: {line}", cause.text);
+    } else if !exit.is_out_of_memory() {
+        cause.advice = Some(format!(
+            "To see why, {}",
+            run("logs", &format!(" -c {name}"))
+        ));
     }
-    Some(cause)
+    cause
 }
 
-fn place(pod: &Object, container: &Value) -> String {
-    let image = short_image(container["image"].as_str().unwrap_or_default());
+/// Whether a container has a probe after whose failure the kubelet restarts the container.
+fn has_restarting_probe(pod: &Object, name: &str) -> bool {
+    let mut containers = (pod.items("/spec/containers").iter())
+        .chain(pod.items("/spec/initContainers"))
+        .filter(|container| container["name"] == name);
+    containers.any(|it| it["livenessProbe"].is_object() || it["startupProbe"].is_object())
+}
+
+fn place(pod: &Object, container: &ContainerStatus) -> String {
+    let image = short_image(&container.image);
     format!("with image `{image}` on node `{}`", node(pod))
 }
 
