@@ -152,7 +152,9 @@ fn definitions(cluster: &Cluster) -> (String, BTreeMap<String, String>) {
         let mut parents = cluster.kustomizations.iter();
         let file = match parents.find(|one| Some(one.id()) == applier.parent) {
             Some(parent) => {
-                let first = origins_of(&applier.object, parent.spec()).into_iter().next();
+                let first = origins_of(&applier.object, parent.spec())
+                    .into_iter()
+                    .next();
                 let own = first.and_then(|origin| Some(with_source(parent, origin.file?)));
                 own.or_else(|| files.get(&parent.id()).cloned())
             }
