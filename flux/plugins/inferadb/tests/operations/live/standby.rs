@@ -3,7 +3,7 @@
 use inferadb_operations::kubernetes::{Object, kinds};
 use serde_json::json;
 
-use super::cluster::{Cluster, HEALTHY_DATABASE, NAME, flux_ready, in_hours, ready};
+use super::cluster::{Cluster, HEALTHY_DATABASE, flux_ready, in_hours, ready};
 use crate::ready_standby;
 
 const SOURCE: &str = "flux-system/flux-system";
