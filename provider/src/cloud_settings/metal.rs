@@ -8,8 +8,8 @@ use super::optional;
 /// Settings for machines that already exist.
 #[derive(Model, Clone, Debug, PartialEq)]
 pub(crate) struct Metal {
-    /// Where the provider keeps its inventory of machines and the secrets of clusters: the absolute path of an
-    /// existing directory, or `s3://BUCKET`. A bucket needs the environment variables
+    /// Where the provider keeps its inventory of machines and the secrets of clusters: the absolute
+    /// path of an existing directory, or `s3://BUCKET`. A bucket needs the environment variables
     /// `INFERADB_S3_ACCESS_KEY_ID`, `INFERADB_S3_SECRET_ACCESS_KEY` and `INFERADB_ENCRYPTION_KEY`.
     /// Defaults to `INFERADB_METAL_INVENTORY`.
     #[attr(optional)]

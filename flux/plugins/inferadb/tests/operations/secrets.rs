@@ -16,7 +16,7 @@ fn refuses_the_master_key_and_values_that_do_not_fit() {
     );
     let master_key = "control's master key cannot be rotated. It encrypts";
     for (arguments, values, message) in [
-        ("master_key", "", master_key),
+        ("prod master_key", "", master_key),
         ("prod control-master-key", "", master_key),
         ("prod control/MASTER_KEY", "", master_key),
         (

@@ -29,13 +29,11 @@ fn opening_an_environment_needs_an_approval() {
 }
 
 #[test]
-fn an_environment_stands_for_its_only_cluster() {
+fn an_environment_stands_for_its_active_region() {
     let workspace = trial();
+    workspace.add_cluster("trial-lon1", &[("DATABASE_ROLE", "standby")]);
     run(&workspace, "kubeconfig trial").says("nyc1/trial-nyc1");
-    workspace.add_cluster("trial-lon1", &[]);
-    run(&workspace, "kubeconfig trial")
-        .exits(2)
-        .says("Available: trial-lon1, trial-nyc1");
+    run(&workspace, "kubeconfig trial lon1").says("lon1/trial-lon1");
 }
 
 #[test]
