@@ -31,7 +31,7 @@ fn opening_an_environment_needs_an_approval() {
 #[test]
 fn an_environment_stands_for_its_active_region() {
     let workspace = trial();
-    workspace.add_cluster("trial-lon1", &[("DATABASE_ROLE", "standby")]);
+    workspace.add_cluster("trial-lon1", &[]);
     run(&workspace, "kubeconfig trial").says("nyc1/trial-nyc1");
     run(&workspace, "kubeconfig trial lon1").says("lon1/trial-lon1");
 }
