@@ -10,6 +10,7 @@ values:
   alerts.email.from: [{ .: a@example.org }]
   alerts.email.to: [{ .: b@example.org }]
   state_encryption: [{ .: true, ci.tool: tofu }]
+  ca_certificates: [{ .: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" }]
   delegations: [{ .: { dev.example.com: [ns.example.net] } }]
   oidc.issuer_url: [{ .: "https://login.example.org" }]
   etcd_snapshots: [{ .: { bucket: idb-111111111111-qa-etcd, region: eu-west-1 } }]

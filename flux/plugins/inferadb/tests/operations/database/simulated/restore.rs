@@ -234,7 +234,7 @@ fn restored_data_in_a_standby_waits_for_its_promotion() {
 #[test]
 fn only_an_environment_with_a_standby_is_advised_to_replicate() {
     let (alone, replicating) = (World::of("staging", 1), World::replicating(2));
-    let in_staging = restore().replace("prod-", "staging-");
+    let in_staging = restore().replace("production", "staging");
     alone.run(&in_staging).exits(0).hides(&["replicate"]);
     replicating.run(&restore()).exits(0).says("replicate");
 }
