@@ -10,4 +10,4 @@ case ${1:-} in -h | --help) exec "$plugin" bootstrap --help ;; esac
 
 "$plugin" init dev >/dev/null
 "$plugin" bootstrap dev --yes --until infrastructure "$@"
-"$plugin" kubeconfig dev-local
+"$plugin" kubeconfig dev
