@@ -138,7 +138,7 @@ mod tests {
                 deployed.insert(name.clone(), next);
             }
             Step::Create(name) => {
-                take(&Step::Change(name.clone(), Stage::Apply), deployed, desired)
+                take(&Step::Change(name.clone(), Stage::Apply), deployed, desired);
             }
             Step::Forget(name) => drop(deployed.remove(name)),
             _ => {}

@@ -102,7 +102,7 @@ fn has_states_events_and_logs_but_no_secret() {
     plant(&cluster);
     let run = cluster
         .workspace
-        .run(&format!("support-bundle prod nyc1 --file a.tar.gz"))
+        .run("support-bundle prod nyc1 --file a.tar.gz")
         .exits(0)
         .hides(&[PLANTED]);
     run.says("Wrote a.tar.gz, with ").says(" and 3 logs.");
@@ -139,7 +139,7 @@ fn has_states_events_and_logs_but_no_secret() {
     }
     cluster
         .workspace
-        .run(&format!("support-bundle prod nyc1 --file a.tar.gz"))
+        .run("support-bundle prod nyc1 --file a.tar.gz")
         .exits(2)
         .says("`a.tar.gz` exists");
 
@@ -147,7 +147,7 @@ fn has_states_events_and_logs_but_no_secret() {
     cluster.add_pod("silent", "a", "i-0b", &json!({}));
     let json = cluster
         .workspace
-        .run(&format!("support-bundle prod nyc1 --output json"))
+        .run("support-bundle prod nyc1 --output json")
         .exits(1)
         .json();
     assert!(
@@ -161,7 +161,7 @@ fn has_states_events_and_logs_but_no_secret() {
         .without_etcd(|| {
             cluster
                 .workspace
-                .run(&format!("support-bundle prod nyc1 --timeout 2s --file b"))
+                .run("support-bundle prod nyc1 --timeout 2s --file b")
         })
         .exits(3);
     assert_eq!(cluster.workspace.shell("ls -A"), before);

@@ -36,7 +36,7 @@ impl<'a> Leftovers<'a> {
             found.add_telemetry(deployment, cluster, |_| true).await?;
             // An apply creates the records of new apps before a region has deployed them.
             let mut records = desired::records(deployment, cluster);
-            records.extend(removed_records(deployment, cluster)?);
+            records.extend(removed_records(deployment, cluster));
             found.add_records(deployment, records).await?;
         }
         found.with_keys(deployment, key_names).await
@@ -48,7 +48,7 @@ impl<'a> Leftovers<'a> {
         let has_left = |component| !deployment.settings().has(component);
         found.add_telemetry(deployment, cluster, has_left).await?;
         found
-            .add_records(deployment, removed_records(deployment, cluster)?)
+            .add_records(deployment, removed_records(deployment, cluster))
             .await?;
         found.with_keys(deployment, Vec::new()).await
     }
@@ -141,10 +141,7 @@ fn place_of<'d>(deployment: &'d Deployment, bucket: &Bucket) -> HomeRegion<'d> {
 }
 
 /// Returns the records of the hosts that a cluster has deployed, and the file no longer has.
-fn removed_records<'a>(
-    deployment: &Deployment,
-    cluster: &'a Cluster,
-) -> Result<Vec<DnsRecord<'a>>> {
+fn removed_records<'a>(deployment: &Deployment, cluster: &'a Cluster) -> Vec<DnsRecord<'a>> {
     let mut records = DnsRecord::of_apps(cluster);
     let settings = deployment.settings();
     let is_kept = |name: &str| {
@@ -152,5 +149,5 @@ fn removed_records<'a>(
             || settings.has_inferadb() && settings.dns_record == name
     };
     records.retain(|record| !is_kept(record.name()));
-    Ok(records)
+    records
 }
