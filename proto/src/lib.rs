@@ -1,4 +1,4 @@
-//! Protobuf messages and gRPC services, generated from `proto/`.
+//! Protobuf messages and gRPC clients, generated from `proto/`.
 //! After a change there, run `make docs`.
 //!
 //! The `.proto` files contain only the messages, fields and methods that this repository uses. They

@@ -4,10 +4,13 @@ use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// The folder of the crate with Talos' API.
+const TALOS: &str = "proto";
+
 /// The folder of each crate, and the files in its `proto/` to compile with their imports.
 const CRATES: [(&str, &[&str]); 2] = [
     (
-        "proto",
+        TALOS,
         &[
             "cosi/state.proto",
             "talos/cluster.proto",
@@ -39,6 +42,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         tonic_prost_build::configure()
             // Callers create the transports, so `connect` methods are not needed.
             .build_transport(false)
+            // The simulated nodes route their requests themselves.
+            .build_server(folder != TALOS)
             .out_dir(generated)
             .compile_fds(protox::compile(files, [sources])?)?;
     }
