@@ -83,7 +83,7 @@ fn failed_liveness_probe(cluster: &Cluster) {
         &format!(
             "✗ Pod {name}: CrashLoopBackOff: container engine exits with code 0 (Completed), 3 \
              restarts, with image `engine:v1` on node `i-0a`. Its liveness or startup probe may \
-             fail. To see the probe's error, run `flux inferadb kubeconfig {NAME}` and `kubectl -n \
+             fail. To see the probe's error, run `flux inferadb kubeconfig prod nyc1` and `kubectl -n \
              inferadb describe pod probed`."
         ),
     );
