@@ -165,8 +165,8 @@ impl World {
         {
             return arguments.to_owned();
         }
-        // Some waits of a drill have a deadline, which a busy machine must not miss.
-        let timeout = if arguments.starts_with("drill") {
+        // Some waits of these commands have a deadline, which a busy machine must not miss.
+        let timeout = if arguments.starts_with("drill") || arguments.starts_with("chaos") {
             "1m"
         } else {
             "1s"
