@@ -14,6 +14,7 @@ use crate::buckets::Bucket;
 use crate::deployed::{self, invalid};
 use crate::environment::Environment;
 use crate::error::Result;
+use crate::names::{DATABASE_LAYER, INFERADB_LAYER};
 use crate::settings::{Home, Profile, Region};
 use crate::yaml_edit;
 
@@ -181,6 +182,13 @@ impl ClusterFile {
     /// Whether its database can become a standby.
     pub(crate) const fn has_both_roles(&self) -> bool {
         self.has_database() && self.profile.is_full()
+    }
+
+    /// Returns the names of the release's layers that depend on the role.
+    pub fn layers_with_role<'a>(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        let database = self.has_database().then_some(DATABASE_LAYER);
+        let inferadb = self.has_inferadb().then_some(INFERADB_LAYER);
+        database.into_iter().chain(inferadb)
     }
 
     /// Returns the bucket with its backups.

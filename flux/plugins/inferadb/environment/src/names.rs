@@ -6,3 +6,7 @@ pub const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
 pub const DATABASE_CLIENT_LABEL: &str = "inferadb.com/database-client";
 /// Followed by a role, it selects the objects of an app that a region with that role leaves out.
 pub const ABSENT_IN: &str = "inferadb.com/absent-in=";
+/// The Flux Kustomization of the database.
+pub(crate) const DATABASE_LAYER: &str = "database";
+/// The Flux Kustomization of InferaDB's services.
+pub(crate) const INFERADB_LAYER: &str = "apps";

@@ -152,6 +152,17 @@ fn status_starts_with_the_crashing_cni_and_does_not_advise_bootstrap() {
 }
 
 #[test]
+fn status_names_a_container_status_that_it_cannot_read() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
+    let pods = vec![pod("hello/web-a", "web:1", json!({ "restartCount": "x" }))];
+    Api::serve(&workspace, "prod-nyc1", pods);
+    workspace
+        .run("status")
+        .says("Pod hello/web-a: cannot read the status of one of its containers");
+}
+
+#[test]
 fn bootstrap_names_failing_pods_while_flux_only_reports_progress() {
     let workspace = trial_with("--components");
     let error = "Back-off pulling image \"web:9\": ErrImagePull: rpc error: code = NotFound desc = \

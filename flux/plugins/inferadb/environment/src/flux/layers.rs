@@ -9,6 +9,7 @@ use super::role::Role;
 use super::{mirrors, patches, sources};
 use crate::environment::Environment;
 use crate::error::Result;
+use crate::names::{DATABASE_LAYER, INFERADB_LAYER};
 use crate::settings::Region;
 
 /// What the layers of one cluster are generated from.
@@ -56,7 +57,7 @@ impl Layers<'_> {
         let mut layers = Vec::new();
         if settings.has_database() {
             // The role removes objects of the optional parts, and the home patches what it adds.
-            let folders = self.parts.folders(self.release, "database").into_iter();
+            let folders = self.parts.folders(self.release, DATABASE_LAYER).into_iter();
             let (mut components, of_home): (Vec<_>, Vec<_>) =
                 folders.partition(|folder| folder.starts_with("flux/optional/"));
             let mode = settings.redundancy(self.region).as_str();
@@ -67,19 +68,19 @@ impl Layers<'_> {
             ]);
             components.extend(of_home);
             let path = format!("flux/database/{}", settings.profile);
-            layers.push(self.of_release("database", path, components));
+            layers.push(self.of_release(DATABASE_LAYER, path, components));
         }
         if settings.has_inferadb() {
             let mut components = vec![
                 format!("flux/inferadb/roles/{role}"),
                 self.cloud_folder("workloads"),
             ];
-            components.extend(self.parts.folders(self.release, "apps"));
+            components.extend(self.parts.folders(self.release, INFERADB_LAYER));
             if settings.runs_stand_in() {
                 components.push("flux/common/stand-in".to_owned());
             }
             let path = format!("flux/inferadb/{}", settings.profile);
-            layers.push(self.of_release("apps", path, components));
+            layers.push(self.of_release(INFERADB_LAYER, path, components));
         }
         layers
     }
@@ -99,7 +100,8 @@ impl Layers<'_> {
     pub(super) fn text(&self, mut layer: Kustomization) -> Result<String> {
         let folders = std::iter::once(&layer.path).chain(&layer.components);
         let mirrors = mirrors::patches(self.environment.settings(), self.release, folders)?;
-        layer.patches = vec![Patches::new("The key `registry_mirrors`", mirrors)];
+        let mirrors = Patches::new("The key `registry_mirrors`", mirrors);
+        layer.patches.push(mirrors);
         let generated = patches::generated(self.environment, self.region, &layer.name);
         layer.patches.extend(generated);
         let of_user = patches::of_user(self.environment, &layer.name)?;

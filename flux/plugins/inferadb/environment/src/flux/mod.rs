@@ -53,7 +53,7 @@ pub(crate) fn files(environment: &Environment, region: &Region) -> Result<Files>
         release: &tree,
         parts: Parts::new(environment, region),
     };
-    let mut files = without_role(&layers)?;
+    let mut files = without_role(&layers, &cluster)?;
     if !cluster.has_both_roles() {
         files.extend(with_role(&layers, Role::Active)?);
     }
@@ -75,7 +75,7 @@ pub(crate) fn files(environment: &Environment, region: &Region) -> Result<Files>
 }
 
 /// Returns the manifests that are the same in both roles.
-fn without_role(layers: &Layers<'_>) -> Result<Files> {
+fn without_role(layers: &Layers<'_>, cluster: &ClusterFile) -> Result<Files> {
     let (environment, region) = (layers.environment, layers.region);
     let settings = settings_text(environment, region);
     let instance = sources::instance(environment, region, layers.release)?;
@@ -86,8 +86,9 @@ fn without_role(layers: &Layers<'_>) -> Result<Files> {
     if let Some(release) = environment.release(region).pinned() {
         files.insert("release.yaml".to_owned(), sources::release(release));
     }
-    let (platform, others) = (layers.of_platform(), layers.with_role(Role::Active));
-    let names: Vec<&str> = platform.iter().chain(&others).map(|it| &*it.name).collect();
+    let platform = layers.of_platform();
+    let mut names: Vec<&str> = platform.iter().map(|it| it.name.as_str()).collect();
+    names.extend(cluster.layers_with_role());
     patches::check_files(environment, &names)?;
     for layer in platform {
         files.insert(format!("{}.yaml", layer.name), layers.text(layer)?);

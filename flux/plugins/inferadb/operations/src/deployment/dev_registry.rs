@@ -73,7 +73,7 @@ pub(crate) async fn push(
         .is_empty()
     {
         delete(deployment).await?;
-        let network = cluster.docker_network().unwrap_or_default();
+        let network = cluster.network_name();
         let run = docker("run").args([
             "--detach",
             "--name",

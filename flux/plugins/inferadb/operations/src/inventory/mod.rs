@@ -260,10 +260,14 @@ impl Cluster {
         self.provider_type == ProviderType::Docker
     }
 
-    /// Returns the name of the network with the containers of a cluster on Docker.
+    /// Returns the name that the network of its region has on Docker.
+    pub(crate) fn network_name(&self) -> String {
+        format!("inferadb.{}.{}", self.environment, self.region)
+    }
+
+    /// Returns the name of the network with its containers, if it is on Docker.
     pub(crate) fn docker_network(&self) -> Option<String> {
-        self.is_on_docker()
-            .then(|| format!("inferadb.{}.{}", self.environment, self.region))
+        self.is_on_docker().then(|| self.network_name())
     }
 
     /// Whether Git gives the cluster a locked copy of the database, which serves no requests.
@@ -274,11 +278,5 @@ impl Cluster {
     /// Whether injecting faults needs a special approval.
     pub fn is_production(&self) -> bool {
         self.profile == Profile::Production
-    }
-
-    /// Returns the Kustomizations of the release that depend on the role.
-    pub(crate) fn layers_with_role(&self) -> impl Iterator<Item = &'static str> + use<> {
-        let inferadb = self.has_inferadb().then_some("apps");
-        std::iter::once("database").chain(inferadb)
     }
 }

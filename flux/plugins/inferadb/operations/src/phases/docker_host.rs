@@ -131,7 +131,7 @@ async fn check_ports(deployment: &Deployment, cluster: &Cluster, region: &Region
         return Ok(());
     }
     let containers = docker(["container", "ls", "--format={{.Names}} {{.Ports}}"]).await?;
-    let own = format!("{}_", cluster.docker_network().unwrap_or_default());
+    let own = format!("{}_", cluster.network_name());
     let (mut problems, mut settings) = (Vec::new(), Vec::new());
     for (listener, default) in region.cloud.descriptor().ingress_ports {
         let ports = region.options.ports.as_ref();

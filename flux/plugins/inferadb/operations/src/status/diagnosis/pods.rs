@@ -180,7 +180,13 @@ pub(super) fn cause(cluster: &Cluster, pod: &Object) -> Option<Cause> {
 }
 
 fn container_failure(cluster: &Cluster, pod: &Object, status: &Value) -> Option<Cause> {
-    let container = ContainerStatus::deserialize(status).ok()?;
+    let container = match ContainerStatus::deserialize(status) {
+        Ok(container) => container,
+        Err(error) => {
+            let text = format!("cannot read the status of one of its containers: {error}");
+            return Some(Cause::new(None, text));
+        }
+    };
     let mut cause = match Problem::of(&container)? {
         Problem::Pull(error) => Cause {
             failure: Some(Failure::Pull),
