@@ -12,6 +12,9 @@ patches:
       - op: add
         path: /spec/values/alertmanager/alertmanagerSpec/volumeMounts/-
         value: { name: email, mountPath: /etc/receivers/email, readOnly: true }
+      - op: test
+        path: /spec/values/alertmanager/config/receivers/2/name
+        value: page
       - op: add
         path: /spec/values/alertmanager/config/receivers/2/email_configs
         value:

@@ -10,6 +10,9 @@ patches:
       - op: add
         path: /spec/values/alertmanager/alertmanagerSpec/volumeMounts/-
         value: { name: heartbeat, mountPath: /etc/receivers/heartbeat, readOnly: true }
+      - op: test
+        path: /spec/values/alertmanager/config/receivers/0/name
+        value: heartbeat
       - op: add
         path: /spec/values/alertmanager/config/receivers/0/webhook_configs
         value:

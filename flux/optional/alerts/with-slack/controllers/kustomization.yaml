@@ -10,6 +10,9 @@ patches:
       - op: add
         path: /spec/values/alertmanager/alertmanagerSpec/volumeMounts/-
         value: { name: slack, mountPath: /etc/receivers/slack, readOnly: true }
+      - op: test
+        path: /spec/values/alertmanager/config/receivers/1/name
+        value: notify
       - op: add
         path: /spec/values/alertmanager/config/receivers/1/slack_configs
         value: &slack
@@ -23,6 +26,9 @@ patches:
               <{{ .runbook_url }}|Runbook> <{{ .dashboard_url }}|Dashboard>
               {{ end }}{{ end }}
             send_resolved: true
+      - op: test
+        path: /spec/values/alertmanager/config/receivers/2/name
+        value: page
       - op: add
         path: /spec/values/alertmanager/config/receivers/2/slack_configs
         value: *slack

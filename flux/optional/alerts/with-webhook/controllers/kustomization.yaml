@@ -10,6 +10,9 @@ patches:
       - op: add
         path: /spec/values/alertmanager/alertmanagerSpec/volumeMounts/-
         value: { name: webhook, mountPath: /etc/receivers/webhook, readOnly: true }
+      - op: test
+        path: /spec/values/alertmanager/config/receivers/2/name
+        value: page
       - op: add
         path: /spec/values/alertmanager/config/receivers/2/webhook_configs
         value:

@@ -12,7 +12,7 @@ use crate::deployed::{self, Roles, invalid, roles_file};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::flux::role_files;
-use crate::generated_file::{GeneratedFile, header, with_header};
+use crate::generated_file::{GeneratedFile, header, source_of};
 
 impl Environment {
     /// Returns the active region of an environment, whatever its file says.
@@ -27,12 +27,16 @@ impl Environment {
     pub fn with_active_region(root: &Path, name: &str, region: &str) -> Result<Vec<GeneratedFile>> {
         let tree = Tree::from_folder(root)?;
         let mut clusters = Vec::new();
-        for (path, owner) in with_header(&tree) {
-            if let Some((folder, ClusterFile::NAME)) = path.rsplit_once('/')
-                && owner == name
-            {
-                let cluster = ClusterFile::parse(path, &tree.text(path)?)?;
-                clusters.push((folder, cluster));
+        for path in tree.files_below("flux/clusters") {
+            let Some((folder, ClusterFile::NAME)) = path.rsplit_once('/') else {
+                continue;
+            };
+            let text = tree.text(path).unwrap_or_default();
+            match ClusterFile::parse(path, &text) {
+                Ok(cluster) if cluster.environment == name => clusters.push((folder, cluster)),
+                Err(error) if source_of(&text) == Some(name) => return Err(error),
+                // The file of another environment must not block a failover.
+                Ok(_) | Err(_) => {}
             }
         }
         let Some((_, active)) = clusters.iter().find(|(_, it)| it.region == region) else {

@@ -1,11 +1,11 @@
 //! The `spec.patches` of the release's layers: what no variable can express, and the user's own.
 
-use inferadb_go_compat::yaml::{self, Kind, Node};
+use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 
 use super::kustomization::Patches;
 use super::public_names;
-use crate::environment::Environment;
+use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::names::GATEWAY_NAMESPACE;
 use crate::settings::{App, Component, Profile, Region, listener_of, secret_of};
@@ -45,32 +45,44 @@ pub(super) fn of_user(environment: &Environment, layer: &str) -> Result<Option<P
         return Ok(None);
     }
     let list = yaml_edit::parse(&file, &environment.tree.text(&file)?)?;
-    let is_patch = |item: &Node| item.at(&["patch"]).and_then(Node::text).is_some();
-    if !matches!(list.kind, Kind::List(_)) || !list.items().iter().all(is_patch) {
-        let message = "expected a list of patches. Give each a `target` and a `patch`.";
-        return Err(invalid(&file, message.to_owned()));
+    let is_patch = |item: &Json| {
+        let mut keys = item.as_object().into_iter().flat_map(|it| it.keys());
+        item["patch"].is_string() && keys.all(|key| key == "patch" || key == "target")
+    };
+    match list.to_json() {
+        Json::Array(items) if items.iter().all(is_patch) => Ok(Some(Patches::new(file, items))),
+        _ => {
+            let message = "expected a list of patches. Give each only a `target` and a `patch`.";
+            Err(invalid(&file, message.to_owned()))
+        }
     }
-    let items = list.items().iter().map(Node::to_json);
-    Ok(Some(Patches::new(file, items)))
 }
 
 /// Fails for a file of patches that neither one of these layers nor a Terraform root reads.
 pub(super) fn check_files(environment: &Environment, layers: &[&str]) -> Result<()> {
-    let folder = format!("patches/{}", environment.name());
-    for file in environment.tree.files_below(&folder) {
-        let name = &file[folder.len() + 1..];
-        let is_ignored = match name.strip_suffix(".yaml") {
-            Some(stem) => !layers.contains(&stem) && !is_for_talos(stem),
-            None => name.contains(".yml"),
+    let own = environment.name();
+    for file in environment.tree.files_below("patches") {
+        let Some((folder, name)) = file["patches/".len()..].split_once('/') else {
+            continue;
         };
-        if is_ignored {
-            let message = format!(
-                "nothing reads this file. Name it `talos/NAME.yaml`, \
-                 `talos/control-plane/NAME.yaml`, or `LAYER.yaml` with one of: {}.",
+        let stem = name.strip_suffix(".yaml");
+        let is_patch = stem.is_some_and(|stem| layers.contains(&stem) || is_for_talos(stem));
+        let lower_case = name.to_lowercase();
+        let is_yaml = [".yaml", ".yml"].iter().any(|it| lower_case.contains(it));
+        let advice = if folder == own && is_yaml && !is_patch {
+            format!(
+                "Name it `talos/NAME.yaml`, `talos/control-plane/NAME.yaml`, or `LAYER.yaml` with \
+                 one of: {}.",
                 layers.join(", ")
-            );
-            return Err(invalid(file, message));
-        }
+            )
+        } else if folder != own && is_patch && !environment.tree.has_file(&file_of(folder)) {
+            format!(
+                "No environment is named `{folder}`. Move the file to `patches/{own}`, or delete it."
+            )
+        } else {
+            continue;
+        };
+        return Err(invalid(file, format!("nothing reads this file. {advice}")));
     }
     Ok(())
 }

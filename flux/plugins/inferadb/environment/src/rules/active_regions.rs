@@ -5,22 +5,25 @@ use std::collections::BTreeMap;
 
 use inferadb_fleet::checks::{Checker, Subject, Violation};
 use inferadb_go_compat::field_path::parse_path;
+use serde_json::json;
 
 pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
+    let mut violations = Vec::new();
     let mut active: BTreeMap<&str, Vec<Subject<'c>>> = BTreeMap::new();
     for subject in checker.subjects() {
         let object = subject.object;
-        let data = &subject.object.0["data"];
-        let is_settings = object.is("", "ConfigMap")
-            && (object.namespace(), object.name()) == ("flux-system", "cluster-settings");
-        if let Some(environment) = data["ENVIRONMENT"]
-            .as_str()
-            .filter(|_| is_settings && data["DATABASE_ROLE"] == "active")
+        let data = &object.0["data"];
+        if object.is("", "ConfigMap")
+            && (object.namespace(), object.name()) == ("flux-system", "cluster-settings")
+            && let Some(environment) = data["ENVIRONMENT"].as_str()
+            && let Some(role) = data["DATABASE_ROLE"].as_str()
         {
-            active.entry(environment).or_default().push(subject);
+            violations.extend(find_other_role(checker, subject, environment, role));
+            if role == "active" {
+                active.entry(environment).or_default().push(subject);
+            }
         }
     }
-    let mut violations = Vec::new();
     for (environment, mut settings) in active {
         settings.dedup_by_key(|subject| &subject.cluster.name);
         let names: Vec<&str> = settings
@@ -42,4 +45,32 @@ pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         }
     }
     violations
+}
+
+/// Finds a layer that the cluster of these settings builds for another role than its own.
+fn find_other_role<'c>(
+    checker: &Checker<'c>,
+    settings: Subject<'c>,
+    environment: &str,
+    role: &str,
+) -> Option<Violation<'c>> {
+    let other = if role == "active" {
+        "standby"
+    } else {
+        "active"
+    };
+    let component = json!(format!("../roles/{other}"));
+    let mut subjects = checker.subjects();
+    subjects.find_map(|layer| {
+        let components = layer.object.0["spec"]["components"].as_array()?;
+        if layer.cluster.name != settings.cluster.name || !components.contains(&component) {
+            return None;
+        }
+        let message = format!(
+            "this layer is for the role `{other}`, but the cluster's role is `{role}`. A commit \
+             moves no data. Run `flux inferadb init {environment}` to restore the roles, and \
+             `flux inferadb failover` to change them."
+        );
+        Some(checker.violation(layer, &parse_path("spec.components"), message))
+    })
 }

@@ -21,7 +21,7 @@ pub static RULES: &[Rule] = &[
     Rule {
         id: "active-region",
         requirement: "At most one cluster of an environment has `DATABASE_ROLE: active` in its \
-             `cluster-settings`",
+             `cluster-settings`, and each cluster has the layers of its role",
         is_strict: false,
         check: active_regions::find_conflicts,
     },

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use clouds::{CloudRegion, ProviderType};
 use inferadb_environment::cluster_file::ClusterFile;
-use inferadb_environment::{Environment, Profile};
+use inferadb_environment::{Environment, Profile, ROLE_SETTINGS};
 use inferadb_terminal::error::{Error, Result};
 
 pub(crate) use access::has_spare_access;
@@ -97,10 +97,11 @@ impl Fleet {
         let mut unreadable = Vec::new();
         for entry in std::fs::read_dir(&folder).map_err(missing)? {
             let entry = entry.map_err(missing)?;
-            let file = entry.path().join(ClusterFile::NAME);
-            if !file.exists() {
+            // Flux does not need the first file, so it can be missing from a running cluster.
+            let files = [ClusterFile::NAME, ROLE_SETTINGS].map(|it| entry.path().join(it));
+            let Some(file) = files.iter().find(|file| file.exists()) else {
                 continue;
-            }
+            };
             match Cluster::read(&root, entry.path()) {
                 Ok(cluster) => clusters.push(cluster),
                 Err(error) => unreadable.push(Unreadable {
@@ -219,8 +220,9 @@ impl Fleet {
 impl Cluster {
     fn read(root: &Path, folder: PathBuf) -> Result<Self> {
         let path = folder.join(ClusterFile::NAME);
-        let text =
-            std::fs::read_to_string(&path).map_err(|error| Error::file("read", &path, error))?;
+        let text = std::fs::read_to_string(&path).map_err(|error| {
+            Error::file("read", &path, error).next("Restore the file from Git's history.")
+        })?;
         let file = ClusterFile::parse(&path.to_string_lossy(), &text)?;
         let active_region = Environment::active_region_of(root, &file.environment)?;
         Ok(Self {

@@ -1,7 +1,7 @@
 //! How a command line names a cluster.
 
 use clap::Args;
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{Error, Result};
 
 use super::{Cluster, Fleet};
 
@@ -22,6 +22,23 @@ impl ClusterArgs {
             Some(region) => fleet.region(&self.environment, region),
             None => fleet.active(&self.environment),
         }
+    }
+
+    /// Like [`Self::find`], for a command that replaces data. After a failover, the checkout can
+    /// still name the old active region, so only a single region is a default.
+    pub(crate) fn find_named<'a>(&self, fleet: &'a Fleet) -> Result<&'a Cluster> {
+        let clusters = fleet.environment(&self.environment)?;
+        if self.region.is_some() || clusters.len() == 1 {
+            return self.find(fleet);
+        }
+        let environment = &self.environment;
+        let choices: Vec<String> = clusters.iter().map(|it| it.arguments()).collect();
+        Err(
+            Error::new(format!("{environment} has several regions")).next(format!(
+                "Name the region: `{}`. `flux inferadb status {environment}` shows the active one.",
+                choices.join("` or `")
+            )),
+        )
     }
 }
 

@@ -68,3 +68,34 @@ ConfigMap c
     assert_eq!((ran.code, ran.out.as_str()), (0, expected), "{}", ran.err);
     assert_eq!(repo.run(&["build"]).out, objects);
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn replicas_and_replacements_are_listed_only_for_their_targets() {
+    let kustomization = "resources: [all.yaml]
+replicas: [{name: web, count: 2}]
+replacements:
+  - source: {name: a, fieldPath: data.key}
+    targets: [{select: {name: b}, fieldPaths: [data.key]}]
+";
+    let objects = [
+        config_map("a", "{key: x}"),
+        config_map("b", "{key: z}"),
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web, namespace: shop}\n".into(),
+    ];
+    let repo = Repo::new(&[
+        ("clusters/one/apps.yaml", &flux("apps", "./apps", "")),
+        ("apps/kustomization.yaml", kustomization),
+        ("apps/all.yaml", &objects.join("---\n")),
+    ]);
+    let ran = repo.run(&["build", "--only", "apps", "--output", "origins"]);
+    for (object, change) in [
+        ("ConfigMap flux-system/b", "data.key"),
+        ("Deployment.apps shop/web", "spec.replicas"),
+    ] {
+        let origins =
+            format!("{object}\n  apps/all.yaml\n  apps/kustomization.yaml\n    {change}\n");
+        assert!(ran.out.contains(&origins), "{ran:?}");
+    }
+    assert_eq!(ran.out.matches("apps/kustomization.yaml").count(), 2);
+}

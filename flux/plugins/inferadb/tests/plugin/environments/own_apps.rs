@@ -288,16 +288,32 @@ fn create_app_writes_nothing_that_would_not_work() {
 fn a_patch_that_nothing_would_apply_is_an_error() {
     let user = User::with("dev");
     for (name, text, message) in [
-        ("app.yaml", "[]", "nothing reads this file"),
-        ("apps.yml", "[]", "nothing reads this file"),
-        ("talos/workers/a.yaml", "{}", "nothing reads this file"),
+        ("qa/app.yaml", "[]", "nothing reads this file"),
+        ("qa/apps.yml", "[]", "nothing reads this file"),
+        ("qa/apps.YAML", "[]", "nothing reads this file"),
+        ("qa/talos/workers/a.yaml", "{}", "nothing reads this file"),
         (
-            "apps.yaml",
+            "q/apps.yaml",
+            "[]",
+            "nothing reads this file. No environment",
+        ),
+        (
+            "q/talos/a.yaml",
+            "{}",
+            "nothing reads this file. No environment",
+        ),
+        (
+            "qa/apps.yaml",
             "kind: Deployment",
             "expected a list of patches",
         ),
+        (
+            "qa/apps.yaml",
+            "[{taget: {}, patch: x}]",
+            "expected a list of patches",
+        ),
     ] {
-        let path = format!("patches/qa/{name}");
+        let path = format!("patches/{name}");
         user.repo.write(&path, text);
         user.refuses("qa", &format!("{path}:1: {message}"));
         user.repo.remove(&path);

@@ -63,3 +63,37 @@ fn diff_warns_when_a_role_changes() {
         }
     }
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn reports_a_standby_with_the_layers_of_the_active_region() {
+    let settings = config_map(
+        "cluster-settings",
+        "ENVIRONMENT: qa, DATABASE_ROLE: standby",
+    );
+    let component = "apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\n";
+    let repo = Repo::new(&[
+        ("clusters/a/settings.yaml", &settings),
+        ("database/qa/status.yaml", &config_map("status", "")),
+        ("database/roles/active/kustomization.yaml", component),
+        ("database/roles/standby/kustomization.yaml", component),
+    ]);
+    for (role, count) in [("standby", 0), ("active", 1)] {
+        let layer = format!(
+            "apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {{name: database, namespace: flux-system}}
+spec:
+  interval: 1h
+  prune: true
+  path: ./database/qa
+  components: [../roles/{role}]
+  sourceRef: {{kind: GitRepository, name: flux-system}}
+"
+        );
+        repo.write("clusters/a/database.yaml", &layer);
+        let findings = format!("{:?}", report(&repo, &[]).findings);
+        let text = "active-region: this layer is for the role `active`";
+        assert_eq!(findings.matches(text).count(), count, "{findings}");
+    }
+}

@@ -17,8 +17,8 @@ use crate::repository::tree::{join, join_secure, parent_of};
 /// The key in `metadata` with the last step. Each step has the previous one under the same key.
 const STEP: &str = "originStep";
 
-/// The fields of a `kustomization.yaml` that change objects, besides `patches`.
-const TRANSFORMERS: [&str; 12] = [
+/// The fields of a `kustomization.yaml` that can change all its objects.
+const TRANSFORMERS: [&str; 10] = [
     "commonannotations",
     "commonlabels",
     "images",
@@ -28,8 +28,6 @@ const TRANSFORMERS: [&str; 12] = [
     "namesuffix",
     "patchesjson6902",
     "patchesstrategicmerge",
-    "replacements",
-    "replicas",
     "transformers",
 ];
 
@@ -85,6 +83,8 @@ fn marked(files: &BTreeMap<String, Vec<u8>>, path: &str, spec: Option<&Value>) -
         let file = (!is_of_spec).then_some(path);
         marked.push(marker(&json!({ "name": ".*" }), file, &[]));
     }
+    let changes = selective_changes(&content).into_iter();
+    marked.extend(changes.map(|(target, fields)| marker(&target, Some(path), &fields)));
     if !marked.is_empty() {
         content["patches"] = marked.into();
     }
@@ -92,6 +92,31 @@ fn marked(files: &BTreeMap<String, Vec<u8>>, path: &str, spec: Option<&Value>) -
         content["buildMetadata"] = json!(["originAnnotations"]);
     }
     Some(content)
+}
+
+/// Returns the targets and the fields of the `replicas` and `replacements` of a `kustomization.yaml`.
+fn selective_changes(content: &Value) -> Vec<(Value, Vec<String>)> {
+    let items = |list: &Value| list.as_array().cloned().unwrap_or_default();
+    let mut changes = Vec::new();
+    for replicas in items(&content["replicas"]) {
+        let kinds = "Deployment|ReplicaSet|ReplicationController|StatefulSet";
+        let target = json!({ "kind": kinds, "name": literal(&replicas["name"]) });
+        changes.push((target, vec!["spec.replicas".to_owned()]));
+    }
+    for replacement in items(&content["replacements"]) {
+        // A marker cannot express a target in another file, or one with exceptions.
+        let targets = items(&replacement["targets"]);
+        if targets.is_empty() || targets.iter().any(|it| it.get("reject").is_some()) {
+            changes.push((json!({ "name": ".*" }), Vec::new()));
+            continue;
+        }
+        for target in targets {
+            let fields = serde_json::from_value(target["fieldPaths"].clone());
+            let fields = fields.unwrap_or_else(|_| vec!["metadata.name".to_owned()]);
+            changes.push((target["select"].clone(), fields));
+        }
+    }
+    changes
 }
 
 /// A patch cannot append to a list that may be missing. But it can copy the whole metadata, which
@@ -108,13 +133,17 @@ fn marker(target: &Value, file: Option<&str>, fields: &[String]) -> Value {
 
 /// Returns the target of a patch that names its object itself.
 fn target_of(patch: &Value) -> Value {
-    let literal = |value: &Value| format!(r"\Q{}\E", value.as_str().unwrap_or_default());
     let metadata = &patch["metadata"];
     let mut target = json!({ "kind": patch["kind"], "name": literal(&metadata["name"]) });
     if let Some(namespace) = metadata.get("namespace") {
         target["namespace"] = literal(namespace).into();
     }
     target
+}
+
+/// Returns the regular expression that matches only this name.
+fn literal(name: &Value) -> String {
+    format!(r"\Q{}\E", name.as_str().unwrap_or_default())
 }
 
 fn fields_of(patch: &Value) -> Vec<String> {

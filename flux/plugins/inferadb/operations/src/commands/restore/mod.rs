@@ -36,6 +36,7 @@ use source::Selection;
 
   # Stop a restore
   flux inferadb restore production nyc1 --abort")]
+#[command(mut_arg("region", |arg| arg.help("Region of the cluster, such as `nyc1` [default: the only one]")))]
 pub struct RestoreArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
@@ -72,7 +73,7 @@ struct Outcome {
 
 pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
-    let cluster = args.cluster.find(&fleet)?;
+    let cluster = args.cluster.find_named(&fleet)?;
     let own_bucket = Bucket::of(cluster, cluster)?;
     let name = Regions::name_of(cluster)?;
     let regions = Regions::open(&fleet, &cluster.environment).await?;

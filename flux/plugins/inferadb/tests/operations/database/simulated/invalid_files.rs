@@ -4,7 +4,8 @@ use super::world::{NYC1, PROMOTE, RESTORE, SFO1, World};
 use crate::database::staging;
 
 /// Edits that Flux ignores, or that concern another environment.
-const EDITS: [&str; 8] = [
+const EDITS: [&str; 9] = [
+    "sed -i /^#/d flux/clusters/*/cluster.yaml",
     "echo 'drain_timout: 20m' >>environments/$name.yaml",
     "sed -i 's/restorable_days: .*/restorable_days: 4500/' environments/$name.yaml",
     "sed -i 's/^release: .*/release: {version: 9.9.9}/' environments/$name.yaml",
@@ -73,7 +74,7 @@ fn no_edit_on_the_branch_keeps_the_roles_from_git() {
 fn a_region_with_invalid_settings_is_never_left_out() {
     let world = World::replicating(3);
     let file = "flux/clusters/prod-lon1/cluster.yaml";
-    for it in ["echo '<<<<<<< HEAD' >", "sed -i /dns_address/d "] {
+    for it in ["echo '<<<<<<< HEAD' >", "sed -i /dns_address/d ", "rm "] {
         edit(world, "production", &format!("{it}{file}"));
         world
             .run_without_changes(PROMOTE)

@@ -51,6 +51,10 @@ fn checks_before_it_deletes() {
             .exits(2)
             .says(message);
     }
+    world
+        .run_without_changes("restore production --backup old --to latest --yes")
+        .exits(2)
+        .says("Name the region: `production nyc1` or `production sfo1`.");
     world.databases().backup_bytes = 180 << 30;
     world
         .run_without_changes(&restore())
