@@ -129,6 +129,7 @@ resource "inferadb_cluster" "lab" {
       content {
         index   = machine.key
         address = machine.value
+        vm_id   = hcloud_server.node["control-plane-${machine.key}"].id
       }
     }
   }
@@ -142,6 +143,7 @@ resource "inferadb_cluster" "lab" {
       content {
         index   = machine.key
         address = machine.value
+        vm_id   = hcloud_server.node["general-${machine.key}"].id
       }
     }
   }

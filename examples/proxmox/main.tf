@@ -41,6 +41,9 @@ resource "proxmox_virtual_environment_vm" "node" {
   boot_order      = ["virtio0", "ide3"]
   stop_on_destroy = true
 
+  # Otherwise, another `node_name` would replace the VM, with its data.
+  migrate = true
+
   # Otherwise, a change of the memory would reboot all VMs at once.
   reboot_after_update = false
 
@@ -111,6 +114,7 @@ resource "inferadb_cluster" "lab" {
       content {
         index   = machine.key
         address = machine.value
+        vm_id   = proxmox_virtual_environment_vm.node["control-plane-${machine.key}"].id
 
         install_disk {
           serial = "control-plane-${machine.key}"
@@ -128,6 +132,7 @@ resource "inferadb_cluster" "lab" {
       content {
         index   = machine.key
         address = machine.value
+        vm_id   = proxmox_virtual_environment_vm.node["general-${machine.key}"].id
 
         install_disk {
           serial = "general-${machine.key}"

@@ -8,6 +8,7 @@ use tf_provider::{Diagnostic, Value};
 pub(crate) const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 pub(crate) const STRICT_REFRESH: &str = "INFERADB_STRICT_REFRESH";
 pub(crate) const SKIP_GLOBAL_SERVICES: &str = "INFERADB_SKIP_GLOBAL_SERVICES";
+pub(crate) const REBUILD_INVENTORY: &str = "INFERADB_REBUILD_INVENTORY";
 
 /// The most that an apply does to running nodes. Each level includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,6 +52,8 @@ pub(crate) struct Safeguards {
     pub(crate) strict_refresh: bool,
     /// Whether the run only repairs existing clusters, while IAM and Route 53 are unavailable.
     pub(crate) skip_global_services: bool,
+    /// Whether a missing inventory is lost, and not just in another place.
+    pub(crate) rebuild_inventory: bool,
 }
 
 impl Safeguards {
@@ -64,6 +67,7 @@ impl Safeguards {
                 || is_configured,
             skip_global_services: variable(SKIP_GLOBAL_SERVICES, "`true` or `false`")?
                 == Some(true),
+            rebuild_inventory: variable(REBUILD_INVENTORY, "`true` or `false`")? == Some(true),
         };
         if safeguards.strict_refresh && safeguards.skip_global_services {
             return Err(

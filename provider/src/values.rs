@@ -1,8 +1,8 @@
 //! Conversions of attribute values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use tf_provider::{Diagnostic, Value, path};
+use tf_provider::{Diagnostic, Set, Value, path};
 
 /// Returns the strings in a list attribute. Null is an empty list. Returns `None` if a value is
 /// unknown.
@@ -67,6 +67,17 @@ pub(crate) fn unknown_at_apply(attribute: &str) -> Diagnostic {
         .detail("Nothing was changed.")
         .at(path!(attribute))
         .bug()
+}
+
+/// Returns the elements of a set, or `None` if one is unknown. Null is an empty set.
+pub(crate) fn string_set(set: &Value<Set<String>>) -> Option<BTreeSet<String>> {
+    if set.is_null() {
+        return Some(BTreeSet::new());
+    }
+    set.known()?
+        .iter()
+        .map(|name| name.known().cloned())
+        .collect()
 }
 
 #[cfg(test)]

@@ -69,6 +69,14 @@ fn check_attribute(
                 .at(path.clone()),
         );
     }
+    // Terraform refuses this only at the top level, and the plan would ignore the value.
+    if !attribute.required && !attribute.optional && !value.is_null() {
+        diagnostics.push(
+            Diagnostic::error(format!("`{name}` is read-only"))
+                .detail(format!("The provider computes `{path}`. Remove it."))
+                .at(path.clone()),
+        );
+    }
     if !attribute.null_elements {
         check_elements(name, &attribute.ty, value, path, diagnostics);
     }
@@ -162,7 +170,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::test_models::{Everything, Nested, configured};
+    use crate::test_models::{Everything, Nested, applied, configured};
     use crate::{Model, Set, Value, path};
 
     /// A cluster.
@@ -208,6 +216,19 @@ mod tests {
         zones[1]: `zones` contains null: `zones[1]` is null. Remove the element, for example with `compact`.
         pool["general"].count: `count` is required: `pool["general"].count` is null, for example because a variable has no value. Set a value.
         "#);
+    }
+
+    #[test]
+    fn refuses_computed_attributes_in_nested_blocks() {
+        let config = Everything {
+            optional_computed: "a".into(),
+            with_default: 1.into(),
+            list: vec![applied("a", "b")].into(),
+            ..Everything::default()
+        };
+        let errors =
+            validate_config::<Everything>(&Everything::schema(), config.to_cty(), |_, _| {});
+        insta::assert_snapshot!(errors, @"list[0].computed: `computed` is read-only: The provider computes `list[0].computed`. Remove it.");
     }
 
     #[test]

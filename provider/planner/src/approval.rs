@@ -31,6 +31,8 @@ pub struct Approval {
     interrupts_api: bool,
     /// The paths of the settings that nodes may lose.
     pub removed_paths: BTreeSet<String>,
+    /// Whether the plan ends before a step that exceeds the limit of disruption.
+    pub is_partial: bool,
     /// The lines that the user has seen.
     pub outline: Outline,
 }
@@ -121,9 +123,14 @@ impl Approval {
     }
 
     /// Returns the disruptions of a later plan that are not approved, such as `reboot general-0`.
+    /// A partial approval expects some, so only the next step counts.
     pub fn excess(&self, plan: &Plan) -> BTreeSet<String> {
         let mut excess = BTreeSet::new();
-        for planned in &plan.steps {
+        let checked = if self.is_partial { 1 } else { plan.steps.len() };
+        for planned in plan.steps.iter().take(checked) {
+            if self.is_partial && planned.step.begins_replacement() {
+                excess.insert("begin to replace nodes".to_owned());
+            }
             if planned.interrupts_api && !self.interrupts_api {
                 excess.insert("restart the only API server".to_owned());
             }

@@ -155,8 +155,8 @@ impl<'a> Writer<'a> {
         let kubernetes = &self.spec.kubernetes;
         let pool = self.spec.pool_of(&target.node);
         let extensions = pool
-            .and_then(|pool| pool.extensions.as_deref())
-            .unwrap_or(self.extensions);
+            .and_then(|pool| pool.extensions.get(&target.node.index))
+            .map_or(self.extensions, String::as_str);
         let machine = self.observed.machine(&target.id);
         let mentions = || {
             self.lines

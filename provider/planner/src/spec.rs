@@ -59,8 +59,8 @@ pub struct Pool {
     pub machine_type: String,
     /// Its own version of Talos.
     pub talos: Option<Version>,
-    /// Its own system extensions, in words.
-    pub extensions: Option<String>,
+    /// The system extensions of each node, in words, by index.
+    pub extensions: BTreeMap<u32, String>,
     /// The zones that nodes may stay in. `None` for all.
     pub listed_zones: Option<Vec<String>>,
     /// The zones that new nodes can be created in.

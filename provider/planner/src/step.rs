@@ -172,6 +172,15 @@ impl Action {
 }
 
 impl Step {
+    /// Returns whether it creates machines for which a later step deletes others.
+    pub fn begins_replacement(&self) -> bool {
+        match self {
+            Self::Create { nodes, .. } => nodes.iter().any(|new| new.replaces.is_some()),
+            Self::ApplyGroups { .. } => true,
+            _ => false,
+        }
+    }
+
     /// Returns whether it can delete nodes of a running cluster.
     pub fn deletes_nodes(&self) -> bool {
         matches!(

@@ -42,7 +42,7 @@ pub enum NoRepair {
     Pool,
     /// So many other nodes are unhealthy that the cause is probably not the machine.
     Cluster,
-    /// Another reason held when the running apply was planned.
+    /// The limit of disruption forbids it, or another reason held when the apply was planned.
     NotPlanned,
     /// The user lists the machines, so there is no other to take its place.
     Listed,

@@ -3,6 +3,7 @@
 
 mod adopt;
 mod credentials;
+mod export;
 mod requests;
 
 use std::io::{self, Write};
@@ -49,6 +50,7 @@ enum CredentialsCommand {
     Kubeconfig(credentials::KubeconfigArgs),
     Talosconfig(credentials::TalosconfigArgs),
     Credential(credentials::CredentialArgs),
+    Export(export::ExportArgs),
 }
 
 fn cluster_id(text: &str) -> Result<String, String> {
@@ -128,6 +130,7 @@ async fn execute(
         CredentialsCommand::Credential(args) => {
             Box::pin(credentials::credential(provider, args)).await
         }
+        CredentialsCommand::Export(args) => Box::pin(export::run(provider, args)).await,
     }
 }
 

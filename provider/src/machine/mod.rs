@@ -6,7 +6,7 @@ mod waiting;
 
 pub(crate) use self::data_source::MachineDataSource;
 pub(crate) use self::refusals::explain;
-pub(crate) use self::waiting::{NotWaiting, Waiting, describe_disk};
+pub(crate) use self::waiting::{NotWaiting, Waiting, describe_disk, hard_disk};
 
 pub(crate) fn validate_address(text: &str) -> Result<(), String> {
     match text.parse::<std::net::Ipv4Addr>() {

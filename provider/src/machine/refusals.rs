@@ -19,6 +19,12 @@ pub(crate) fn explain(refusal: &InstallRefusal, machine: &Waiting) -> String {
                  `address`, or give a cloned VM its own UUID."
             );
         }
+        InstallRefusal::OldEtcdData => {
+            return "Its volume `EPHEMERAL` is from an earlier node. etcd would start with that data, \
+                    and never join. Choose \"Reset Talos installation\" in its boot menu, which \
+                    erases the data of its pods too."
+                .to_owned();
+        }
         InstallRefusal::NoDisk => {
             "Talos needs to know its disk. Add the block `install_disk`.".to_owned()
         }

@@ -3,8 +3,10 @@
 use std::fmt;
 use std::net::Ipv4Addr;
 
-use planner::listed::{HardDisk, WaitingMachine};
-use talos::client::{CertificateFingerprint, Client, Disk, Error, ErrorKind, Platform, Stage};
+use planner::listed::{HardDisk, Signature, WaitingMachine};
+use talos::client::{
+    BootedImage, CertificateFingerprint, Client, Disk, Error, ErrorKind, Platform, Stage,
+};
 use talos::version::TalosVersion;
 
 /// A machine that waits for its first config.
@@ -14,6 +16,7 @@ pub(crate) struct Waiting {
     pub(crate) uuid: String,
     pub(crate) disks: Vec<Disk>,
     pub(crate) platform: Platform,
+    pub(crate) image: BootedImage,
     /// `None` for versions that do not tell it in maintenance mode.
     pub(crate) version: Option<TalosVersion>,
     /// Whether it is one of those, which are older than v1.14.
@@ -60,7 +63,8 @@ impl fmt::Display for NotWaiting {
             ),
             Self::HasConfig => formatter.write_str(
                 "already has a machine config. Check the address. To use the machine anyway, \
-                 reset it with the credentials of its cluster, or from its boot menu.",
+                 reset it with the credentials of its cluster, or from its boot menu. That erases \
+                 the data of its pods.",
             ),
             Self::Silent(cause) => write!(
                 formatter,
@@ -88,8 +92,12 @@ impl Waiting {
             }
             _ => return Err(NotWaiting::HasConfig),
         }
-        let (uuid, disks, platform) =
-            tokio::try_join!(client.hardware_id(), client.disks(), client.platform())?;
+        let (uuid, disks, platform, image) = tokio::try_join!(
+            client.hardware_id(),
+            client.disks(),
+            client.platform(),
+            client.booted_image()
+        )?;
         let version = match client.version().await {
             Err(Error {
                 kind: ErrorKind::Unimplemented(_),
@@ -102,6 +110,7 @@ impl Waiting {
             uuid,
             disks,
             platform,
+            image,
             hides_version: version.is_none(),
             version: version.and_then(|it| TalosVersion::parse(&it).ok()),
         })
@@ -119,21 +128,33 @@ impl Waiting {
 
     /// Returns the machine in the planner's terms.
     pub(crate) fn facts(&self) -> WaitingMachine {
-        let disk = |disk: &Disk| HardDisk {
-            path: disk.path.clone(),
-            size: disk.size,
-            serial: disk.serial.clone(),
-            wwid: disk.wwid.clone(),
-            has_data: disk.has_data,
-            has_system_volumes: disk.has_system_volumes,
-            is_system_disk: disk.is_system_disk,
-        };
+        let mut system_disks = self.disks.iter().filter(|disk| disk.is_system_disk);
         WaitingMachine {
             uuid: self.uuid.clone(),
-            disks: self.disks.iter().map(disk).collect(),
+            disks: self.disks.iter().map(hard_disk).collect(),
             // The installer of an upgrade validates the config for the platform.
             needs_disk_in_config: self.platform.name == "metal",
+            may_have_etcd_data: system_disks.any(|disk| disk.has_etcd_volume),
         }
+    }
+}
+
+/// Returns a disk in the planner's terms.
+pub(crate) fn hard_disk(disk: &Disk) -> HardDisk {
+    HardDisk {
+        path: disk.path.clone(),
+        size: disk.size,
+        serial: disk.serial.clone(),
+        wwid: disk.wwid.clone(),
+        has_data: disk.has_data,
+        signature: match disk.signature.as_deref() {
+            None => Signature::None,
+            Some("gpt") => Signature::Gpt,
+            Some(_) => Signature::Other,
+        },
+        labels: disk.labels.clone(),
+        has_system_volumes: disk.has_system_volumes,
+        is_system_disk: disk.is_system_disk,
     }
 }
 

@@ -7,8 +7,10 @@ use super::external_dns::ExternalDns;
 use super::model::RegionModel;
 use super::state::region_id;
 use crate::diagnostics;
+use crate::ids::RegionId;
 use crate::ownership;
 use crate::provider_data::ProviderData;
+use crate::values::list_value;
 
 pub(super) async fn read(
     cx: &ReadContext<ProviderData>,
@@ -44,7 +46,15 @@ pub(super) async fn read(
                 ownership::unrecognized(&id.to_string(), &format!("Network `{network}`")).into(),
             );
         }
-        return Ok(None);
+        if !is_missing_in_inventory(&*connection.cloud, &id, &state)
+            .await
+            .map_err(failed)?
+        {
+            return Ok(None);
+        }
+        cx.provider_data.planned.add_state(ownership_id);
+        let drift = list_value(&["the inventory is missing"]);
+        return Ok(Some(RegionModel { drift, ..state }));
     };
     let Some(existing) = connection
         .cloud
@@ -64,6 +74,19 @@ pub(super) async fn read(
         .refresh(&state, existing)
         .await?,
     ))
+}
+
+/// Returns whether an inventory has no entry for a finished region. The region then stays in the
+/// state: a new one would get another ownership ID, which the right inventory would refuse.
+pub(super) async fn is_missing_in_inventory(
+    cloud: &dyn Cloud,
+    id: &RegionId,
+    state: &RegionModel,
+) -> clouds::Result<bool> {
+    let is_finished = state.status.as_str() == Some(ownership::READY);
+    Ok(cloud.inventory().is_some()
+        && is_finished
+        && ownership::region(cloud, &id.scope()).await?.is_none())
 }
 
 /// Returns the network that the region has created, if it exists and no other state owns it. If

@@ -8,6 +8,7 @@ use super::create::check_dns_zones;
 use super::dns_blocks;
 use super::external_dns::ExternalDns;
 use super::model::RegionModel;
+use super::read::is_missing_in_inventory;
 use super::spec::spec;
 use super::state::{applied, region_id};
 use crate::diagnostics;
@@ -37,6 +38,13 @@ pub(super) async fn update(
     let summary = format!("Cannot update region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let ownership_id = OwnershipId(prior.ownership_id.require("ownership_id")?.clone());
+    if is_missing_in_inventory(cloud, &id, prior)
+        .await
+        .map_err(failed)?
+    {
+        let restore = clouds::ApplyContext::new(&ownership_id, None);
+        cloud.apply_region(&spec, &restore).await.map_err(failed)?;
+    }
     let anchor = ownership::owned_region(
         cloud,
         &id.scope(),

@@ -63,8 +63,8 @@ const VOLUMES: [(&str, &[&str]); 4] = [
 
 /// Returns whether a node must reboot before the whole change from `old` to `new` takes effect.
 pub fn requires_reboot(old: &MachineConfig, new: &MachineConfig, version: &TalosVersion) -> bool {
-    let old = old.documents();
-    let new = new.documents();
+    let old = &old.meaning(version);
+    let new = &new.meaning(version);
     changes_machine(old, new, version)
         || changes_services(old, new)
         || changes_volumes(old, new)

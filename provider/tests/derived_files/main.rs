@@ -23,9 +23,10 @@ fn schema_of(resource: &str) -> Block {
 }
 
 /// Returns a schema without what no variable and no key can set: computed attributes, and the
-/// blocks for existing machines, which only the provider supports.
+/// settings for existing machines, which only the provider supports.
 fn arguments(mut block: Block) -> Block {
     block.attributes.retain(|_, it| it.required || it.optional);
+    block.attributes.remove("installer");
     block
         .blocks
         .retain(|name, _| name != "metal" && name != "machine");

@@ -60,6 +60,7 @@ resource "inferadb_cluster" "this" {
       extensions      = var.worker_pools[worker_pool.value].extensions
       max_surge       = var.worker_pools[worker_pool.value].max_surge
       max_unavailable = var.worker_pools[worker_pool.value].max_unavailable
+      schematic_id    = var.worker_pools[worker_pool.value].schematic_id
       taints          = var.worker_pools[worker_pool.value].taints
       talos_version   = var.worker_pools[worker_pool.value].talos_version
       zones           = var.worker_pools[worker_pool.value].zones

@@ -89,6 +89,7 @@ variable "worker_pools" {
     extensions      = optional(set(string))
     max_surge       = optional(number)
     max_unavailable = optional(number)
+    schematic_id    = optional(string)
     taints          = optional(list(string))
     talos_version   = optional(string)
     zones           = optional(list(string))
@@ -394,7 +395,7 @@ variable "ingress" {
 }
 
 variable "max_disruption" {
-  description = "Most that an update may do to running nodes: `none`, `reboot`, or `replace`, which also allows deleting them. An update that needs more fails before it changes the cluster. The environment variable `INFERADB_MAX_DISRUPTION` can lower it. Defaults to `replace`."
+  description = "Most that an update may do to running nodes: `none`, `reboot`, or `replace`, which also allows deleting them. An update that needs more fails before it changes the cluster, except that it still replaces a lost member of etcd. The environment variable `INFERADB_MAX_DISRUPTION` can lower it. Defaults to `replace`."
   type        = string
   default     = null
 }

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
-use sandbox::cli_config;
 use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Fault, Injection, Matcher};
 use sandbox::nodes::{Content, Machine};
@@ -14,9 +13,9 @@ use talos::patch::Patch;
 use talos::secrets::{ClusterDetails, SecretsBundle};
 use talos::version::{KubernetesVersion, TalosVersion};
 use terraform_driver::Kind;
-use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, TALOS};
+use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 
-use super::lab::{Lab, disk, installed};
+use super::lab::{BOARD, INSTALLER, Lab, NOTHING, disk, installed, reset};
 
 const MACHINES: [u8; 4] = [1, 2, 3, 4];
 const PASSWORD: &str = "registry-password";
@@ -29,8 +28,20 @@ fn registry_patch() -> String {
 
 /// Starts three control-plane nodes and a worker with the configs of `talosctl gen config`.
 async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str, has_hostnames: bool) {
+    let disks = || vec![disk("sda", Some("SYSTEM"), Content::Talos)];
+    let machines = MACHINES.map(|number| (lab.machine(number, disks()), shared_patch.to_owned()));
+    start_machines(lab, contract, machines.into(), has_hostnames).await;
+}
+
+/// Starts machines from 1, each with a patch. The first three are the control plane.
+async fn start_machines(
+    lab: &mut Lab,
+    contract: &str,
+    machines: Vec<(Machine, String)>,
+    has_hostnames: bool,
+) {
     let secrets = SecretsBundle::generate().unwrap();
-    let version = TalosVersion::parse(TALOS).unwrap();
+    let version = TalosVersion::parse(&lab.cluster.talos_version).unwrap();
     let contract = TalosVersion::parse(contract).unwrap();
     let cluster = ClusterInput {
         cluster_name: "Home_Lab".to_owned(),
@@ -47,8 +58,9 @@ async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str, has_ho
         original_endpoint: None,
         external_cloud_provider: false,
     };
-    for number in MACHINES {
-        let role = if number == 4 {
+    let names: Vec<String> = machines.iter().map(|(it, _)| it.name.clone()).collect();
+    for ((machine, patch), number) in machines.into_iter().zip(1..) {
+        let role = if number > 3 {
             Role::Worker
         } else {
             Role::ControlPlane
@@ -60,7 +72,7 @@ async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str, has_ho
             json!({ "machine": { "network": { "hostname": name } } })
         };
         let vip = json!({ "apiVersion": "v1alpha1", "kind": "Layer2VIPConfig", "name": lab.vip(), "link": "eth0" });
-        let mut texts = vec![shared_patch.to_owned()];
+        let mut texts = vec![patch];
         texts.extend(has_hostnames.then(|| hostname.to_string()));
         texts.extend((role == Role::ControlPlane).then(|| vip.to_string()));
         let patches: Vec<Patch> = texts
@@ -69,7 +81,7 @@ async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str, has_ho
             .collect();
         let node = NodeInput {
             install_disk: Some("/dev/sda".to_owned()),
-            install_image: Some(format!("ghcr.io/siderolabs/installer:{TALOS}")),
+            install_image: Some(format!("ghcr.io/siderolabs/installer:{version}")),
             patches: &patches,
             ..NodeInput::new(role)
         };
@@ -77,7 +89,6 @@ async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str, has_ho
             .unwrap()
             .to_yaml()
             .to_owned();
-        let machine = lab.machine(number, vec![disk("sda", Some("SYSTEM"), Content::Talos)]);
         lab.nodes().add_machine(Machine {
             config: Some(config),
             ..machine
@@ -88,12 +99,8 @@ async fn start_cluster(lab: &mut Lab, contract: &str, shared_patch: &str, has_ho
     while first.bootstrap().await.is_err() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    while !MACHINES
-        .iter()
-        .all(|number| lab.nodes().is_ready(&format!("m{number}")))
-    {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    lab.wait_until_ready(&names.iter().map(String::as_str).collect::<Vec<_>>())
+        .await;
     lab.nodes().with_kubernetes("m4", |kubernetes, node| {
         kubernetes.add_pod("default", "web", node, PodKind::Plain, [].into());
     });
@@ -120,15 +127,7 @@ async fn draft(lab: &Lab, control_plane: &[u8], workers: &[u8]) -> String {
         "--workers",
         &list(workers),
     ];
-    let run = lab
-        .workspace
-        .start_program(&cli_config::provider().unwrap(), &arguments)
-        .unwrap();
-    run.finish(lab.workspace.limit())
-        .await
-        .unwrap()
-        .succeeds()
-        .stdout
+    lab.command(&arguments).await.succeeds().stdout
 }
 
 fn configs(lab: &Lab) -> Vec<MachineConfig> {
@@ -332,7 +331,8 @@ async fn a_cluster_whose_state_is_lost_is_adopted_again(kind: Kind) {
     std::fs::remove_file(lab.workspace.path().join("terraform.tfstate")).unwrap();
     let before = lab.world.ledger().newest();
     lab.write(&draft(&lab, &[1], &[2]).await);
-    lab.workspace.apply().await.unwrap().succeeds();
+    let applied = lab.workspace.apply().await.unwrap();
+    applied.succeeds().warns(&["Another state may manage"]);
     lab.world.assert_unchanged_since(before);
     let state = lab
         .workspace
@@ -340,4 +340,183 @@ async fn a_cluster_whose_state_is_lost_is_adopted_again(kind: Kind) {
         .await
         .unwrap();
     assert!(state["nodes"]["general-7"].is_object());
+
+    // The inventory had the only copy of the secrets, apart from `secrets_wo`.
+    std::fs::remove_dir_all(lab.inventory()).unwrap();
+    std::fs::create_dir(lab.inventory()).unwrap();
+    lab.workspace.set("INFERADB_REBUILD_INVENTORY", "true");
+    lab.workspace.apply().await.unwrap().succeeds();
+    lab.workspace.unset("TF_VAR_secrets");
+    lab.workspace.plan().await.unwrap().is_empty_plan();
+}
+
+/// Removes the block of a machine from a configuration that `adopt` has written.
+fn take_block(lab: &Lab, hcl: &mut String, number: u8) -> String {
+    let address = hcl.find(&format!("\"{}\"", lab.address(number))).unwrap();
+    let start = hcl[..address].rfind("\n    machine {").unwrap();
+    let end = address + hcl[address..].find("\n    }\n").unwrap() + "\n    }".len();
+    hcl.drain(start..end).collect()
+}
+
+#[acceptance(slow)]
+async fn machines_keep_their_images_and_data_through_kills(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.cluster.talos_version = PREVIOUS_TALOS.to_owned();
+    let board = lab.schematic(BOARD);
+    lab.nodes().schematics().publish_installer(INSTALLER);
+    let machine = |number: u8| {
+        let data = disk("sdb", Some("DATA"), Content::Empty);
+        let machine = lab.machine(
+            number,
+            vec![disk("sda", Some("SYSTEM"), Content::Talos), data],
+        );
+        (machine, "machine: {sysctls: {a: b}}".to_owned())
+    };
+    let mut machines: Vec<_> = (1..=5).map(machine).collect();
+    machines[3].0.schematic = Some(board.clone());
+    machines[4].1 = format!(
+        "machine: {{install: {{image: '{INSTALLER}:v1.12.0', extraKernelArgs: [net.ifnames=0]}}}}\n---\n\
+         {{apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, \
+         provisioning: {{diskSelector: {{match: '!system_disk'}}, minSize: 1GiB}}}}"
+    );
+    start_machines(&mut lab, PREVIOUS_TALOS, machines, true).await;
+    assert_eq!(lab.nodes().take_erasures(), ["m5: sdb"]);
+    let mut hcl = draft(&lab, &[1, 2, 3], &[4, 5]).await;
+    assert!(hcl.contains("net.ifnames"), "{hcl}");
+    lab.write(&hcl);
+    lab.workspace.apply().await.unwrap().succeeds();
+    lab.workspace.plan().await.unwrap().is_empty_plan();
+
+    hcl = hcl.replace(
+        &format!("talos_version      = \"{PREVIOUS_TALOS}"),
+        &format!("talos_version = \"{TALOS}"),
+    );
+    let entry = "kernel_argument:net.ifnames";
+    lab.write(&hcl);
+    lab.workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`workers-1` would lose", entry]);
+    hcl = hcl.replace(
+        "installer = ",
+        &format!("accept_image_loss = [\"{entry}\"]\ninstaller = "),
+    );
+    lab.write(&hcl.replace("installer = ", "# "));
+    lab.workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&[&format!("installer:{INSTALLER}")]);
+
+    let apply_with_kill = async |hcl: &str, at: Matcher| {
+        lab.write(hcl);
+        lab.world.kill_provider_at(&lab.workspace, at).await;
+        lab.workspace.apply().await.unwrap().succeeds();
+        lab.workspace.plan().await.unwrap().is_empty_plan();
+    };
+    apply_with_kill(&hcl, Matcher::talos("Reboot").on("m5")).await;
+    let boots = || ["m4", "m5"].map(|name| lab.nodes().boots(name));
+    let upgraded = boots();
+    hcl = hcl.replace("name = \"workers\"", "name = \"boards\"");
+    apply_with_kill(&hcl, Matcher::talos("ApplyConfiguration").on("m4")).await;
+    let block = take_block(&lab, &mut hcl, 5);
+    hcl = hcl.replace(
+        "\n  worker_pool {",
+        &format!("\nworker_pool {{\nname = \"storage\"{block}\n}}\n  worker_pool {{"),
+    );
+    apply_with_kill(&hcl, Matcher::talos("ApplyConfiguration").on("m5")).await;
+
+    assert_eq!(boots(), upgraded);
+    assert_eq!(lab.nodes().take_erasures(), NOTHING);
+    assert_eq!(lab.nodes().schematic("m4"), Some(board));
+    assert_eq!(
+        lab.nodes().schematic("m5"),
+        None,
+        "the stock installer has one"
+    );
+    for (name, node) in [("m4", "boards-0"), ("m5", "storage-1")] {
+        assert_eq!(lab.nodes().talos_version(name).unwrap(), TALOS);
+        assert!(lab.nodes().config(name).unwrap().contains(node));
+    }
+    lab.world.assert_valid_nodes();
+}
+
+#[acceptance(slow)]
+async fn a_removal_fails_if_the_machine_returns_as_a_member(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    start_cluster(&mut lab, TALOS, "machine: {sysctls: {a: b}}", true).await;
+    let mut hcl = draft(&lab, &[1, 2, 3], &[4]).await;
+    lab.write(&hcl);
+    lab.workspace.apply().await.unwrap().succeeds();
+    for number in [4, 3] {
+        take_block(&lab, &mut hcl, number);
+        lab.write(&hcl);
+        let refused = lab.workspace.apply().await.unwrap();
+        refused
+            .fails()
+            .says(&["has returned with a config", "shut_down_after_reset"]);
+        let name = format!("m{number}");
+        lab.wait_until_ready(&[&name]).await;
+        lab.write(&hcl.replace("  metal {", "  metal {\nshut_down_after_reset = true"));
+        lab.workspace.apply().await.unwrap().succeeds();
+        lab.workspace.plan().await.unwrap().is_empty_plan();
+        assert!(lab.nodes().is_off(&name));
+        assert_eq!(lab.nodes().take_erasures(), reset(&[number, number]));
+    }
+}
+
+#[acceptance(slow)]
+async fn the_patch_that_made_a_config_describes_it(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    let file = "machine: {files: [{op: create, path: /var/a, content: secret MODE}]}";
+    // As `talosctl` writes it.
+    start_cluster(
+        &mut lab,
+        "v1.11.0",
+        &file.replace(" MODE", ", permissions: 0o0"),
+        true,
+    )
+    .await;
+    let hcl = draft(&lab, &[1, 2, 3], &[4]).await;
+    let with_patch = |mode: &str| {
+        let patch = file.replace(" MODE", mode);
+        hcl.replace(
+            "    machine {",
+            &format!("machine {{\nconfig_patches_wo = [{patch:?}]"),
+        )
+    };
+    lab.write(&with_patch(", permissions: 420"));
+    lab.workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["machine.files[/var/a].permissions"]);
+    lab.write(&with_patch(""));
+    lab.workspace.apply().await.unwrap().succeeds();
+    lab.workspace.plan().await.unwrap().is_empty_plan();
+    assert_undisturbed(&lab);
+    let state = std::fs::read_to_string(lab.workspace.path().join("terraform.tfstate")).unwrap();
+    assert!(!state.contains("/var/a, content"));
+    lab.write(&hcl.replace(PREVIOUS_KUBERNETES, KUBERNETES));
+    let refused = lab.workspace.plan().await.unwrap();
+    refused
+        .fails()
+        .says(&["worker_pool.workers.machine.0.config_patches_wo"]);
+}
+
+#[acceptance(slow)]
+async fn adopts_a_worker_whose_config_has_no_cluster_name(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    start_cluster(&mut lab, "v1.11.0", "machine: {sysctls: {a: b}}", true).await;
+    let config = lab.nodes().config("m4").unwrap();
+    let lines = config.lines().filter(|line| !line.contains("clusterName"));
+    let older = lines.collect::<Vec<_>>().join("\n");
+    assert!(config.contains("clusterName"));
+    lab.nodes().apply_config("m4", &older).await.unwrap();
+    lab.write(&draft(&lab, &[1, 2, 3], &[4]).await);
+    lab.workspace.plan().await.unwrap().has_changes();
 }

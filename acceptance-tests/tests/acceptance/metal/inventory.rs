@@ -1,15 +1,20 @@
 //! The directory or bucket with the inventory.
 
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Fault, Injection, Matcher};
+use talos::client::{Client, Identity};
+use talos::secrets::SecretsBundle;
 use terraform_driver::Kind;
 
 use super::lab::{BUCKET, Lab, reset, suggested_adoption};
 use crate::harness::imports::import_finished;
 use crate::harness::kubernetes::node_names;
 use crate::harness::signals::Signal;
+
+const REBUILD: &str = "INFERADB_REBUILD_INVENTORY";
 
 /// Returns the paths of all files below a folder.
 pub(super) fn files(folder: &Path) -> Vec<String> {
@@ -34,19 +39,39 @@ pub(super) fn files(folder: &Path) -> Vec<String> {
 #[acceptance(slow)]
 async fn rebuilds_lost_inventory_from_the_state(kind: Kind) {
     let mut lab = Lab::with_cluster(kind, 1, 1).await;
-    std::fs::remove_dir_all(lab.inventory()).unwrap();
+    let owner = async |lab: &Lab| {
+        let region = lab.workspace.attributes("inferadb_region.nyc1").await;
+        region.unwrap()["ownership_id"].clone()
+    };
+    let first_owner = owner(&lab).await;
+    let former = lab.workspace.path().join("former");
+    std::fs::rename(lab.inventory(), &former).unwrap();
     std::fs::create_dir(lab.inventory()).unwrap();
     let before = lab.world.ledger().newest();
+    lab.apply().await.fails().says(&["is missing", REBUILD]);
+    lab.workspace.set(REBUILD, "true");
     lab.plan()
         .await
         .has_changes()
         .warns(&["inventory of cluster `demo` is missing"]);
-    assert_eq!(files(&lab.inventory()), [""; 0], "a plan writes nothing");
+    assert_eq!(
+        files(&lab.inventory()),
+        [""; 0],
+        "only an apply on request writes"
+    );
+    lab.workspace.unset(REBUILD);
     lab.workspace.apply_plan().await.unwrap().succeeds();
     lab.world.assert_unchanged_since(before);
     lab.plan().await.is_empty_plan();
     // The command has only the inventory.
     assert_eq!(node_names(&lab.workspace).await.len(), 2);
+    assert_eq!(owner(&lab).await, first_owner);
+
+    let variable = "INFERADB_METAL_INVENTORY";
+    lab.workspace.set(variable, former.to_str().unwrap());
+    lab.apply().await.fails().says(&["is outdated"]);
+    lab.workspace
+        .set(variable, lab.inventory().to_str().unwrap());
 
     lab.cluster.metal = "wipe_on_destroy = true".to_owned();
     lab.apply().await.succeeds();
@@ -79,7 +104,7 @@ async fn a_bucket_has_no_unencrypted_key(kind: Kind) {
     lab.plan().await.is_empty_plan();
 
     let config = lab.nodes().config("m1").unwrap();
-    let secrets = talos::secrets::SecretsBundle::from_machine_config(config.as_bytes()).unwrap();
+    let secrets = SecretsBundle::from_machine_config(config.as_bytes()).unwrap();
     let objects = lab.world.digitalocean().objects(BUCKET).unwrap();
     assert_eq!(objects.len(), 3, "{:?}", objects.keys());
     for (key, content) in objects {
@@ -156,4 +181,28 @@ async fn the_inventory_of_a_destroyed_cluster_is_not_taken_for_lost(kind: Kind) 
     assert!(objects().keys().eq(["regions/test/lab.json"]));
     lab.workspace.destroy().await.unwrap().succeeds();
     assert!(objects().is_empty());
+}
+
+#[acceptance(slow)]
+async fn an_export_gives_access_after_a_destroy(kind: Kind) {
+    let lab = Lab::with_cluster(kind, 1, 1).await;
+    let export = ["export", "test/metal/local/lab/demo", "--output", "saved"];
+    lab.command(&export).await.succeeds();
+    let refused = lab.command(&export).await;
+    assert_eq!(refused.code, Some(1), "it overwrites nothing");
+    lab.workspace.destroy().await.unwrap().succeeds();
+
+    let folder = lab.workspace.path().join("saved");
+    assert_eq!(
+        folder.metadata().unwrap().permissions().mode() & 0o777,
+        0o700
+    );
+    let read = |name: &str| std::fs::read_to_string(folder.join(name)).unwrap();
+    assert_eq!(read("general-0.yaml"), lab.nodes().config("m2").unwrap());
+    let expiry = talos::credentials::expiry(&read("talosconfig")).unwrap();
+    assert!(expiry > time::OffsetDateTime::now_utc() + time::Duration::days(364));
+    let (secrets, _) = SecretsBundle::from_file(read("secrets.yaml").as_bytes()).unwrap();
+    let identity = Identity::talos_admin(&secrets, time::Duration::HOUR).unwrap();
+    let node = Client::new(&lab.address(1).to_string(), &identity).unwrap();
+    node.version().await.unwrap();
 }

@@ -15,6 +15,12 @@ use crate::harness::world::World;
 
 pub(super) const SIZE: u64 = 64 << 30;
 pub(super) const BUCKET: &str = "lab-inventory";
+pub(super) const NOTHING: [&str; 0] = [];
+/// The schematic of a Raspberry Pi.
+pub(super) const BOARD: &str = "overlay: {image: siderolabs/sbc-raspberrypi, name: rpi_generic}\n\
+                                customization: {extraKernelArgs: [console=ttyAMA0]}";
+/// A repository with installers that no Image Factory has built.
+pub(super) const INSTALLER: &str = "registry.example.com/boards/installer";
 const VIP: u8 = 250;
 
 /// The sandbox, and a workspace. Machine N is `mN`, with the address `NETWORK.N`.
@@ -32,6 +38,8 @@ pub(super) struct Cluster {
     pub(super) kubernetes_version: String,
     pub(super) control_plane: Vec<Block>,
     pub(super) workers: Vec<Block>,
+    /// The attributes of their pool.
+    pub(super) pool: String,
     /// The attributes `endpoint` and `vip_link`.
     pub(super) endpoint: String,
     /// Further HCL for the block `metal`, for the resource, and for the file.
@@ -101,6 +109,7 @@ impl Lab {
             kubernetes_version: KUBERNETES.to_owned(),
             control_plane: Vec::new(),
             workers: Vec::new(),
+            pool: "name = \"general\"".to_owned(),
             endpoint: format!("endpoint = \"https://{network}{VIP}:6443\"\nvip_link = \"eth0\""),
             metal: String::new(),
             extra: String::new(),
@@ -181,6 +190,7 @@ impl Lab {
                 disks,
             },
             talos: self.cluster.talos_version.clone(),
+            schematic: None,
             config: None,
         }
     }
@@ -200,6 +210,24 @@ impl Lab {
         self.nodes()
             .wait_for_maintenance_mode(&format!("m{number}"))
             .await
+    }
+
+    /// Creates a schematic, and returns its ID.
+    pub(super) fn schematic(&self, yaml: &str) -> String {
+        self.nodes().schematics().create(yaml.as_bytes()).unwrap().0
+    }
+
+    /// Runs a command of the provider's program.
+    pub(super) async fn command(&self, arguments: &[&str]) -> Outcome {
+        let program = sandbox::cli_config::provider().unwrap();
+        let run = self.workspace.start_program(&program, arguments).unwrap();
+        run.finish(self.workspace.limit()).await.unwrap()
+    }
+
+    pub(super) async fn wait_until_ready(&self, names: &[&str]) {
+        while !names.iter().all(|name| self.nodes().is_ready(name)) {
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        }
     }
 
     pub(super) fn block(&self, index: u8, number: u8) -> Block {
@@ -238,6 +266,7 @@ provider "inferadb" {{
         let Cluster {
             talos_version,
             kubernetes_version,
+            pool,
             endpoint,
             metal,
             extra,
@@ -272,7 +301,7 @@ resource "inferadb_cluster" "demo" {{
   }}
 
   worker_pool {{
-    name = "general"
+    {pool}
 {workers}
   }}
 }}

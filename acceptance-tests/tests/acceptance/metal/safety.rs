@@ -1,23 +1,13 @@
 //! Nothing is erased that the user has not meant.
 
-use std::time::Duration;
-
 use acceptance_macros::acceptance;
 use sandbox::ledger::Matcher;
 use sandbox::nodes::Content;
 use terraform_driver::Kind;
 
-use super::lab::{Block, Lab, SIZE, disk, installed, reset, uuid};
+use super::lab::{Block, Lab, NOTHING, SIZE, disk, installed, reset, uuid};
 use crate::harness::assertions::cluster;
 use crate::harness::kubernetes::{node_names, report_unresponsive};
-
-const NOTHING: [&str; 0] = [];
-
-async fn wait_until_ready(lab: &Lab, names: &[&str]) {
-    while !names.iter().all(|name| lab.nodes().is_ready(name)) {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-}
 
 #[acceptance(slow)]
 async fn installs_only_to_one_identified_disk_whose_data_is_given_up(kind: Kind) {
@@ -136,7 +126,7 @@ async fn touches_no_machine_at_the_address_of_another(kind: Kind) {
     lab.cluster.workers.pop();
     lab.plan().await.has_changes();
     lab.place([(2, 3), (3, 2)]);
-    wait_until_ready(&lab, &["m2", "m3"]).await;
+    lab.wait_until_ready(&["m2", "m3"]).await;
     lab.workspace
         .apply_plan()
         .await
@@ -199,7 +189,7 @@ async fn neither_repairs_nor_forgets_a_machine_that_does_not_respond(kind: Kind)
         .await
         .unwrap()
         .succeeds()
-        .warns(&["keep running"]);
+        .warns(&["keep running", "inferadb export test/metal/local/lab/demo"]);
     assert_eq!(lab.world.ledger().count(&Matcher::talos("Reset")), 0);
     assert!(lab.nodes().is_ready("m2"));
 }

@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use terraform_driver::Kind;
 use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
-use super::lab::{Lab, SIZE, disk, uuid};
+use super::lab::{Block, Lab, SIZE, disk, uuid};
 
 #[acceptance(slow)]
 async fn what_cannot_work_is_a_plan_error(kind: Kind) {
@@ -53,7 +53,25 @@ async fn what_cannot_work_is_a_plan_error(kind: Kind) {
         .says(&["has a public address", "certificate_fingerprint"]);
 
     lab.cluster = valid.clone();
+    for (attributes, error) in [
+        (
+            "installer = \"a.io/b:v1.14.1\"",
+            "could not follow `talos_version`",
+        ),
+        (
+            "installer = \"a.io/b:{version}\"\nextensions = []",
+            "cannot be combined",
+        ),
+    ] {
+        lab.cluster.workers[0].extra = attributes.to_owned();
+        lab.plan().await.fails().says(&[error]);
+    }
+
+    lab.cluster = valid.clone();
     lab.apply().await.succeeds();
+    // Otherwise, pods would use the link of the default route.
+    let argument = format!("--iface-can-reach={}", lab.address(0));
+    assert!(lab.nodes().config("m1").unwrap().contains(&argument));
     lab.cluster.workers[0].extra = format!("uuid = \"{}\"", uuid(9));
     lab.plan().await.fails().says(&["give it another `index`"]);
     lab.cluster = valid.clone();
@@ -63,11 +81,12 @@ async fn what_cannot_work_is_a_plan_error(kind: Kind) {
         .fails()
         .says(&["is installed on the disk with the serial SYSTEM2"]);
     lab.cluster = valid;
-    lab.cluster.workers[0].index = 1;
+    let worker = lab.cluster.workers.remove(0);
+    lab.cluster.control_plane.push(Block { index: 1, ..worker });
     lab.plan()
         .await
         .fails()
-        .says(&["`general-0` still has this address"]);
+        .says(&["`general-0` still has this address", "erases the data"]);
 }
 
 #[acceptance(slow)]

@@ -131,6 +131,59 @@ async fn a_dead_worker_does_not_delay_a_lost_member(kind: Kind) {
     assert!(world.nodes().unwrap().is_ready(member.unwrap()));
 }
 
+#[acceptance(slow)]
+async fn a_limit_of_disruption_does_not_block_a_lost_member(kind: Kind) {
+    let mut cluster = Running::create(kind, |it| it.control_plane = 3).await;
+    let worker = cluster.kubernetes_name("general-1");
+    let nodes = cluster.world.nodes().unwrap().clone();
+    nodes.power_off(cluster.instance("general-1"));
+    kubernetes::report_unresponsive(&cluster.workspace, &worker, 60).await;
+    let instance = async |cluster: &Running, node: &str| {
+        let state = crate::harness::assertions::cluster(&cluster.workspace).await;
+        state["nodes"][node]["instance_id"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    cluster
+        .world
+        .terminate_instance(cluster.instance("control-plane-1"))
+        .await;
+
+    cluster.workspace.set("INFERADB_MAX_DISRUPTION", "reboot");
+    let warning = ["are not replaced", "general-1", "INFERADB_MAX_DISRUPTION"];
+    cluster.apply().await.succeeds().warns(&warning);
+    assert!(nodes.is_ready(&instance(&cluster, "control-plane-1").await));
+    assert_eq!(
+        instance(&cluster, "general-1").await,
+        cluster.instance("general-1")
+    );
+    cluster
+        .apply()
+        .await
+        .fails()
+        .says(&["exceed `INFERADB_MAX_DISRUPTION`"]);
+
+    // Neither does a change of the configuration that exceeds the limit.
+    cluster
+        .world
+        .terminate_instance(cluster.instance("control-plane-2"))
+        .await;
+    cluster.workspace.set("INFERADB_MAX_DISRUPTION", "none");
+    cluster.configure(|it| it.extra = "node_generations = { general-0 = 1 }".into());
+    cluster
+        .apply()
+        .await
+        .fails()
+        .says(&["exceed the limit of disruption"]);
+    assert!(nodes.is_ready(&instance(&cluster, "control-plane-2").await));
+    assert_eq!(
+        instance(&cluster, "general-0").await,
+        cluster.instance("general-0")
+    );
+    assert_eq!(cluster.world.inventory().await.machines().len(), 5);
+}
+
 #[acceptance(zones)]
 async fn a_worker_that_the_pod_cannot_use_does_not_count(kind: Kind) {
     let cloud = crate::harness::cloud::Cloud::selected();

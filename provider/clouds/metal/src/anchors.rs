@@ -10,7 +10,7 @@ pub(crate) struct Anchor {
     region: String,
     name: String,
     /// The tags of the provider, and those of the user.
-    tags: Tags,
+    pub(crate) tags: Tags,
 }
 
 pub(crate) fn region_id(scope: &Scope) -> String {

@@ -94,9 +94,10 @@ impl InventoryApi for Metal {
             .unwrap_or_else(OwnershipId::random);
         let restore = |entry: &mut Option<ClusterEntry>| {
             entry.get_or_insert_with(|| {
-                let mut anchor = Anchor::new(&anchor.scope, &anchor.name, &owner);
-                anchor.set(&AnchorTag::Finished);
-                ClusterEntry::new(anchor)
+                let mut restored = Anchor::new(&anchor.scope, &anchor.name, &owner);
+                restored.set(&AnchorTag::Finished);
+                restored.tags.extend(anchor.tags.clone());
+                ClusterEntry::new(restored)
             });
             Ok(())
         };

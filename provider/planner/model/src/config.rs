@@ -1,5 +1,6 @@
 //! What a user can configure, and how that can change.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use planner::{GroupPool, Limits, PoolName, Spec, Version, share};
@@ -318,7 +319,7 @@ impl Config {
                 indexes: (0..nodes.count.into()).collect(),
                 machine_type: nodes.machine_type.to_string(),
                 talos: Some(version(self.talos_of(pool))),
-                extensions: None,
+                extensions: BTreeMap::new(),
                 listed_zones: Some(zones.clone()),
                 zones,
                 max_surge: self.batch.into(),

@@ -1,9 +1,10 @@
 //! What a plan allows its apply to erase.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::install::HardDisk;
 use super::inventory::{Answer, InventoryEntry, Presence, Reset, ResetRefusal, Stage};
 use crate::identity::MachineId;
 
@@ -14,6 +15,17 @@ pub struct Erasures {
     pub installs: BTreeSet<String>,
     /// The machines that are reset.
     pub resets: BTreeSet<MachineId>,
+    /// The disks that new volumes may take, by node.
+    pub volumes: BTreeMap<String, VolumeDisks>,
+}
+
+/// What a plan has said about the disks of a node's new volumes.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum VolumeDisks {
+    /// It has named these, by [`HardDisk::name`].
+    Named(BTreeSet<String>),
+    /// It could not ask the machine, and has said so.
+    Unchecked,
 }
 
 impl Erasures {
@@ -24,7 +36,7 @@ impl Erasures {
     pub fn of(configured: &BTreeSet<String>, inventory: &[InventoryEntry]) -> Self {
         let mut erasures = Self {
             installs: configured.clone(),
-            resets: BTreeSet::new(),
+            ..Self::default()
         };
         for entry in inventory {
             if !configured.contains(&entry.node) {
@@ -34,6 +46,15 @@ impl Erasures {
             }
         }
         erasures
+    }
+
+    /// Returns whether a new volume of a node may write to a disk.
+    pub fn allows_volume_on(&self, node: &str, disk: &HardDisk) -> bool {
+        match self.volumes.get(node) {
+            Some(VolumeDisks::Named(names)) => names.contains(disk.name()),
+            Some(VolumeDisks::Unchecked) => true,
+            None => false,
+        }
     }
 }
 

@@ -12,6 +12,8 @@ use super::inventory::InventoryEntry;
 pub struct InstallRequest {
     /// The name of its node.
     pub node: String,
+    /// Whether it joins etcd.
+    pub is_control_plane: bool,
     /// Its UUID, in lower case.
     pub uuid: Option<String>,
     /// Where to install Talos.
@@ -47,6 +49,8 @@ pub struct WaitingMachine {
     pub disks: Vec<HardDisk>,
     /// Whether its upgrades need a disk in the config, even if Talos is installed.
     pub needs_disk_in_config: bool,
+    /// Whether its system disk can have the data of an earlier member of etcd.
+    pub may_have_etcd_data: bool,
 }
 
 /// A disk of a machine.
@@ -62,10 +66,25 @@ pub struct HardDisk {
     pub wwid: Option<String>,
     /// Whether it may have data: it is not known to have neither partitions nor a signature.
     pub has_data: bool,
+    /// What Talos finds on the disk itself.
+    pub signature: Signature,
+    /// The labels of its partitions.
+    pub labels: Vec<String>,
     /// Whether it has a partition that Talos would take for one of its system volumes.
     pub has_system_volumes: bool,
     /// Whether Talos is installed on it. Talos then installs nothing, on any disk.
     pub is_system_disk: bool,
+}
+
+/// What Talos recognizes at the start of a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Signature {
+    /// Nothing. The disk can still have an MBR table.
+    None,
+    /// A GUID partition table.
+    Gpt,
+    /// A file system, or the header of an array.
+    Other,
 }
 
 /// Why a machine gets no config.
@@ -89,6 +108,8 @@ pub enum InstallRefusal {
     InstalledElsewhere(String),
     /// The disk at this path has system volumes, although Talos will not run from it.
     VolumesElsewhere(String),
+    /// etcd would start as an earlier member, and never join.
+    OldEtcdData,
 }
 
 impl DiskSelector {
@@ -121,6 +142,9 @@ pub fn check_install<'m>(
 ) -> Result<Option<&'m HardDisk>, InstallRefusal> {
     check_identity(request, &machine.uuid, inventory)?;
     let erased = select_disk(request, machine)?;
+    if request.is_control_plane && machine.may_have_etcd_data {
+        return Err(InstallRefusal::OldEtcdData);
+    }
     // Talos finds its volumes by their labels, on any disk. It would write to those of an earlier
     // installation, and a reset would erase them.
     let is_other = |disk: &&HardDisk| !disk.is_system_disk && erased != Some(*disk);
@@ -167,7 +191,7 @@ fn select_disk<'m>(
         None if !disk.has_data => Ok(Some(disk)),
         None if !erases_data => Err(InstallRefusal::HasData(path)),
         // Otherwise, the consent would hold for any disk that comes up at this path and address.
-        None if is_by_path && (request.uuid.is_none() || has_twin(machine, disk)) => {
+        None if is_by_path && (request.uuid.is_none() || has_twin(&machine.disks, disk)) => {
             Err(InstallRefusal::Unidentified(path))
         }
         None => Ok(Some(disk)),
@@ -175,8 +199,8 @@ fn select_disk<'m>(
 }
 
 /// Returns whether only the path tells a disk from another one.
-fn has_twin(machine: &WaitingMachine, disk: &HardDisk) -> bool {
-    machine.disks.iter().any(|other| {
+pub(super) fn has_twin(disks: &[HardDisk], disk: &HardDisk) -> bool {
+    disks.iter().any(|other| {
         let is_anonymous = other.serial.is_none() && other.wwid.is_none();
         other.path != disk.path && other.size == disk.size && is_anonymous
     })

@@ -2,15 +2,19 @@
 //!
 //! Nothing here can be undone or replaced, so each erasure has three guards: the plan has named it
 //! ([`Erasures`]), the machine at the address is the right one ([`InventoryEntry`]), and the disk is the
-//! right one ([`check_install`]).
+//! right one ([`check_install`], [`check_volumes`]).
 
 mod erasures;
 mod install;
 mod inventory;
+mod reassignments;
+mod volumes;
 
-pub use self::erasures::Erasures;
+pub use self::erasures::{Erasures, VolumeDisks};
 pub use self::install::{
-    DiskRequest, DiskSelector, HardDisk, InstallRefusal, InstallRequest, WaitingMachine,
+    DiskRequest, DiskSelector, HardDisk, InstallRefusal, InstallRequest, Signature, WaitingMachine,
     check_install,
 };
 pub use self::inventory::{Answer, InventoryEntry, Presence, Reset, ResetRefusal, Stage};
+pub use self::reassignments::{Place, Reassignment, reassignments};
+pub use self::volumes::{Effect, Usage, VolumeRequest, VolumeWrite, check_volumes};

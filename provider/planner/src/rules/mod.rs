@@ -36,6 +36,10 @@ fn create(view: &View<'_>, restores: bool, may_have_etcd: bool) -> Rule {
     listed::refuse_discards(view, may_have_etcd)?;
     creation::create_machines(view, may_have_etcd)?;
     creation::start_cluster(view, restores)?;
+    // A listed machine can have booted another image. Talos upgrades only once etcd runs.
+    if view.spec.lists_machines {
+        versions::upgrade_talos(view)?;
+    }
     workers::set_targets(view)?;
     groups::apply(view)?;
     groups::roll(view)?;

@@ -1,19 +1,25 @@
 //! Finds an existing cluster by its ID, without a state. Changes nothing.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use clouds::{AnchorResource, Cloud, ClusterState, Machine, MachineRole, ResourceKind};
 use provider_requests::ProblemKind;
+use talos::client::Client;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics};
+use zeroize::Zeroizing;
 
 use super::hostname;
 use super::keyring::Keyring;
+use super::machines::talos_address;
 use super::secret_sources::{self, SecretsLocation};
 use crate::cluster::spec::endpoints::endpoint;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
+
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A cluster as its cloud describes it.
 pub(crate) struct ExistingCluster {
@@ -68,6 +74,21 @@ impl ExistingCluster {
     pub(crate) async fn secrets(&self) -> Result<SecretsBundle, Diagnostics> {
         let keyring = read_keyring(&*self.cloud, &self.id, &self.anchor, &self.machines).await?;
         Ok(keyring.bundle)
+    }
+
+    /// Asks each node for its machine config.
+    pub(crate) async fn machine_configs(
+        &self,
+        secrets: &SecretsBundle,
+    ) -> Result<Vec<(String, Result<Zeroizing<String>, talos::client::Error>)>, Diagnostics> {
+        let keyring = Keyring::new(secrets.clone(), 0);
+        let (talos, _) = keyring.connect(&endpoint(&self.state.api_address))?;
+        let addresses: Vec<String> = self.machines.iter().filter_map(talos_address).collect();
+        let read = |client: Client| async move { client.machine_config().await };
+        let mut configs = talos.each(&addresses, READ_TIMEOUT, read).await;
+        let named =
+            |machine: &Machine| Some((machine.name(), configs.remove(&talos_address(machine)?)?));
+        Ok(self.machines.iter().filter_map(named).collect())
     }
 }
 

@@ -18,6 +18,21 @@ pub(crate) const INSTALLER_TAG: &str = "inferadb.com/installer";
 pub(crate) const SYSTEM_DISK_TAG: &str = "inferadb.com/system-disk";
 /// Tag with [`InventoryEntry::stage`]. Without it a machine is known, which allows the least.
 pub(crate) const STAGE_TAG: &str = "inferadb.com/stage";
+/// Tag with the user's installer that the machine runs, as in `installer`. No API tells it.
+pub(crate) const CUSTOM_INSTALLER_TAG: &str = "inferadb.com/custom-installer";
+/// Tag with the keys of the kernel arguments that an adopted machine has from its former config.
+pub(crate) const KERNEL_ARGUMENTS_TAG: &str = "inferadb.com/kernel-arguments";
+/// Tag with the machine's address in maintenance mode, if that is another one.
+pub(crate) const WAITS_AT_TAG: &str = "inferadb.com/maintenance-address";
+/// Tag with the volumes that a reset destroys besides those on the system disk, for its plan.
+pub(crate) const RESET_LOSS_TAG: &str = "inferadb.com/lost-in-reset";
+
+/// Returns the value of a tag. An empty one stands for a tag that was removed.
+pub(crate) fn tag<'t>(tags: &'t Tags, key: &str) -> Option<&'t str> {
+    tags.get(key)
+        .map(String::as_str)
+        .filter(|it| !it.is_empty())
+}
 
 pub(crate) fn stage_name(stage: Stage) -> &'static str {
     match stage {
@@ -77,8 +92,8 @@ pub(crate) fn entry_of(machine: &Machine) -> Option<InventoryEntry> {
 }
 
 /// Asks who is at an address, with the cluster's credentials. The text says why that is not the
-/// machine of the entry.
-pub(crate) async fn ask(client: &Client, entry: &InventoryEntry) -> (Answer, String) {
+/// machine of the entry, which has these tags.
+pub(crate) async fn ask(client: &Client, entry: &InventoryEntry, tags: &Tags) -> (Answer, String) {
     let answer = async {
         let uuid = client.hardware_id().await?;
         if uuid == entry.uuid && entry.stage != Stage::Known && is_busy(client).await? {
@@ -91,9 +106,10 @@ pub(crate) async fn ask(client: &Client, entry: &InventoryEntry) -> (Answer, Str
         Ok(answer) => return answer,
         Err(error) => error,
     };
+    let is_untrusted = matches!(error.kind, ErrorKind::Untrusted(_));
     if entry.stage != Stage::Known
-        && matches!(error.kind, ErrorKind::Untrusted(_))
-        && let Some(uuid) = waiting_at(client.address()).await
+        && let Some(address) = tag(tags, WAITS_AT_TAG).or(is_untrusted.then(|| client.address()))
+        && let Some(uuid) = waiting_at(address).await
     {
         let text = format!("the machine `{uuid}` is in maintenance mode");
         return (Answer::Waiting(uuid), text);

@@ -7,7 +7,9 @@ use clouds::{GroupMachine, Machine, MachineRole};
 use talos::kubernetes::Node;
 use tf_provider::{Diagnostic, Diagnostics};
 
-use super::listed::STAGE_TAG;
+use super::listed::{
+    CUSTOM_INSTALLER_TAG, KERNEL_ARGUMENTS_TAG, RESET_LOSS_TAG, STAGE_TAG, WAITS_AT_TAG,
+};
 
 /// Tag of the control-plane machine that bootstraps etcd. It is set before the bootstrap.
 pub(crate) const BOOTSTRAP_TAG: &str = "inferadb.com/bootstrap";
@@ -30,12 +32,16 @@ pub(crate) const DISK_TAG: &str = "inferadb.com/disk";
 pub(crate) const RESTORE_TAG: &str = "inferadb.com/restores";
 
 /// The tags that an apply sets on existing machines. A change of any other is drift.
-pub(crate) const CHANGING_TAGS: [&str; 5] = [
+pub(crate) const CHANGING_TAGS: [&str; 9] = [
     BOOTSTRAP_TAG,
+    CUSTOM_INSTALLER_TAG,
     DISK_TAG,
     INSTALLS_TAG,
+    KERNEL_ARGUMENTS_TAG,
+    RESET_LOSS_TAG,
     RESTORE_TAG,
     STAGE_TAG,
+    WAITS_AT_TAG,
 ];
 
 /// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in

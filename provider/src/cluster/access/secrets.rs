@@ -1,10 +1,13 @@
 //! Generates the secrets of a new cluster, or takes those of the user.
 
+use clouds::Machine;
 use talos::secrets::{ClusterDetails, SecretsBundle, SecretsError};
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::keyring::Keyring;
+use super::machines::{CAS_TAG, generation_in};
 use crate::cluster::model::ClusterModel;
+use crate::cluster::spec::machine_config::has_secrets;
 
 /// Generates new secrets on a blocking thread, because the RSA key takes about a second.
 pub(crate) async fn generate() -> Result<SecretsBundle, Diagnostics> {
@@ -29,6 +32,20 @@ fn generation_error(problem: &str) -> Diagnostics {
 /// Returns the secrets in `secrets_wo`, or `None` if it is null or unknown.
 pub(crate) fn of_user(model: &ClusterModel) -> Result<Option<SecretsBundle>, Diagnostic> {
     Ok(file_of_user(model)?.map(|(secrets, _)| secrets))
+}
+
+/// Returns the secrets in `secrets_wo`, if one of these machines was created with them.
+pub(crate) fn of_user_for(
+    model: &ClusterModel,
+    machines: &[Machine],
+) -> Result<Option<Keyring>, Diagnostic> {
+    let keyring = |secrets: SecretsBundle| {
+        let machine = machines
+            .iter()
+            .find(|it| has_secrets(&it.bundle_fingerprint, &secrets))?;
+        Some(Keyring::new(secrets, generation_in(&machine.tags, CAS_TAG)))
+    };
+    Ok(of_user(model)?.and_then(keyring))
 }
 
 fn file_of_user(

@@ -23,6 +23,7 @@ use crate::cluster::observe::facts::Facts;
 use crate::cluster::observe::survey::{Survey, ingress_targets};
 use crate::cluster::spec::endpoints::endpoint;
 use crate::diagnostics;
+use crate::safeguards::MAX_DISRUPTION;
 
 /// How often the planner may choose the same step. An observation can lag behind a change.
 const MAX_ATTEMPTS: u32 = 8;
@@ -330,6 +331,17 @@ fn approved_plan(
     );
     if excess.is_empty() || waits {
         return Ok(plan);
+    }
+    if approval.is_partial {
+        let summary = format!(
+            "The other changes to cluster `{}` exceed the limit of disruption",
+            run.spec.id.name
+        );
+        return Err(Diagnostic::error(summary).detail(format!(
+            "The apply has run the steps of the plan, and stopped before this one:\n{}\n\n\
+             To continue, raise `max_disruption` or `{MAX_DISRUPTION}`, and apply again.",
+            excess.join("\n")
+        )));
     }
     Err(Diagnostic::error(format!(
         "Cluster `{}` has changed since the plan",

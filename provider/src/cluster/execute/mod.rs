@@ -3,9 +3,11 @@
 mod capacity;
 pub(crate) mod controller_token;
 pub(crate) mod converge;
+pub(crate) mod disk_writes;
 mod dispatch;
 pub(crate) mod errors;
 pub(crate) mod handover;
+pub(crate) mod image_loss;
 pub(crate) mod images;
 mod preconditions;
 mod progress;

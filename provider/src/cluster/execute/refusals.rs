@@ -83,8 +83,8 @@ fn misplaced(cluster: &str, nodes: &[NodeName], severity: fn(String) -> Diagnost
         "Another machine of the cluster responds at the address of these nodes:\n{}\n\n\
          Correct `address` in their blocks, or give the machines their addresses back. Before you \
          remove such a block, apply its correct address.\n\n\
-         If a machine has got another UUID, for example with a new mainboard, switch it off, and \
-         remove it as a dead machine. Then wipe its disk, and add it with another `index`.",
+         If a machine has got another UUID, for example with a new mainboard or network card, set \
+         `uuid` in its block to the new one. The warning of the refresh shows it.",
         bullets(nodes)
     ))
 }
@@ -100,7 +100,7 @@ fn needs_reset(
     .detail(format!(
         "Only a reset would help these nodes, and no apply does that unasked:\n{}\n\n\
          In a running cluster, they cannot join etcd. Remove their blocks and apply, which resets \
-         them. Then add them again.\n\n\
+         them and erases the data of their pods. Then add them again.\n\n\
          In an unfinished cluster, they were installed with other settings, or their blocks are \
          gone. Restore the configuration and finish the creation. Or destroy the cluster with \
          `wipe_on_destroy`.",

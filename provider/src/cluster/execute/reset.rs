@@ -6,9 +6,10 @@ use std::time::Duration;
 use clouds::poll::Poll;
 use clouds::{Cloud, Machine};
 use futures_util::future::join_all;
-use planner::listed::{Erasures, InventoryEntry, Reset, ResetRefusal, Stage};
-use talos::client::{Client, Clients};
+use planner::listed::{Erasures, InventoryEntry, Presence, Reset, ResetRefusal, Stage};
+use talos::client::{AfterReset, Client, Clients};
 use tf_provider::{Diagnostic, Diagnostics};
+use tokio::time::Instant;
 
 use crate::cluster::access::listed::{STAGE_TAG, ask, entry_of, stage_name};
 use crate::cluster::access::machines::require_address;
@@ -17,18 +18,22 @@ use crate::diagnostics;
 /// How long a machine may take to stop its pods and wipe its volumes.
 const RESET_TIMEOUT: Duration = Duration::from_mins(10);
 
+/// How long before the deadline a wait ends. The apply's general timeout would hide the cause.
+const MARGIN: Duration = Duration::from_secs(10);
+
 pub(crate) struct Resetter<'a> {
     pub(crate) cloud: &'a dyn Cloud,
     pub(crate) talos: &'a Clients,
     pub(crate) erasures: &'a Erasures,
     pub(crate) given_up_nodes: &'a BTreeSet<String>,
-    /// Whether to delete an entry as soon as its machine has accepted the reset. Without its config,
-    /// the machine may come back at another address, where no resumed run would find it.
+    pub(crate) after: AfterReset,
+    pub(crate) deadline: Instant,
+    /// Whether to delete an entry as soon as the reset of its machine has ended.
     pub(crate) deletes_entries: bool,
 }
 
 impl Resetter<'_> {
-    /// Resets machines, and waits until they stop. Resets none unless all can go. Returns warnings.
+    /// Resets machines, and waits until that has ended. Resets none unless all can go. Returns warnings.
     pub(crate) async fn reset(
         &self,
         machines: &[&Machine],
@@ -56,7 +61,7 @@ impl Resetter<'_> {
         // A machine that an interrupted apply has told to reset is on its way to maintenance mode.
         let mut poll = Poll::frequent(RESET_TIMEOUT, Duration::from_secs(2));
         loop {
-            let (answer, cause) = ask(&client, &entry).await;
+            let (answer, cause) = ask(&client, &entry, &machine.tags).await;
             let is_given_up = self.given_up_nodes.contains(&name);
             let next_step = match entry.check_reset(&answer, is_given_up, self.erasures) {
                 Ok(reset) => return Ok((reset, entry, client)),
@@ -121,21 +126,66 @@ impl Resetter<'_> {
                 .detail("It has stopped responding. Apply again.")
                 .into());
         }
-        client.reset_system_volumes().await.map_err(|error| {
+        let unanswered = |error: talos::client::Error| {
             Diagnostic::error(summary.clone())
                 .detail(format!("{error}.\n\nThe next apply tries it again."))
-        })?;
+        };
+        let boot_id = client.boot_id().await.map_err(unanswered)?;
+        client
+            .reset_system_volumes(self.after)
+            .await
+            .map_err(unanswered)?;
+        let entry = InventoryEntry {
+            stage: Stage::Resetting,
+            ..entry
+        };
+        self.await_end(machine, &entry, &client, &boot_id)
+            .await
+            .map_err(|detail| Diagnostic::error(summary.clone()).detail(detail))?;
         forget().await.map_err(failed)?;
-        // Until it has stopped, its kubelet could register the node again.
-        let mut poll = Poll::frequent(RESET_TIMEOUT, Duration::from_secs(2));
-        while client.version().await.is_ok() {
+        Ok(None)
+    }
+
+    /// Waits until a machine that has accepted its reset is in maintenance mode, or off. Its
+    /// platform or a kernel argument can give it a config, with which it joins the cluster again.
+    async fn await_end(
+        &self,
+        machine: &Machine,
+        entry: &InventoryEntry,
+        client: &Client,
+        boot_id: &str,
+    ) -> Result<(), String> {
+        let patience = self
+            .deadline
+            .duration_since(Instant::now())
+            .saturating_sub(MARGIN);
+        let mut poll = Poll::frequent(RESET_TIMEOUT.min(patience), Duration::from_secs(2));
+        loop {
+            let (answer, cause) = ask(client, entry, &machine.tags).await;
+            match client.boot_id().await {
+                _ if entry.may_skip_reset(&answer, false) => return Ok(()),
+                Ok(current)
+                    if current != boot_id && entry.presence(&answer) == Presence::Responds =>
+                {
+                    return Err("After its reset, the machine has returned with a config of this \
+                                cluster, from its platform's user data or a kernel argument. Remove \
+                                that config, or set `shut_down_after_reset = true` in the block \
+                                `metal`. Then apply again."
+                        .to_owned());
+                }
+                Err(_) if self.after == AfterReset::ShutDown => return Ok(()),
+                _ => {}
+            }
             if !poll.pause().await {
-                let summary = format!("Node `{name}` has not completed its reset");
-                let detail = format!("Check the console of machine `{}`.", entry.uuid);
-                return Ok(Some(Diagnostic::warning(summary).detail(detail)));
+                return Err(format!(
+                    "The machine has accepted its reset, but is not in maintenance mode: {cause}. \
+                     Check its console. If it waits at another address, add `{}` to \
+                     `accept_unreachable` in the block `metal`, and apply. For such machines, set \
+                     `shut_down_after_reset = true`.",
+                    entry.node
+                ));
             }
         }
-        Ok(None)
     }
 }
 

@@ -179,7 +179,8 @@ pub(crate) struct ClusterModel {
     #[attr(optional, validate = validators::object_names)]
     pub(crate) unchecked_disruption_budgets: Value<Set<String>>,
     /// Most that an update may do to running nodes: `none`, `reboot`, or `replace`, which also allows
-    /// deleting them. An update that needs more fails before it changes the cluster. The environment
+    /// deleting them. An update that needs more fails before it changes the cluster, except that it
+    /// still replaces a lost member of etcd. The environment
     /// variable `INFERADB_MAX_DISRUPTION` can lower it. Defaults to `replace`.
     #[attr(optional, validate = crate::safeguards::Disruption::validate)]
     pub(crate) max_disruption: Value<String>,
@@ -292,8 +293,9 @@ pub(crate) struct ClusterModel {
     /// plans and automate applies".
     #[attr(computed, stable)]
     pub(crate) rollout: Value<Rollout>,
-    /// What the planned apply erases on the machines of `metal`, by node. A plan that erases nothing
-    /// keeps the previous value. Null on other clouds.
+    /// What the planned apply erases on the machines of `metal`, by node: installations, resets and
+    /// the disks of new volumes. A plan that erases nothing keeps the previous value. Null on other
+    /// clouds.
     #[attr(computed, stable)]
     pub(crate) erased_disks: Value<BTreeMap<String, Value<String>>>,
     /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless

@@ -21,7 +21,7 @@ pub(crate) struct MetalCluster {
     pub(crate) schedule_on_control_plane: Value<bool>,
     /// Whether to leave out what the provider adds to the defaults of `talosctl`: a join token only
     /// for workers, the endpoint in the certificates of the Talos API, and the region's
-    /// `cidr_block` as the network of the kubelet and etcd. An adopted cluster needs it. You cannot
+    /// `cidr_block` as the network of the kubelet, etcd and Flannel. An adopted cluster needs it. You cannot
     /// change it on an existing cluster. Defaults to `false`.
     #[attr(optional)]
     pub(crate) talosctl_defaults: Value<bool>,
@@ -29,6 +29,11 @@ pub(crate) struct MetalCluster {
     /// destroy the cluster. Defaults to `false`, which leaves them running.
     #[attr(optional)]
     pub(crate) wipe_on_destroy: Value<bool>,
+    /// Whether a machine switches itself off after a reset. Set it if machines would not return to
+    /// maintenance mode at a known address, for example because their platform has a machine config
+    /// for them. Defaults to `false`.
+    #[attr(optional)]
+    pub(crate) shut_down_after_reset: Value<bool>,
     /// Names of the nodes that may be removed without a reset if they do not respond, such as
     /// `control-plane-0`. Their disks keep the cluster's keys, so erase them yourself.
     #[attr(optional)]
@@ -55,25 +60,55 @@ pub(crate) struct Adopt {
 /// A machine that already exists.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct MachineBlock {
-    /// Number in the name of its node, from 0 to 999. It stands for this machine for as long as the
-    /// block exists, so give another machine another number. It must be known in the plan.
+    /// Number in the name of its node, from 0 to 999. It must be known in the plan. Give another
+    /// machine another number. If you change only the number or the pool, the machine keeps its data.
     #[attr(required, validate = index)]
     pub(crate) index: Value<i64>,
-    /// IPv4 address of the machine, in maintenance mode and afterwards. If you change it, the same
-    /// machine must respond at the new one.
+    /// IPv4 address of the machine. If you change it, the same machine must respond at the new one.
     #[attr(required, validate = validate_address)]
     pub(crate) address: Value<String>,
+    /// IPv4 address of the machine in maintenance mode, if a patch gives it a static `address`.
+    /// Defaults to `address`.
+    #[attr(optional, validate = validate_address)]
+    pub(crate) maintenance_address: Value<String>,
+    /// ID of the VM, from the resource that creates it. A plan that changes the ID fails, because
+    /// it would replace the VM without draining its node.
+    #[attr(optional)]
+    pub(crate) vm_id: Value<String>,
     /// UUID that the machine must have, as `inferadb_machine` shows it. Defaults to the one that it
-    /// has when it is installed.
+    /// has when it is installed. Change it to confirm the new UUID of a running node.
     #[attr(optional)]
     pub(crate) uuid: Value<String>,
     /// Fingerprint of its certificate in maintenance mode, as its console shows it. Required to
     /// install a machine with a public address.
     #[attr(optional, validate = validate_fingerprint)]
     pub(crate) certificate_fingerprint: Value<String>,
-    /// Talos machine config patches for this machine, applied after all others.
+    /// Names of the machine's system extensions, instead of the image of its pool or cluster. An
+    /// empty set selects the official images.
+    #[attr(optional, validate = validators::extensions)]
+    pub(crate) extensions: Value<Set<String>>,
+    /// ID of the Image Factory's schematic for the machine, for example with the overlay of a
+    /// board. Defaults to the schematic with the machine's `extensions`, and is null without them.
+    #[attr(optional, computed, stable, validate = validators::schematic_id)]
+    pub(crate) schematic_id: Value<String>,
+    /// Installer image for the machine that no Image Factory builds, such as
+    /// `registry.example.com/installer:{version}`. `{version}` stands for the Talos version.
+    #[attr(optional, validate = validators::installer)]
+    pub(crate) installer: Value<String>,
+    /// Parts of the running image that the machine's next image may be without, as the plan lists
+    /// them, such as `extension:iscsi-tools`. For all other parts, such a plan fails.
+    #[attr(optional)]
+    pub(crate) accept_image_loss: Value<Set<String>>,
+    /// Disks with data that the volumes in the machine's patches may overwrite, by serial number or
+    /// WWID. Use the device only for a disk that has neither. It must be known in the plan.
+    #[attr(optional)]
+    pub(crate) accept_disk_loss: Value<Set<String>>,
+    /// Talos machine config patches for this machine, applied after those of its pool.
     #[attr(optional)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
+    /// Patches with secrets, which Terraform does not store. They are applied after all others.
+    #[attr(optional, sensitive, write_only)]
+    pub(crate) config_patches_wo: Value<Vec<Value<String>>>,
     /// Disk to install Talos to, which erases it. Set `serial`, `wwid`, or both `path` and `size`.
     /// Omit the block for an adopted machine, and for one that has booted a cloud's disk image.
     #[block]

@@ -10,6 +10,9 @@ use super::listed::{Adopt, MachineBlock, MetalCluster};
 pub(crate) struct ListedBlock<'a> {
     pub(crate) path: Path,
     pub(crate) role: MachineRole,
+    /// Empty in the control plane. `None` while it is unknown.
+    pub(crate) pool: Option<&'a str>,
+    pub(crate) index: Option<u32>,
     /// The name of its node. `None` while that is unknown.
     pub(crate) node: Option<String>,
     pub(crate) machine: &'a MachineBlock,
@@ -59,6 +62,8 @@ impl ClusterModel {
                 blocks.push(ListedBlock {
                     path: parent.clone().attribute("machine").element(position),
                     role,
+                    pool,
+                    index,
                     node: pool
                         .zip(index)
                         .map(|(pool, index)| clouds::machine_name(role, pool, index)),
@@ -67,6 +72,24 @@ impl ClusterModel {
             }
         }
         blocks
+    }
+
+    /// Returns the same blocks as [`ClusterModel::machine_blocks`], in the same order.
+    pub(crate) fn machines_mut(&mut self) -> impl Iterator<Item = &mut MachineBlock> {
+        let control_plane = self.control_plane.known_mut().map(|it| &mut it.machine);
+        let pools = self.worker_pool.known_mut().into_iter().flatten();
+        let lists = control_plane
+            .into_iter()
+            .chain(pools.map(|it| &mut it.machine));
+        lists.filter_map(Value::known_mut).flatten()
+    }
+
+    /// Returns the name that the state has for the node of a machine.
+    pub(crate) fn name_of(&self, machine_id: &str) -> Option<&String> {
+        let mut nodes = self.nodes.known()?.iter();
+        nodes.find_map(|(name, node)| {
+            (node.known()?.instance_id.as_str() == Some(machine_id)).then_some(name)
+        })
     }
 
     /// Returns the address of the control-plane machine with the lowest index.

@@ -14,6 +14,8 @@ pub(crate) enum Block<'a> {
     Cluster,
     ControlPlane,
     Pool(&'a str),
+    /// By its pool, which is empty in the control plane, and its index.
+    Machine(&'a str, u32),
 }
 
 impl<'a> Block<'a> {
@@ -32,6 +34,10 @@ impl<'a> Block<'a> {
             Self::Cluster => "config_patches".to_owned(),
             Self::ControlPlane => "control_plane.config_patches".to_owned(),
             Self::Pool(name) => format!("worker_pool.{name}.config_patches"),
+            Self::Machine("", index) => format!("control_plane.machine.{index}.config_patches"),
+            Self::Machine(pool, index) => {
+                format!("worker_pool.{pool}.machine.{index}.config_patches")
+            }
         }
     }
 
@@ -66,7 +72,17 @@ impl ClusterModel {
             stored: &pool.config_patches,
             write_only: &pool.config_patches_wo,
         });
-        std::iter::once(cluster).chain(control_plane).chain(pools)
+        let machines = self.machine_blocks().into_iter().filter_map(|it| {
+            Some(BlockPatches {
+                block: Block::Machine(it.pool?, it.index?),
+                stored: &it.machine.config_patches,
+                write_only: &it.machine.config_patches_wo,
+            })
+        });
+        std::iter::once(cluster)
+            .chain(control_plane)
+            .chain(pools)
+            .chain(machines)
     }
 
     /// Returns the entries of `unstored_patches`.

@@ -50,7 +50,8 @@ pub(crate) struct ControlPlane {
 #[derive(Model, Clone, Default, PartialEq)]
 pub(crate) struct WorkerPool {
     /// Name of the pool, and prefix of its nodes' names: lower-case letters, digits and hyphens, at
-    /// most 32 characters. If you change it, new nodes replace those of the pool.
+    /// most 32 characters. If you change it, new nodes replace those of the pool. On `metal`,
+    /// the machines stay and keep their data.
     #[attr(required, validate = validators::pool_name)]
     pub(crate) name: Value<String>,
     /// Number of nodes, from 0 to 1000. If you decrease it, the nodes with the highest numbers are
@@ -83,9 +84,16 @@ pub(crate) struct WorkerPool {
     /// `schematic_id`. An empty set selects the official images. Not supported on Docker.
     #[attr(optional, validate = validators::extensions)]
     pub(crate) extensions: Value<Set<String>>,
-    /// ID of the Image Factory's schematic with the pool's `extensions`. Null without them.
-    #[attr(computed, stable)]
+    /// ID of the Image Factory's schematic for the pool's nodes. Set it instead of `extensions` for
+    /// a schematic of your own. Defaults to the schematic with the pool's `extensions`, and is null
+    /// without them. Not supported on Docker.
+    #[attr(optional, computed, stable, validate = validators::schematic_id)]
     pub(crate) schematic_id: Value<String>,
+    /// Installer image for the pool's machines that no Image Factory builds, such as
+    /// `registry.example.com/installer:{version}`. `{version}` stands for the Talos version. Only
+    /// supported on `metal`.
+    #[attr(optional, validate = validators::installer)]
+    pub(crate) installer: Value<String>,
     /// Number of nodes that can exist in addition to `count` while nodes are replaced, from 1
     /// to 100. Defaults to 1.
     #[attr(optional, validate = validators::max_surge)]

@@ -17,6 +17,9 @@ impl ClusterModel {
         for pool in model.worker_pool.known_mut().into_iter().flatten() {
             pool.config_patches_wo = Value::Null;
         }
+        for machine in model.machines_mut() {
+            machine.config_patches_wo = Value::Null;
+        }
         model.digitalocean = model.digitalocean.map(DigitalOceanCluster::stored);
         model
     }
@@ -28,6 +31,7 @@ impl ClusterModel {
         if let (Some(metal), Some(planned)) = (metal.known_mut(), plan.metal.known()) {
             metal.wipe_on_destroy = planned.wipe_on_destroy.clone();
             metal.accept_unreachable = planned.accept_unreachable.clone();
+            metal.shut_down_after_reset = planned.shut_down_after_reset.clone();
             metal.adopt = planned.adopt.clone();
         }
         let with_planned_settings = Self {

@@ -7,6 +7,7 @@ use talos::validate::{label_value, qualified_name};
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Set, Value};
 
+use super::images::VERSION_PLACEHOLDER;
 use crate::cidr;
 use crate::ids::RegionId;
 use crate::names::check_dns_label;
@@ -145,6 +146,21 @@ pub(super) fn schematic_id(id: &str) -> Validation {
     Err(format!(
         "`{id}` is not the ID of a schematic. Use the 64 hexadecimal digits that the Image \
          Factory shows."
+    ))
+}
+
+pub(super) fn installer(image: &str) -> Validation {
+    let tag = image
+        .rsplit('/')
+        .next()
+        .and_then(|name| name.split_once(':'));
+    let has_version = tag.is_some_and(|(_, tag)| tag.contains(VERSION_PLACEHOLDER));
+    if has_version && !image.contains(['@', ' ']) {
+        return Ok(());
+    }
+    Err(format!(
+        "`{image}` could not follow `talos_version`. Use a tag with `{VERSION_PLACEHOLDER}` and no \
+         digest, as in `registry.example.com/installer:{VERSION_PLACEHOLDER}`."
     ))
 }
 

@@ -17,6 +17,7 @@ use super::configs::{comparable, other_version, specified_config};
 use super::facts::{Facts, GroupFacts, MachineFacts, TalosFacts};
 use super::journal::{Journal, SavedNode, SavedNodes};
 use crate::cluster::access::keyring::Keyring;
+use crate::cluster::access::listed::{CUSTOM_INSTALLER_TAG, tag};
 use crate::cluster::access::machines::{
     DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, generation_in,
 };
@@ -128,7 +129,8 @@ impl Comparison<'_> {
         let saved = self.saved_nodes.get(&facts.id);
         let specified = specified_config(spec, &keyring.bundle, facts)?;
         let running = self.running_config(facts, specified.as_ref());
-        let installation = spec.installation_of(facts.pool_name());
+        let installation = spec.installation_of_node(facts.pool_name(), &node.to_string());
+        let installer = tag(&facts.tags, CUSTOM_INSTALLER_TAG);
         // A machine that does not respond keeps its recorded version. If it counted as current, the
         // planner would skip its upgrade.
         let (version, schematic) = match (&facts.talos, saved) {
@@ -191,7 +193,11 @@ impl Comparison<'_> {
                 }
             }),
             talos: semver(version)?,
-            has_other_extensions: !installation.schematic.matches(spec.cloud(), schematic),
+            has_other_extensions: !installation.schematic.matches(
+                spec.cloud(),
+                schematic,
+                installer,
+            ),
             has_pending_installation: facts.was_tagged_in_this_boot(INSTALLS_TAG),
             components: self.components(&node, running.as_ref(), specified.as_ref())?,
             config,

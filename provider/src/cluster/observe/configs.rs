@@ -115,7 +115,11 @@ impl Facts {
     pub(crate) fn write_only_entries(&self) -> impl Iterator<Item = String> {
         let entries = self.machines.iter().filter_map(|machine| {
             let config = machine.talos.as_ref()?.config.as_ref()?;
-            Some(write_only_entries(config, machine.pool_name()))
+            Some(write_only_entries(
+                config,
+                machine.pool_name(),
+                Some(machine.index),
+            ))
         });
         entries.flatten()
     }

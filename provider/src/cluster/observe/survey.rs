@@ -20,7 +20,7 @@ use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts}
 use super::journal::SavedNodes;
 use super::talos_node::read_talos;
 use super::workloads::WorkloadFacts;
-use crate::cluster::access::listed::{STAGE_TAG, UUID_TAG, ask, entry_of};
+use crate::cluster::access::listed::{CUSTOM_INSTALLER_TAG, STAGE_TAG, UUID_TAG, ask, entry_of};
 use crate::cluster::access::machines::{
     BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, OUTDATED_TAINT,
     kubernetes_nodes_by_address, talos_address, talos_addresses,
@@ -204,6 +204,7 @@ impl Survey<'_> {
                 ADDRESS,
                 STAGE_TAG,
                 UUID_TAG,
+                CUSTOM_INSTALLER_TAG,
             ]
             .contains(&key.as_str())
         });
@@ -250,8 +251,8 @@ async fn read_machine(
     machine: Option<&Machine>,
 ) -> (Option<Answer>, Result<TalosFacts, String>) {
     let mut checked = None;
-    if let Some(entry) = machine.and_then(entry_of) {
-        let (answer, cause) = ask(client, &entry).await;
+    if let Some((machine, entry)) = machine.zip(machine.and_then(entry_of)) {
+        let (answer, cause) = ask(client, &entry, &machine.tags).await;
         if entry.presence(&answer) != Presence::Responds {
             return (Some(answer), Err(cause));
         }

@@ -10,7 +10,7 @@ use tf_provider::{Diagnostic, Diagnostics, Path, Value};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
 use super::token_issuer;
-use super::{adoption, listed};
+use super::{adoption, listed, moves};
 use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{CAS_TAG, CREATED_WITH_TAG, generation_in};
@@ -304,10 +304,17 @@ async fn adopt_machines(
         .filter_map(|machine| spec.nodes.get(&machine.name()))
         .collect();
     let images = run.images(nodes).await?;
-    listed::move_machines(run.cloud(), spec, keyring, machines).await?;
+    moves::apply(
+        (run.cloud(), &run.cluster.anchor_id),
+        spec,
+        keyring,
+        machines,
+        &[],
+    )
+    .await?;
     let fingerprint = spec.configs(&keyring.bundle).bundle_fingerprint();
     for machine in machines {
-        let installation = spec.installation_of(&machine.pool);
+        let installation = spec.installation_of_node(&machine.pool, &machine.name());
         run.recorder.set_machine(
             spec,
             machine,

@@ -10,7 +10,9 @@ mod drift;
 mod group_drift;
 mod import;
 mod infrastructure;
+mod inventory;
 mod listed;
+mod moves;
 mod newer_versions;
 mod plan;
 mod read;
@@ -82,8 +84,7 @@ impl Resource for ClusterResource {
         let replacement = Box::pin(plan::create(cx, config, plan)).await?;
         Ok(PlannedPrivate {
             replacement,
-            approval: None,
-            erasures: Box::pin(plan::erasures::plan(cx, None, plan)).await?,
+            ..Box::pin(plan::erasures::plan(cx, None, plan)).await?
         })
     }
 
@@ -97,6 +98,7 @@ impl Resource for ClusterResource {
     ) -> Result<PlannedPrivate, Diagnostics> {
         cx.label_warnings(prior.id.require("id")?);
         let private = Box::pin(plan::keys::with_keyring(cx, private, prior)).await?;
+        let private = private.map(|private| moves::plan(cx, private, config));
         let private = private.as_deref();
         semantic_equality::use_config(config, plan);
         newer_versions::keep(cx, prior, plan);
@@ -110,10 +112,11 @@ impl Resource for ClusterResource {
             .map(|private| private.machines.clone())
             .unwrap_or_default();
         plan::listed::prepare(cx, Some((prior, &known)), plan).await?;
-        let erasures = Box::pin(plan::erasures::plan(cx, Some(&known), plan)).await?;
         let mut approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
+        let planned = Box::pin(plan::erasures::plan(cx, Some((prior, private)), plan)).await?;
         if let Some(approval) = &mut approval {
-            erasures
+            planned
+                .erasures
                 .installs
                 .iter()
                 .for_each(|node| approval.allow_reboot(node));
@@ -133,8 +136,7 @@ impl Resource for ClusterResource {
         }
         Ok(PlannedPrivate {
             approval,
-            erasures,
-            ..PlannedPrivate::default()
+            ..planned
         })
     }
 
@@ -165,6 +167,7 @@ impl Resource for ClusterResource {
         plan: ClusterModel,
     ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
         cx.provider_data.destructions.begin_apply();
+        let plan = plan::erasures::settle(plan, &planned_private);
         Box::pin(create::create(cx, &planned_private.erasures, plan))
             .await
             .map(for_state)
@@ -190,6 +193,7 @@ impl Resource for ClusterResource {
         prior: ClusterModel,
         plan: ClusterModel,
     ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+        let plan = plan::erasures::settle(plan, &planned_private);
         Box::pin(update::update(
             cx,
             private.unwrap_or_default(),

@@ -6,7 +6,7 @@ use clouds::{AnchorResource, Cloud, ClusterState, Groups, Machine, TargetHealth}
 use tf_provider::{Diagnostics, ReadContext, Value};
 
 use super::group_drift::drift_of_groups;
-use super::listed;
+use super::inventory;
 use super::plan::credentials::expiring_credentials;
 use super::running_nodes::refresh_nodes;
 use super::{copies, drift, token_issuer, unchecked};
@@ -65,13 +65,10 @@ pub(super) async fn read(
         .await
         .map_err(failed)?
     else {
-        if listed::has_lost_inventory(cloud, &state)
-            .await
-            .map_err(failed)?
-        {
+        if inventory::is_lost(cloud, &state).await.map_err(failed)? {
             cx.provider_data.planned.add_state(ownership_id);
             return Ok(Some((
-                listed::without_inventory(cx, state)?,
+                inventory::without_inventory(cx, state)?,
                 private.unwrap_or_default(),
             )));
         }
@@ -87,8 +84,10 @@ pub(super) async fn read(
         facts: previous,
         machines: known,
         is_imported,
+        inventory_serial,
         ..
     } = private.unwrap_or_default();
+    let inventory_serial = inventory::serial(anchor, inventory_serial)?;
     let (
         cluster,
         Recognized {
@@ -255,6 +254,7 @@ pub(super) async fn read(
         facts: facts.or(assumed),
         is_assumed: denial.is_some(),
         is_imported,
+        inventory_serial,
         machines: KnownMachines::of(&existing),
         expiring: expiring_credentials(&state),
     };

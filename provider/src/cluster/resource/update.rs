@@ -7,13 +7,12 @@ use planner::Refusal;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
-use super::listed;
-use super::{copies, token_issuer, without_control_plane};
+use super::{copies, inventory, listed, moves, token_issuer, without_control_plane};
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::hostname;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::access::secret_sources::{self, SecretsLocation};
-use crate::cluster::access::secret_store;
+use crate::cluster::access::{secret_store, secrets};
 use crate::cluster::execute::controller_token::replace_token;
 use crate::cluster::execute::converge::{connect, converge};
 use crate::cluster::execute::handover::may_leave_ingress;
@@ -23,6 +22,7 @@ use crate::cluster::model::{ClusterModel, Rollout, parse_region_id};
 use crate::cluster::snapshots::store::store_secrets;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::set_endpoints;
+use crate::cluster::state::known_machines::KnownMachines;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::private::PlannedPrivate;
 use crate::cluster::state::recorder::{Apply, StateRecorder};
@@ -68,13 +68,14 @@ pub(super) async fn update(
             .cloned()
             .ok_or_else(|| modified_by_another_run(name))?,
     );
-    listed::restore_inventory(cloud, &prior, id)
+    inventory::rebuild(cloud, (&prior, private.inventory_serial), id)
         .await
         .map_err(failed)?;
     let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.anchor_id.as_str())
         .await
         .map_err(failed)?;
     let anchor = anchor.ok_or_else(|| modified_by_another_run(name))?;
+    inventory::serial(&anchor, private.inventory_serial)?;
     deletion_protection::apply(cloud, &anchor, &plan.deletion_protection)
         .await
         .map_err(failed)?;
@@ -84,11 +85,13 @@ pub(super) async fn update(
         return Err(without_control_plane::explain(name, Diagnostic::error).into());
     }
     let planned = Spec::require(&plan)?;
-    let prior_spec = Spec::parse(&prior);
     let read_keyring = async |machines: &[Machine]| {
         let location = SecretsLocation::of(&prior, private.keyring.as_ref());
         let secrets = secret_sources::read(cloud, &anchor, machines, location).await?;
-        secrets.readable(&anchor)
+        match secrets.readable(&anchor)? {
+            None => secrets::of_user_for(&plan, machines).map_err(Diagnostics::from),
+            keyring => Ok(keyring),
+        }
     };
     // Store the secrets in the new bucket now. Other programs can take snapshots before the next
     // apply does, and those could not be restored without the secrets.
@@ -122,9 +125,12 @@ pub(super) async fn update(
     let keyring = read_keyring(&machines)
         .await?
         .ok_or_else(|| missing_secrets(name))?;
+    let inventory_serial =
+        inventory::raise_serial(cloud, &anchor, private.inventory_serial).await?;
     // The state starts with the prior values. Each step records what it has changed.
     let unfinished = ClusterPrivate {
         is_imported: private.is_imported,
+        inventory_serial,
         ..ClusterPrivate::new(keyring.clone())
     };
     let recorder = StateRecorder::new(cx, prior.clone(), unfinished);
@@ -133,7 +139,27 @@ pub(super) async fn update(
     // `secrets_in_state` is recorded before a rotation begins, so that the new keys never reach a
     // state that must not have them.
     recorder.update(|model, _| model.secrets_in_state = plan.secrets_in_state.clone());
-    listed::move_machines(cloud, &planned, &keyring, &machines).await?;
+    let reassignments = moves::find(&plan, &KnownMachines::of(&machines));
+    let moved = moves::apply(
+        (cloud, &anchor.id),
+        &planned,
+        &keyring,
+        &machines,
+        &reassignments,
+    )
+    .await?;
+    let current = |machine: &Machine| {
+        moved
+            .iter()
+            .find(|it| it.id == machine.id)
+            .unwrap_or(machine)
+            .clone()
+    };
+    recorder.set_known_machines(&machines.iter().map(current).collect::<Vec<_>>());
+    for machine in &moved {
+        recorder.rename(machine);
+    }
+    let prior_spec = Spec::of_state(&prior, moved.iter().map(|it| (it.id.as_str(), it.name())));
     let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
     let apply = clouds::ApplyContext::new(&ownership_id, Some(&anchor)).observed_by(&observer);
     let cluster = cloud
@@ -215,7 +241,7 @@ pub(super) async fn update(
     }
     let nodes = recorder.nodes_as_planned(&spec, &plan);
     let drift = copies::remaining_drift(&prior.drift);
-    final_state(
+    let (state, private) = final_state(
         ClusterModel {
             drift,
             nodes,
@@ -224,7 +250,14 @@ pub(super) async fn update(
         keyring,
         facts,
         recorder.current().1.machines,
-    )
+    )?;
+    Ok((
+        state,
+        ClusterPrivate {
+            inventory_serial,
+            ..private
+        },
+    ))
 }
 
 fn missing_secrets(name: &str) -> Diagnostics {
@@ -232,7 +265,7 @@ fn missing_secrets(name: &str) -> Diagnostics {
         .detail(
             "Neither the state, the secret store nor the user data has the secrets that the nodes \
              were created with. Nothing was changed. Restore a version of the state or of the \
-             secret that has them.",
+             secret that has them, or set `secrets_wo`.",
         )
         .into()
 }

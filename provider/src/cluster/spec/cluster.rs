@@ -6,11 +6,12 @@ use std::time::Duration;
 use clouds::ProviderType;
 use planner::{NodeName, Trust};
 use sha2::{Digest, Sha256};
+use talos::client::AfterReset;
 use talos::config::MachineConfig;
 use talos::kubernetes::HealthCheck;
 use talos::secrets::SecretsBundle;
 use talos::version::{KubernetesVersion, TalosVersion};
-use tf_provider::{Diagnostic, Diagnostics, Set, Value};
+use tf_provider::{Diagnostic, Diagnostics, Value};
 use zeroize::Zeroizing;
 
 use super::groups::{DesiredGroup, desired_groups};
@@ -21,7 +22,7 @@ use super::snapshots::SnapshotSettings;
 use crate::cloud_blocks::Setting;
 use crate::cluster::model::{self, ClusterModel, WorkerPool, parse_region_id};
 use crate::ids::MemberId;
-use crate::values::string_map;
+use crate::values::{string_map, string_set};
 
 /// What a cluster should be.
 #[derive(Clone)]
@@ -40,11 +41,14 @@ pub(crate) struct Spec {
     /// What the control plane boots.
     pub(crate) installation: Installation,
     pool_installations: BTreeMap<String, Installation>,
+    /// What each listed machine boots, by the name of its node.
+    machine_installations: BTreeMap<String, Installation>,
     pub(crate) accepted_config_loss: BTreeSet<String>,
     pub(crate) accepted_volume_loss: ObjectNames,
     pub(crate) unchecked_budgets: ObjectNames,
     /// The listed machines that may leave without a reset.
     pub(crate) given_up_nodes: BTreeSet<String>,
+    pub(crate) after_reset: AfterReset,
     pub(crate) ingress: bool,
     pub(crate) drain_timeout: Duration,
     pub(crate) health_checks: Vec<HealthCheck>,
@@ -66,17 +70,6 @@ pub(crate) struct Rollout {
 /// Kubernetes objects, as `NAMESPACE/NAME` or `NAMESPACE/*`.
 #[derive(Clone, Default)]
 pub(crate) struct ObjectNames(BTreeSet<String>);
-
-/// Returns the elements of a set, or `None` if one is unknown.
-fn names(set: &Value<Set<String>>) -> Option<BTreeSet<String>> {
-    if set.is_null() {
-        return Some(BTreeSet::new());
-    }
-    set.known()?
-        .iter()
-        .map(|name| name.known().cloned())
-        .collect()
-}
 
 impl ObjectNames {
     pub(crate) fn contains(&self, name: &str) -> bool {
@@ -123,14 +116,22 @@ impl Spec {
             node_generations,
             ca_generation: number(&model.ca_generation, 0)?,
             image: optional(&model.image)?,
-            installation: Installation::parse(model, "")?,
+            installation: Installation::parse(model, "", None)?,
             pool_installations: model
                 .pools()
-                .map(|(_, name, _)| Some((name.to_owned(), Installation::parse(model, name)?)))
+                .map(|(_, name, _)| {
+                    Some((name.to_owned(), Installation::parse(model, name, None)?))
+                })
                 .collect::<Option<_>>()?,
-            accepted_config_loss: names(&model.accept_config_loss)?,
-            accepted_volume_loss: ObjectNames(names(&model.accept_volume_loss)?),
-            unchecked_budgets: ObjectNames(names(&model.unchecked_disruption_budgets)?),
+            machine_installations: model
+                .machine_blocks()
+                .into_iter()
+                .map(|it| Some((it.node?, Installation::parse(model, it.pool?, it.index)?)))
+                .collect::<Option<_>>()?,
+            after_reset: model.after_reset(),
+            accepted_config_loss: string_set(&model.accept_config_loss)?,
+            accepted_volume_loss: ObjectNames(string_set(&model.accept_volume_loss)?),
+            unchecked_budgets: ObjectNames(string_set(&model.unchecked_disruption_budgets)?),
             given_up_nodes: model.given_up_nodes(),
             ingress: *model.ingress.known()?,
             drain_timeout: model.drain_timeout(),
@@ -198,6 +199,26 @@ impl Spec {
         self.pool_installations
             .get(pool)
             .unwrap_or(&self.installation)
+    }
+
+    /// Returns what a node of a pool boots. A listed machine can have an image of its own.
+    pub(crate) fn installation_of_node(&self, pool: &str, name: &str) -> &Installation {
+        let own = self.machine_installations.get(name);
+        own.unwrap_or_else(|| self.installation_of(pool))
+    }
+
+    /// Parses a state. `machines` has the ID of each machine with the name that it has now, by
+    /// which the spec then finds its former settings.
+    pub(crate) fn of_state<'m>(
+        state: &ClusterModel,
+        machines: impl Iterator<Item = (&'m str, String)>,
+    ) -> Option<Self> {
+        let mut spec = Self::parse(state)?;
+        for (id, name) in machines.filter(|_| state.lists_machines()) {
+            let former = state.name_of(id).and_then(|it| spec.nodes.remove(it));
+            spec.nodes.extend(former.map(|node| (name, node)));
+        }
+        Some(spec)
     }
 
     /// Returns whether a machine can return to the group that it has left.

@@ -6,22 +6,9 @@
 use std::collections::BTreeSet;
 
 use clouds::{ProviderType, TalosInstaller};
-use tf_provider::{Set, Value};
+use tf_provider::Value;
 
 use crate::cluster::model::{ClusterModel, parse_region_id};
-
-/// Returns the extensions in a set attribute. Null is an empty set. Returns `None` if a value is
-/// unknown.
-pub(crate) fn extension_names(set: &Value<Set<String>>) -> Option<BTreeSet<String>> {
-    match set {
-        Value::Null => Some(BTreeSet::new()),
-        Value::Unknown(_) => None,
-        Value::Known(names) => names
-            .iter()
-            .map(|name| name.as_str().map(str::to_owned))
-            .collect(),
-    }
-}
 
 /// Returns the extensions of a schematic: the given ones and those of the official images.
 pub(crate) fn with_official(
@@ -53,33 +40,29 @@ pub(crate) fn schematic_value(cloud: ProviderType, schematic: Option<&str>) -> V
 }
 
 impl ClusterModel {
-    /// Returns `extensions` and `schematic_id` of a pool, which default to those of the cluster.
-    pub(crate) fn extensions_of(&self, pool: &str) -> (&Value<Set<String>>, &Value<String>) {
-        match self.pool(pool) {
-            Some(pool) if !pool.extensions.is_null() => (&pool.extensions, &pool.schematic_id),
-            _ => (&self.extensions, &self.schematic_id),
-        }
-    }
-
-    /// Returns the schematic that the nodes of a pool must run, or `None` if they keep theirs:
-    /// `image` decides it, or the cloud has no extensions.
-    pub(crate) fn node_schematic(&self, pool: &str) -> Option<Value<String>> {
+    /// Returns the schematic that a pool or its node with this index must run, or `None` if it keeps
+    /// its own: `image` decides it, or the cloud has no extensions.
+    pub(crate) fn node_schematic(&self, pool: &str, index: Option<u32>) -> Option<Value<String>> {
         let cloud = parse_region_id(&self.region_id)
             .ok()?
             .cloud_region
             .provider_type;
         cloud.descriptor().talos_installer.as_ref()?;
-        self.image
-            .is_null()
-            .then(|| match self.extensions_of(pool).1 {
-                Value::Unknown(_) => Value::unknown(),
-                schematic => schematic_value(cloud, schematic.as_str()),
-            })
+        let choice = self.image_of(pool, index);
+        // Only the node can say whether an installer of the user has a schematic.
+        let is_unknown = choice.schematic_id.is_unknown() || !choice.installer.is_null();
+        self.image.is_null().then(|| {
+            if is_unknown {
+                Value::unknown()
+            } else {
+                schematic_value(cloud, choice.schematic_id.as_str())
+            }
+        })
     }
 
-    /// Returns the schematic of nodes that are created, which is unknown if `image` decides it.
-    pub(crate) fn new_node_schematic(&self, pool: &str) -> Value<String> {
-        match self.node_schematic(pool) {
+    /// Returns the schematic of a node that is created, which is unknown if `image` decides it.
+    pub(crate) fn new_node_schematic(&self, pool: &str, index: u32) -> Value<String> {
+        match self.node_schematic(pool, Some(index)) {
             Some(schematic) => schematic,
             None if self.region_id.is_known() && self.image.is_null() => Value::Null,
             None => Value::unknown(),
@@ -94,19 +77,40 @@ pub(crate) enum Schematic {
     Any,
     Official,
     Custom(String),
+    /// Whatever this value of `installer` installs.
+    Installer(String),
 }
 
 impl Schematic {
     pub(crate) fn custom(&self) -> Option<&str> {
         match self {
             Self::Custom(id) => Some(id),
-            Self::Any | Self::Official => None,
+            Self::Any | Self::Official | Self::Installer(_) => None,
         }
     }
 
-    /// Returns whether a node that reports this schematic has the right one.
-    pub(crate) fn matches(&self, cloud: ProviderType, reported: Option<&str>) -> bool {
-        *self == Self::Any || schematic_value(cloud, reported).as_str() == self.custom()
+    pub(crate) fn installer(&self) -> Option<&str> {
+        match self {
+            Self::Installer(image) => Some(image),
+            Self::Any | Self::Official | Self::Custom(_) => None,
+        }
+    }
+
+    /// Returns whether a node has the right image. `reported` is the schematic that it reports, and
+    /// `installer` the user's installer that the inventory has for it.
+    pub(crate) fn matches(
+        &self,
+        cloud: ProviderType,
+        reported: Option<&str>,
+        installer: Option<&str>,
+    ) -> bool {
+        match self {
+            Self::Any => true,
+            Self::Installer(image) => installer == Some(image),
+            Self::Official | Self::Custom(_) => {
+                installer.is_none() && schematic_value(cloud, reported).as_str() == self.custom()
+            }
+        }
     }
 }
 

@@ -1,12 +1,13 @@
-//! The version of Talos and the extensions of the control plane or a pool.
+//! The version of Talos and the extensions of the control plane, a pool or a listed machine.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use talos::version::TalosVersion;
 use tf_provider::Value;
 
-use super::extensions::{Schematic, extension_names};
+use super::extensions::Schematic;
 use crate::cluster::model::ClusterModel;
+use crate::values::string_set;
 
 /// Annotations of the nodes of groups. An import reads them from the template, because a group may
 /// have no node to ask.
@@ -22,12 +23,17 @@ pub(crate) struct Installation {
 }
 
 impl Installation {
-    /// Returns `None` while a value is unknown. `pool` is empty for the control plane.
-    pub(crate) fn parse(model: &ClusterModel, pool: &str) -> Option<Self> {
+    /// Returns what a pool boots, or its node with this index. `pool` is empty for the control
+    /// plane. Returns `None` while a value is unknown.
+    pub(crate) fn parse(model: &ClusterModel, pool: &str, index: Option<u32>) -> Option<Self> {
+        let choice = model.image_of(pool, index);
         Some(Self {
             version: model.talos_version_of(pool)?,
-            extensions: extension_names(model.extensions_of(pool).0)?,
-            schematic: match model.node_schematic(pool) {
+            extensions: string_set(choice.extensions)?,
+            schematic: match model.node_schematic(pool, index) {
+                _ if !choice.installer.is_null() => {
+                    Schematic::Installer(choice.installer.known()?.clone())
+                }
                 None => Schematic::Any,
                 Some(Value::Null) => Schematic::Official,
                 Some(id) => Schematic::Custom(id.into_known()?),
@@ -37,6 +43,9 @@ impl Installation {
 
     /// Says in a list of steps which extensions the nodes get.
     pub(crate) fn describe_extensions(&self) -> String {
+        if let Some(image) = self.schematic.installer() {
+            return format!("those of the installer {image}");
+        }
         match self.schematic.custom() {
             None => "those of the official images".to_owned(),
             Some(id) if self.extensions.is_empty() => format!("those of schematic {id}"),

@@ -3,22 +3,28 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+use clouds::MachineRole;
 use planner::listed::{DiskRequest, DiskSelector, InstallRequest};
 use serde_json::json;
-use talos::client::CertificateFingerprint;
+use talos::client::{AfterReset, CertificateFingerprint};
 use talos::version::TalosVersion;
 use tf_provider::{Path, Value};
 
 use super::endpoints::host;
 use crate::cluster::model::{ClusterModel, InstallDisk, MachineBlock};
+use crate::values::string_set;
 
 /// A `machine` block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ListedMachine {
     pub(crate) path: Path,
     pub(crate) address: Ipv4Addr,
+    /// Its address in maintenance mode.
+    pub(crate) waits_at: Ipv4Addr,
     pub(crate) fingerprint: Option<CertificateFingerprint>,
     pub(crate) request: InstallRequest,
+    pub(crate) accepted_image_loss: BTreeSet<String>,
+    pub(crate) accepted_disk_loss: BTreeSet<String>,
 }
 
 /// What the block `metal` changes in machine configs.
@@ -54,7 +60,12 @@ impl InstallDisk {
 
 impl ListedMachine {
     /// Returns `None` while a value is unknown.
-    pub(crate) fn parse(path: Path, node: String, block: &MachineBlock) -> Option<Self> {
+    pub(crate) fn parse(
+        path: Path,
+        role: MachineRole,
+        node: String,
+        block: &MachineBlock,
+    ) -> Option<Self> {
         let disk = match optional(&block.install_disk)? {
             None => None,
             Some(disk) => Some(DiskRequest {
@@ -63,16 +74,29 @@ impl ListedMachine {
             }),
         };
         let fingerprint = optional(&block.certificate_fingerprint)?.map(|text| text.parse());
+        let address = block.address.known()?;
         Some(Self {
             path,
-            address: block.address.as_str()?.parse().ok()?,
+            address: address.parse().ok()?,
+            waits_at: optional(&block.maintenance_address)?
+                .unwrap_or(address)
+                .parse()
+                .ok()?,
+            accepted_image_loss: string_set(&block.accept_image_loss)?,
+            accepted_disk_loss: string_set(&block.accept_disk_loss)?,
             fingerprint: fingerprint.transpose().ok()?,
             request: InstallRequest {
                 node,
+                is_control_plane: role == MachineRole::ControlPlane,
                 uuid: optional(&block.uuid)?.map(|uuid| uuid.to_lowercase()),
                 disk,
             },
         })
+    }
+
+    /// Returns its address in maintenance mode, if that is another one.
+    pub(crate) fn waits_elsewhere(&self) -> Option<String> {
+        (self.waits_at != self.address).then(|| self.waits_at.to_string())
     }
 
     /// Returns the patch that selects its disk. It stays in the config, because upgrades need it.
@@ -124,6 +148,14 @@ impl ListedInput {
 }
 
 impl ClusterModel {
+    pub(crate) fn after_reset(&self) -> AfterReset {
+        if self.has_metal_flag(|metal| &metal.shut_down_after_reset) {
+            AfterReset::ShutDown
+        } else {
+            AfterReset::Reboot
+        }
+    }
+
     /// Returns the known names in `accept_unreachable`.
     pub(crate) fn given_up_nodes(&self) -> BTreeSet<String> {
         let names = self

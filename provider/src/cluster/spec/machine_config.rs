@@ -1,8 +1,10 @@
 //! Generates the machine configs of a cluster's nodes.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use clouds::{Cloud, ConfigPatchInput, MachineRole, ProviderType, UserDataTooLarge};
+use ipnet::Ipv4Net;
 use sha2::{Digest, Sha256};
 use talos::config::{
     ClusterInput, GenerateError, MachineConfig, NodeInput, Role, disk_encryption_patches, generate,
@@ -175,6 +177,15 @@ impl ConfigInput {
         self.listed
             .as_ref()
             .is_some_and(|it| it.has_talosctl_defaults)
+    }
+
+    /// Returns an address in the network that pods must use between listed machines, whose default
+    /// route can be on another link.
+    pub(crate) fn pod_network(&self) -> Option<Ipv4Addr> {
+        self.listed
+            .as_ref()
+            .filter(|it| !it.has_talosctl_defaults)?;
+        Some(self.node_cidr.parse::<Ipv4Net>().ok()?.network())
     }
 
     fn is_before_adoption(&self) -> bool {
@@ -386,6 +397,10 @@ impl<'a> ConfigGenerator<'a> {
             }
             error => generation_error(node, &error.to_string()),
         })?;
+        let config = match self.input.pod_network().filter(|_| node.is_control_plane()) {
+            Some(address) => config.with_flannel_towards(address),
+            None => config,
+        };
         if marks().next().is_none() {
             return Ok(config);
         }

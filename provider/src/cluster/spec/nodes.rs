@@ -225,9 +225,13 @@ fn add_nodes(
                 .attribute("machine")
                 .element(position);
             node.index = u32::try_from(*machine.index.known()?).ok()?;
-            node.patches =
-                patches::append(&node.patches, &path, &machine.config_patches, &Value::Null)?;
-            node.listed = Some(ListedMachine::parse(path, node.name(), machine)?);
+            node.patches = patches::append(
+                &node.patches,
+                &path,
+                &machine.config_patches,
+                &machine.config_patches_wo,
+            )?;
+            node.listed = Some(ListedMachine::parse(path, node.role, node.name(), machine)?);
             nodes.insert(node.name(), node);
         }
         return Some(());
@@ -268,6 +272,7 @@ mod tests {
             talos_version: Value::Null,
             extensions: Value::Null,
             schematic_id: Value::Null,
+            installer: Value::Null,
             max_surge: Value::Null,
             max_unavailable: Value::Null,
             labels: Value::Null,

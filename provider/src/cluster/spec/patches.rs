@@ -19,6 +19,7 @@ use crate::values::strings;
 const WRITE_ONLY: &str = "inferadb.com/write-only-patches";
 const OF_CLUSTER: &str = "inferadb.com/write-only-patches.cluster";
 const OF_BLOCK: &str = "inferadb.com/write-only-patches.block";
+const OF_MACHINE: &str = "inferadb.com/write-only-patches.machine";
 
 type List = Value<Vec<Value<String>>>;
 
@@ -64,10 +65,11 @@ pub(super) fn append(
     write_only: &List,
 ) -> Option<Vec<NodePatch>> {
     let mut patches = earlier.to_vec();
-    let mark = if *block == Path::root() {
-        OF_CLUSTER
-    } else {
-        OF_BLOCK
+    // A pool has two steps, and a machine of the control plane has three.
+    let mark = match block.steps().len() {
+        0 => OF_CLUSTER,
+        1 | 2 => OF_BLOCK,
+        _ => OF_MACHINE,
     };
     for (name, list, annotation) in [
         ("config_patches", stored, None),
@@ -102,12 +104,13 @@ pub(crate) fn visible_changes(
 }
 
 /// Returns the entries of `unstored_patches` for the write-only patches in the config of a node.
-pub(crate) fn write_only_entries(config: &str, pool: &str) -> Vec<String> {
+pub(crate) fn write_only_entries(config: &str, pool: &str, index: Option<u32>) -> Vec<String> {
     [
         (OF_CLUSTER, Block::Cluster),
         (OF_BLOCK, Block::of_pool(pool)),
     ]
     .into_iter()
+    .chain(index.map(|index| (OF_MACHINE, Block::Machine(pool, index))))
     .filter(|(annotation, _)| config.contains(annotation))
     .map(|(_, block)| block.write_only())
     .collect()

@@ -64,7 +64,7 @@ impl Spec {
                     indexes: BTreeSet::new(),
                     machine_type: self.machine_type(node).to_owned(),
                     talos,
-                    extensions: Some(self.installation_of(&node.pool).describe_extensions()),
+                    extensions: BTreeMap::new(),
                     listed_zones: (!node.zones.is_empty()).then(|| node.zones.clone()),
                     zones: zones_of(node),
                     max_surge: rollout.map_or(1, |rollout| rollout.max_surge),
@@ -72,6 +72,9 @@ impl Spec {
                     generations: BTreeMap::new(),
                 });
             pool.indexes.insert(node.index);
+            let installation = self.installation_of_node(&node.pool, name);
+            pool.extensions
+                .insert(node.index, installation.describe_extensions());
             pool.generations.extend(
                 self.node_generations
                     .get(name)

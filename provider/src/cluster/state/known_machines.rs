@@ -62,6 +62,10 @@ impl KnownMachines {
             .collect()
     }
 
+    pub(crate) fn tags_mut(&mut self, id: &str) -> Option<&mut Tags> {
+        self.0.get_mut(id)
+    }
+
     /// Lists the machines of a cluster, and looks up the known ones that are missing or differ.
     pub(crate) async fn recognize(&self, cloud: &dyn Cloud, anchor_id: &str) -> Result<Recognized> {
         let listed = cloud.machines(anchor_id).await?.into_iter();

@@ -1,6 +1,6 @@
 //! What Terraform stores in states and plans but does not show.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use planner::Approval;
 use planner::listed::Erasures;
@@ -29,6 +29,9 @@ pub(crate) struct ClusterPrivate {
     pub(crate) is_imported: bool,
     #[serde(default)]
     pub(crate) machines: KnownMachines,
+    /// The serial number that the inventory of listed machines had when it was last seen.
+    #[serde(default)]
+    pub(crate) inventory_serial: u64,
     /// The attributes with credentials that expire soon.
     #[serde(default)]
     pub(crate) expiring: BTreeSet<String>,
@@ -69,4 +72,7 @@ pub(crate) struct PlannedPrivate {
     /// What the plan has named of the disks of listed machines.
     #[serde(default)]
     pub(crate) erasures: Erasures,
+    /// The value of `erased_disks`, if the plan had to leave it unknown.
+    #[serde(default)]
+    pub(crate) erased_disks: BTreeMap<String, String>,
 }

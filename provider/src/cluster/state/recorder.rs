@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::known_machines::KnownMachines;
 use super::private::ClusterPrivate;
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::model::{ClusterModel, Node, node_state};
+use crate::cluster::model::{ClusterModel, Node, node_state, pool_value};
 use crate::cluster::observe::journal::{SavedNode, SavedNodes};
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::set_endpoints;
@@ -197,6 +197,18 @@ impl<'a> StateRecorder<'a> {
                 }
                 .into(),
             );
+        });
+    }
+
+    /// Gives the node of a machine the name that the machine has now.
+    pub(crate) fn rename(&self, machine: &Machine) {
+        self.change_nodes(|nodes| {
+            let former = nodes.iter().find(|(_, node)| is_of(node, machine));
+            let former = former.map(|(name, _)| name.clone());
+            if let Some(Value::Known(mut node)) = former.and_then(|name| nodes.remove(&name)) {
+                node.pool = pool_value(machine.role, &machine.pool);
+                nodes.insert(machine.name(), node.into());
+            }
         });
     }
 

@@ -25,7 +25,8 @@ const SYSTEM_LABELS: [&str; 7] = [
 ];
 
 /// A disk that can be written to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Disk {
     /// Its device, such as `/dev/sda`.
     pub path: String,
@@ -37,6 +38,20 @@ pub struct Disk {
     pub serial: Option<String>,
     /// Its World Wide Identifier.
     pub wwid: Option<String>,
+    /// How it is attached, such as `nvme`.
+    pub transport: Option<String>,
+    /// Where it is attached.
+    pub bus_path: Option<String>,
+    /// Whether it spins.
+    pub is_rotational: bool,
+    /// The links to its device, such as those in `/dev/disk/by-id`.
+    pub symlinks: Vec<String>,
+    /// What Talos has found on the disk itself, such as `gpt` or `xfs`. An MBR table has none.
+    pub signature: Option<String>,
+    /// The labels of its partitions.
+    pub labels: Vec<String>,
+    /// Whether it has a file system that can have the data of an etcd member.
+    pub has_etcd_volume: bool,
     /// Whether it has partitions or a signature that Talos knows, or has not been probed yet.
     pub has_data: bool,
     /// Whether it has a partition with the label of one of Talos' system volumes.
@@ -88,6 +103,12 @@ struct DiskSpec {
     model: Option<String>,
     serial: Option<String>,
     wwid: Option<String>,
+    transport: Option<String>,
+    bus_path: Option<String>,
+    #[serde(default)]
+    rotational: bool,
+    #[serde(default)]
+    symlinks: Vec<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -169,30 +190,41 @@ impl Client {
             self.specs_with_ids::<DiscoveredVolume>("runtime", "DiscoveredVolumes.block.talos.dev"),
             self.system_disk(),
         )?;
-        let is_empty = |disk: &String| {
-            volumes
-                .iter()
-                .any(|(id, volume)| id == disk && volume.name.is_empty())
-                && volumes.iter().all(|(_, volume)| volume.parent != *disk)
-        };
         let text = |value: Option<String>| value.filter(|text| !text.is_empty());
-        let writable = disks
-            .into_iter()
-            .filter(|(_, disk)| !disk.readonly && !disk.cdrom);
-        Ok(writable
-            .map(|(id, disk)| Disk {
+        let describe = |(id, disk): (String, DiskSpec)| {
+            let own = volumes.iter().find(|(other, _)| *other == id);
+            let signature = text(own.map(|(_, volume)| volume.name.clone()));
+            let partitions = volumes.iter().map(|(_, volume)| volume);
+            let partitions: Vec<_> = partitions.filter(|it| it.parent == id).collect();
+            let labels: Vec<_> = partitions
+                .iter()
+                .map(|it| it.partition_label.clone())
+                .collect();
+            Disk {
                 path: disk.dev_path,
                 size: disk.size,
                 model: text(disk.model),
                 serial: text(disk.serial),
                 wwid: text(disk.wwid),
-                has_data: !is_empty(&id),
-                has_system_volumes: volumes.iter().any(|(_, volume)| {
-                    volume.parent == id && SYSTEM_LABELS.contains(&volume.partition_label.as_str())
+                transport: text(disk.transport),
+                bus_path: text(disk.bus_path),
+                is_rotational: disk.rotational,
+                symlinks: disk.symlinks,
+                has_data: own.is_none() || signature.is_some() || !partitions.is_empty(),
+                has_system_volumes: labels.iter().any(|it| SYSTEM_LABELS.contains(&it.as_str())),
+                has_etcd_volume: partitions.iter().any(|it| {
+                    matches!(it.partition_label.as_str(), "EPHEMERAL" | "ETCD")
+                        && !it.name.is_empty()
                 }),
                 is_system_disk: system_disk.as_ref() == Some(&id),
-            })
-            .collect())
+                signature,
+                labels,
+            }
+        };
+        let writable = disks
+            .into_iter()
+            .filter(|(_, disk)| !disk.readonly && !disk.cdrom);
+        Ok(writable.map(describe).collect())
     }
 
     /// Returns the name of the disk that Talos is installed on, such as `sda`.

@@ -102,6 +102,15 @@ impl From<wire::ServiceInfo> for Service {
     }
 }
 
+/// What a machine does once it has wiped its volumes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AfterReset {
+    /// It boots into maintenance mode, unless its platform gives it a config.
+    Reboot,
+    /// It switches itself off.
+    ShutDown,
+}
+
 impl Client {
     /// Returns the Talos version, like `v1.13.9`.
     pub async fn version(&self) -> Result<String, Error> {
@@ -236,12 +245,12 @@ impl Client {
         } else {
             "EPHEMERAL"
         };
-        self.reset(&[label]).await
+        self.reset(&[label], AfterReset::Reboot).await
     }
 
     /// Deletes the machine config and the data of etcd and of all containers, and reboots into
     /// maintenance mode. Talos itself, user volumes and other disks stay.
-    pub async fn reset_system_volumes(&self) -> Result<(), Error> {
+    pub async fn reset_system_volumes(&self, after: AfterReset) -> Result<(), Error> {
         let mut labels = vec!["STATE", "EPHEMERAL"];
         // Since v1.14, these can have partitions of their own.
         for label in [ETCD_VOLUME, "CRI", "KUBELET", "LOG"] {
@@ -249,11 +258,11 @@ impl Client {
                 labels.push(label);
             }
         }
-        self.reset(&labels).await
+        self.reset(&labels, after).await
     }
 
-    /// Wipes partitions, and reboots. Without a label, Talos would wipe the whole system disk.
-    async fn reset(&self, labels: &[&str]) -> Result<(), Error> {
+    /// Wipes partitions. Without a label, Talos would wipe the whole system disk.
+    async fn reset(&self, labels: &[&str], after: AfterReset) -> Result<(), Error> {
         const CALL: &str = "Reset";
         let response = self
             .machine(CALL, Retry::No, |mut api| {
@@ -262,7 +271,7 @@ impl Client {
                     wipe: true,
                 });
                 let request = wire::ResetRequest {
-                    reboot: true,
+                    reboot: after == AfterReset::Reboot,
                     system_partitions_to_wipe: partitions.collect(),
                     ..wire::ResetRequest::default()
                 };

@@ -32,14 +32,14 @@ pub use etcd::{EtcdMember, EtcdStatus};
 pub use hardware::{Disk, Link, Platform};
 pub use identity::{Identity, IdentityError};
 pub use images::ImageUser;
-pub use machine::{ApplyMode, RebootMode, Service, Timestamp};
+pub use machine::{AfterReset, ApplyMode, RebootMode, Service, Timestamp};
 pub(crate) use machine::{ETCD, KUBELET};
 pub use maintenance::CertificateFingerprint;
 pub use node::Client;
 pub use resource::{EtcdSpec, MachineStatus, Stage, UnmetCondition};
 pub use snapshots::{EtcdSnapshot, SnapshotUpload};
 pub(crate) use static_pods::{API_SERVER, Containers};
-pub use upgrade::InstallerResult;
+pub use upgrade::{BootedImage, InstallerResult};
 
 /// The default port of the Talos API.
 pub const API_PORT: u16 = 50000;

@@ -1,5 +1,7 @@
 //! Installing another version of Talos.
 
+use std::collections::BTreeSet;
+
 use proto::talos::{
     common::{ContainerDriver, ContainerdInstance, ContainerdNamespace},
     machine::{
@@ -11,9 +13,13 @@ use proto::talos::{
 use serde::Deserialize;
 
 use super::{Client, Error, ErrorKind, node::Retry};
+use crate::image_factory::Addition;
 
 /// The extension that the Image Factory adds to each image. Its version is the ID of the schematic.
 const SCHEMATIC: &str = "schematic";
+
+/// The extension that Talos adds to an image with kernel modules.
+const MODULE_INDEX: &str = "modules.dep";
 
 /// How much of the installer's output is kept.
 const OUTPUT_LINES: usize = 5;
@@ -38,9 +44,49 @@ struct ExtensionMetadata {
     name: String,
     #[serde(default)]
     version: String,
+    /// In the extension [`SCHEMATIC`], the schematic itself.
+    #[serde(default, rename = "extraInfo")]
+    extra_info: String,
+}
+
+/// What a machine says about the image that it has booted. It also does in maintenance mode.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BootedImage {
+    /// The ID of its schematic. `None` if it is not from an Image Factory.
+    pub schematic: Option<String>,
+    /// What it adds to the stock image.
+    pub additions: BTreeSet<Addition>,
 }
 
 impl Client {
+    /// Returns what the image of the current boot has.
+    pub async fn booted_image(&self) -> Result<BootedImage, Error> {
+        let extensions: Vec<ExtensionSpec> = self
+            .specs("runtime", "ExtensionStatuses.runtime.talos.dev")
+            .await?;
+        let all = extensions.into_iter().map(|it| it.metadata);
+        let (mut schematics, others): (Vec<_>, Vec<_>) = all.partition(|it| it.name == SCHEMATIC);
+        let schematic = schematics.pop();
+        // The schematic comes first, because the names in it are those of the Image Factory.
+        let described = schematic
+            .as_ref()
+            .and_then(|it| Addition::all_in(&it.extra_info));
+        let additions = described.unwrap_or_else(|| {
+            let names = others.iter().filter(|it| it.name != MODULE_INDEX);
+            let unread = schematic
+                .iter()
+                .map(|it| Addition::Schematic(it.version.clone()));
+            names
+                .map(|it| Addition::extension(&it.name))
+                .chain(unread)
+                .collect()
+        });
+        Ok(BootedImage {
+            schematic: schematic.map(|it| it.version),
+            additions,
+        })
+    }
+
     /// Returns the ID of the Image Factory's schematic that the node runs. `None` for images from
     /// elsewhere, such as official AMIs before v1.12.
     pub async fn schematic(&self) -> Result<Option<String>, Error> {

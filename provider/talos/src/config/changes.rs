@@ -38,6 +38,9 @@ impl Change {
     }
 }
 
+/// A list whose items have a path instead of a name.
+const FILES: &str = "machine.files";
+
 /// Settings that are part of neither the API server's pod, its certificates nor the kubelet.
 const APART_FROM_API_SERVER: [&str; 18] = [
     "KmsgLogConfig",
@@ -70,15 +73,12 @@ impl MachineConfig {
 
     /// Returns what `next` adds, changes and removes.
     pub fn changes_to(&self, next: &Self, version: &TalosVersion) -> BTreeSet<Change> {
-        // As a node reads them: without the empty values that Talos drops.
-        let [old, new] = [self, next]
-            .map(|it| Self::parse(it.to_yaml(), version).unwrap_or_else(|_| it.clone()));
         let by_path = |config: &Self| -> Map {
             let entry = |it: &ConfigValue| (DocumentId::new(it, version).path(), it.clone());
-            config.documents.iter().map(entry).collect()
+            config.meaning(version).iter().map(entry).collect()
         };
         let mut changes = Changes::default();
-        changes.compare_items(&by_path(&old), &by_path(&new));
+        changes.compare_items(&by_path(self), &by_path(next));
         changes
             .0
             .retain(|change| !change.path.ends_with(UNCONFIRMED));
@@ -142,7 +142,12 @@ impl Changes {
     fn compare_lists(&mut self, path: &str, old: &[ConfigValue], new: &[ConfigValue]) {
         let by_name = |list: &[ConfigValue]| {
             let entry = |it: &ConfigValue| {
-                Some((format!("{path}[{}]", it.text_at(&["name"])?), it.clone()))
+                let key = if path.ends_with(FILES) {
+                    "path"
+                } else {
+                    "name"
+                };
+                Some((format!("{path}[{}]", it.text_at(&[key])?), it.clone()))
             };
             let map: Map = list.iter().map(entry).collect::<Option<_>>()?;
             (map.len() == list.len()).then_some(map)

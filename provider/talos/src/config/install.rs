@@ -36,6 +36,31 @@ impl MachineConfig {
             })
     }
 
+    /// Returns the installer's image.
+    pub fn installer_image(&self) -> Option<&str> {
+        let unattended = self.documents.get(DOCUMENT);
+        let unattended = unattended.and_then(|it| it.text_at(&["installer", "image"]));
+        unattended.or_else(|| self.documents.machine_text(&["install", "image"]))
+    }
+
+    /// Returns the kernel arguments that an installer adds to those of its image.
+    pub fn installer_kernel_arguments(&self) -> Vec<&str> {
+        let arguments = self.documents.machine(&["install", "extraKernelArgs"]);
+        let arguments = arguments.and_then(ConfigValue::as_list).unwrap_or_default();
+        arguments.iter().filter_map(ConfigValue::as_text).collect()
+    }
+
+    /// Returns the config without `cluster.clusterName`, which no patch may change. Workers got it
+    /// only in v1.8.
+    #[must_use]
+    pub fn without_cluster_name(&self) -> Self {
+        let mut documents = self.documents.clone();
+        for document in documents.all_mut() {
+            remove_fields(document, &["cluster"], &["clusterName"]);
+        }
+        Self::new(documents)
+    }
+
     /// Returns the config without the settings that select a disk to install to.
     #[must_use]
     pub fn without_install_disk(&self) -> Self {

@@ -7,7 +7,9 @@ mod components;
 mod context;
 mod contract;
 mod detect;
+mod disk_claims;
 mod disk_encryption;
+mod disk_selector;
 mod document_id;
 mod documents;
 mod firewall;
@@ -28,6 +30,7 @@ pub use changes::{Change, Edit};
 pub use components::Component;
 pub(crate) use context::EXCLUDE_FROM_LOAD_BALANCERS;
 pub use detect::DetectedInputs;
+pub use disk_claims::{DiskClaim, DiskUse};
 pub use disk_encryption::disk_encryption_patches;
 pub use firewall::PortAccess;
 pub(crate) use generate::parse_taint;
@@ -89,11 +92,18 @@ impl MachineConfig {
 
     /// Returns whether both configs mean the same to this Talos version.
     pub fn is_equivalent(&self, other: &Self, version: &TalosVersion) -> bool {
-        if self.documents.is_equivalent(&other.documents) {
-            return true;
-        }
-        let normalize = |config: &Self| Self::parse(&config.text, version).ok();
-        matches!((normalize(self), normalize(other)), (Some(config), Some(other)) if config.documents.is_equivalent(&other.documents))
+        self.documents.is_equivalent(&other.documents)
+            || self.meaning(version).is_equivalent(&other.meaning(version))
+    }
+
+    /// Returns the documents as a node reads them, whatever their spelling. Only for comparisons.
+    pub(crate) fn meaning(&self, version: &TalosVersion) -> Documents {
+        let documents = self.documents.iter();
+        Documents::new(
+            documents
+                .map(|it| schema::by_meaning(it, version))
+                .collect(),
+        )
     }
 
     /// Returns the config as YAML.

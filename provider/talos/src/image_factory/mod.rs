@@ -3,6 +3,7 @@
 //! A schematic lists the extensions. Its ID is a hash of its content, so creating it again has no
 //! effect.
 
+mod additions;
 mod http;
 
 use std::collections::BTreeSet;
@@ -13,6 +14,7 @@ use futures_util::stream::BoxStream;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
+pub use self::additions::Addition;
 use crate::version::TalosVersion;
 
 /// Timeout for requests that build nothing.
@@ -109,6 +111,13 @@ impl ImageFactory {
         let schematic: Json =
             self.parse(serde_saphyr::from_str(&String::from_utf8_lossy(&response)))?;
         Ok(only_extensions(&schematic))
+    }
+
+    /// Returns what the images of a schematic add to the stock Talos.
+    pub async fn additions(&self, id: &str) -> Result<BTreeSet<Addition>, Error> {
+        let response = http::get(&self.host, &format!("/schematics/{id}"), TIMEOUT).await?;
+        let additions = Addition::all_in(&String::from_utf8_lossy(&response));
+        self.parse(additions.ok_or("it is not a schematic"))
     }
 
     /// Downloads a disk image. `file` is `PLATFORM-ARCHITECTURE.FORMAT`, with Talos' name of the

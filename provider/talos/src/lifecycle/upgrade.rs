@@ -190,31 +190,7 @@ impl Operation<'_> {
         if current == *wanted {
             return Ok(());
         }
-        let client = &self.talos.node(node).with_timeout(CALL_TIMEOUT);
-        let boot_id = &operation
-            .poll_node(REBOOT_STEP, || async move {
-                client.boot_id().await.map(Check::Ready)
-            })
-            .await?;
-        let change = if current.version == wanted.version {
-            format!("gets {wanted}")
-        } else {
-            format!("goes from {} to {}", current.version, wanted.version)
-        };
-        (self.progress)(&format!("{REBOOT_STEP}: `{node}` {change}"));
-        if current.version.installs_for_next_boot() {
-            // After kexec, a version that cannot boot would look healthy until a cold boot.
-            operation
-                .reboot(REBOOT_STEP, client, boot_id, RebootMode::PowerCycle)
-                .await?;
-        } else {
-            operation.upgrade_and_reboot(client, boot_id, image).await?;
-        }
-        let running = operation
-            .poll_node(REBOOT_STEP, || async move {
-                read_installation(client).await.map(Check::Ready)
-            })
-            .await?;
+        let running = operation.boot_image(node, &current, wanted, image).await?;
         if running == *wanted {
             return Ok(());
         }
@@ -228,6 +204,64 @@ impl Operation<'_> {
             running,
             wanted,
         })
+    }
+
+    /// Like [`Operation::boot_talos`], for an installer that no Image Factory has built. No API
+    /// tells it from other images of its version, so the node always reboots.
+    pub async fn boot_custom_talos(
+        &self,
+        node: &str,
+        version: &TalosVersion,
+        image: &str,
+    ) -> Result<Installation, Error> {
+        let operation = &self.with_deadline(self.deadline.min(Instant::now() + REBOOT_TIMEOUT));
+        let current = operation.installation(node).await?;
+        let wanted = Installation {
+            version: version.clone(),
+            schematic: None,
+        };
+        let running = operation.boot_image(node, &current, &wanted, image).await?;
+        if running.version == *version {
+            return Ok(running);
+        }
+        Err(Error::NotUpgraded {
+            node: node.to_owned(),
+            running: running.version.to_string(),
+            wanted: version.to_string(),
+        })
+    }
+
+    /// Reboots a node, and returns what it then runs.
+    async fn boot_image(
+        &self,
+        node: &str,
+        current: &Installation,
+        wanted: &Installation,
+        image: &str,
+    ) -> Result<Installation, Error> {
+        let client = &self.talos.node(node).with_timeout(CALL_TIMEOUT);
+        let boot_id = &self
+            .poll_node(REBOOT_STEP, || async move {
+                client.boot_id().await.map(Check::Ready)
+            })
+            .await?;
+        let change = if current.version == wanted.version {
+            format!("gets {wanted}")
+        } else {
+            format!("goes from {} to {}", current.version, wanted.version)
+        };
+        (self.progress)(&format!("{REBOOT_STEP}: `{node}` {change}"));
+        if current.version.installs_for_next_boot() {
+            // After kexec, a version that cannot boot would look healthy until a cold boot.
+            self.reboot(REBOOT_STEP, client, boot_id, RebootMode::PowerCycle)
+                .await?;
+        } else {
+            self.upgrade_and_reboot(client, boot_id, image).await?;
+        }
+        self.poll_node(REBOOT_STEP, || async move {
+            read_installation(client).await.map(Check::Ready)
+        })
+        .await
     }
 
     /// Uses the API of nodes up to v1.12, and waits until the boot ID is no longer `boot_id`.

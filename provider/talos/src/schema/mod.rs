@@ -6,6 +6,7 @@
 mod decode;
 mod fields;
 pub(crate) mod formats;
+mod meaning;
 mod suggestions;
 
 pub use decode::Problem;
@@ -13,3 +14,4 @@ pub(crate) use decode::{
     check_value, decode_again, decode_any, decode_document, type_meta, unknown_field,
 };
 pub(crate) use fields::{FieldType, PEM_TYPE_PREFIX, Schema};
+pub(crate) use meaning::by_meaning;

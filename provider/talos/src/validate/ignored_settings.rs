@@ -9,8 +9,8 @@ use super::{Violation, list, non_empty};
 /// Nodes boot from disk images, and the provider chooses the installer of each upgrade. Since
 /// v1.13, upgrades do not read the kernel arguments of the config either.
 pub fn ignored_settings(config: &MachineConfig) -> Vec<Violation> {
-    const IMAGE: &str = "the provider chooses the installer. Set `talos_version`, and `extensions` \
-                         or `schematic_id` instead.";
+    const IMAGE: &str = "the provider chooses the installer. Set `talos_version`, and \
+                         `extensions`, `schematic_id` or `installer` instead.";
     let documents = config.documents();
     let install = |field| documents.machine(&["install", field]);
     let unattended = documents

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use planner::listed::{Erasures, Presence, Reset, Stage};
+use planner::listed::{Erasures, Presence, Reset, Stage, Usage, VolumeRequest};
 use planner::{
     Action, Approval, Etcd, Machine, MachineId, NodeName, Observation, Phase, Power, Spec, Step,
     Task,
 };
 
-use super::world::{Block, Config, Content, Entry, Fault, World};
+use super::world::{Block, Config, Content, Entry, Fault, VOLUME, World, serial};
 use super::{Harm, Rules};
 
 const MAX_STEPS: usize = 40;
@@ -293,8 +293,18 @@ impl Apply<'_> {
         let host = self.world.host_at(block.address).ok_or(Stop::Refused)?;
         require(!self.world.hosts[host].has_config)?;
         let machine = self.world.waiting_machine(host);
-        (self.rules.check_install)(&block.request, &machine, &self.world.inventory())
+        let erased = (self.rules.check_install)(&block.request, &machine, &self.world.inventory())
             .map_err(|_| Stop::Refused)?;
+        if let Some(given_up) = &block.volume {
+            let mut others = machine.disks.clone();
+            others.retain(|it| !it.is_system_disk && Some(it) != erased);
+            let request = VolumeRequest {
+                name: VOLUME.to_owned(),
+                usage: Usage::Partition,
+                matches: others.iter().map(|it| it.path.clone()).collect(),
+            };
+            require((self.rules.check_volumes)(&[request], &others, given_up).is_ok())?;
+        }
         let existing = self.world.entries.iter().find(|it| it.node == *node);
         forbid(existing.is_some_and(|it| it.is_verified), Harm::Unverified)?;
         if existing.is_none() {
@@ -327,8 +337,18 @@ impl Apply<'_> {
             has_data && !(request.erases_data && disk == block.disk),
             Harm::ErasedData,
         )?;
+        // Talos writes a new partition table to the other disk, unless that has the volume.
+        let other = 1 - disk;
+        if let Some(given_up) = &block.volume {
+            let is_given_up = serial(host, other).is_some_and(|it| given_up.contains(&it));
+            let has_data = self.world.hosts[host].disks[other] == Content::Data;
+            forbid(has_data && !is_given_up, Harm::ErasedData)?;
+        }
         self.operate(|world| {
             let host = &mut world.hosts[host];
+            if block.volume.is_some() {
+                host.disks[other] = Content::Volume;
+            }
             host.has_config = true;
             host.has_left_etcd = false;
             host.is_drained = false;

@@ -9,7 +9,7 @@ mod world;
 
 use planner::listed::{
     Answer, Erasures, HardDisk, InstallRefusal, InstallRequest, InventoryEntry, Presence, Reset,
-    ResetRefusal, WaitingMachine, check_install,
+    ResetRefusal, VolumeRequest, VolumeWrite, WaitingMachine, check_install, check_volumes,
 };
 use std::collections::BTreeSet;
 
@@ -23,6 +23,13 @@ pub type CheckInstall = for<'m> fn(
     &[InventoryEntry],
 ) -> Result<Option<&'m HardDisk>, InstallRefusal>;
 
+/// The type of [`check_volumes`].
+pub type CheckVolumes = for<'m> fn(
+    &[VolumeRequest],
+    &'m [HardDisk],
+    &BTreeSet<String>,
+) -> Result<Vec<VolumeWrite<'m>>, Vec<VolumeWrite<'m>>>;
+
 /// The decisions of an apply. Tests replace one to plant a bug.
 #[derive(Clone, Copy)]
 #[expect(missing_docs, reason = "named after the product's functions")]
@@ -30,6 +37,7 @@ pub struct Rules {
     pub plan: Planner,
     pub erasures: fn(&BTreeSet<String>, &[InventoryEntry]) -> Erasures,
     pub check_install: CheckInstall,
+    pub check_volumes: CheckVolumes,
     pub presence: fn(&InventoryEntry, &Answer) -> Presence,
     pub may_skip_reset: fn(&InventoryEntry, &Answer, bool) -> bool,
     pub check_reset: fn(&InventoryEntry, &Answer, bool, &Erasures) -> Result<Reset, ResetRefusal>,
@@ -41,6 +49,7 @@ impl Rules {
         plan: planner::plan,
         erasures: Erasures::of,
         check_install,
+        check_volumes,
         presence: InventoryEntry::presence,
         may_skip_reset: InventoryEntry::may_skip_reset,
         check_reset: InventoryEntry::check_reset,
@@ -50,7 +59,7 @@ impl Rules {
 /// What must never happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
-    /// An installation erases data whose loss the user has not accepted for this disk.
+    /// An installation or a volume erases data whose loss the user has not accepted for this disk.
     ErasedData,
     /// A machine gets a config that is meant for another one.
     WrongMachine,

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use planner::listed::{
-    Answer, DiskRequest, DiskSelector, HardDisk, InstallRequest, InventoryEntry, Stage,
+    Answer, DiskRequest, DiskSelector, HardDisk, InstallRequest, InventoryEntry, Signature, Stage,
     WaitingMachine,
 };
 use planner::{MachineId, NodeName, PoolName};
 
 const SIZE: u64 = 100;
+pub(super) const VOLUME: &str = "u-data";
 
 /// The hosts. Each has its number as its UUID, and as its first address.
 const HOSTS: usize = 7;
@@ -22,7 +23,9 @@ const VIRTUAL: usize = 6;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Content {
     Empty,
+    /// In an MBR table, so Talos takes the disk for empty.
     Data,
+    Volume,
     Talos,
 }
 
@@ -65,6 +68,8 @@ pub(super) struct Block {
     pub(super) request: InstallRequest,
     pub(super) host: usize,
     pub(super) disk: usize,
+    /// A volume on any disk but the system disk, with the disks that the user gives up for it.
+    pub(super) volume: Option<BTreeSet<String>>,
 }
 
 #[derive(Clone, Debug)]
@@ -86,7 +91,7 @@ pub(super) enum Fault {
     SwapsDisks(usize),
 }
 
-fn serial(host: usize, disk: usize) -> Option<String> {
+pub(super) fn serial(host: usize, disk: usize) -> Option<String> {
     match host {
         VIRTUAL => None,
         WITH_TWINS => Some("twin".to_owned()),
@@ -162,6 +167,13 @@ impl World {
             serial: serial(host, disk),
             wwid: None,
             has_data: self.hosts[host].disks[disk] != Content::Empty,
+            signature: match self.hosts[host].disks[disk] {
+                Content::Empty | Content::Data => Signature::None,
+                Content::Volume | Content::Talos => Signature::Gpt,
+            },
+            labels: Vec::from_iter(
+                (self.hosts[host].disks[disk] == Content::Volume).then(|| VOLUME.to_owned()),
+            ),
             has_system_volumes: self.hosts[host].disks[disk] == Content::Talos,
             is_system_disk: self.hosts[host].disks[disk] == Content::Talos,
         };
@@ -174,6 +186,7 @@ impl World {
                 .map(disk)
                 .collect(),
             needs_disk_in_config: true,
+            may_have_etcd_data: false,
         }
     }
 
@@ -230,6 +243,7 @@ fn block(pool: PoolName, index: u32, host: usize) -> Block {
     });
     let request = InstallRequest {
         node: node.to_string(),
+        is_control_plane: node.is_control_plane(),
         uuid: Some(host.to_string()),
         disk,
     };
@@ -239,6 +253,7 @@ fn block(pool: PoolName, index: u32, host: usize) -> Block {
         request,
         host,
         disk: 1,
+        volume: None,
     }
 }
 
@@ -270,6 +285,10 @@ impl Config {
             });
             block
         };
+        let with_volume = |given_up: usize| Block {
+            volume: Some(serial(SPARE, given_up).into_iter().collect()),
+            ..worker(1, SPARE)
+        };
         vec![
             edit("as created", true, &|_| ()),
             edit("without the worker", true, &|it| drop(it.blocks.pop())),
@@ -300,6 +319,12 @@ impl Config {
                     disk: 0,
                     ..on_disk(selector, false)
                 });
+            }),
+            edit("a volume on a disk that is given up", false, &|it| {
+                it.blocks.push(with_volume(0));
+            }),
+            edit("a volume on a disk with data", false, &|it| {
+                it.blocks.push(with_volume(1));
             }),
             edit("a real disk by its path", false, &|it| {
                 it.blocks

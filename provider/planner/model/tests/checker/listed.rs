@@ -2,7 +2,7 @@
 
 use planner::listed::{
     Answer, DiskRequest, Erasures, InstallRefusal, InstallRequest, InventoryEntry, Presence, Reset,
-    ResetRefusal, Stage, check_install,
+    ResetRefusal, Stage, check_install, check_volumes,
 };
 use planner::{Observation, Spec, plan};
 use planner_model::listed::{Harm, Limits, Rules, check};
@@ -62,6 +62,22 @@ fn taking_the_first_of_two_matches() {
                 request, machine, inventory,
             ) {
                 Err(InstallRefusal::Matches(2)) => Ok(machine.disks.first()),
+                other => other,
+            },
+            ..PRODUCT
+        },
+    );
+}
+
+#[test]
+fn a_volume_on_any_disk_once_one_is_given_up() {
+    finds(
+        Harm::ErasedData,
+        Rules {
+            check_volumes: |requests, disks, given_up| match check_volumes(
+                requests, disks, given_up,
+            ) {
+                Err(writes) if !given_up.is_empty() => Ok(writes),
                 other => other,
             },
             ..PRODUCT

@@ -8,6 +8,7 @@ use tf_provider::{Diagnostic, Diagnostics};
 
 use super::controller::apply_controller;
 use super::disruption::while_drained;
+use super::listed::check_disks;
 use super::network::try_network;
 use super::node_names::while_rejoining;
 use super::volumes::check_volumes;
@@ -43,6 +44,7 @@ pub(crate) async fn configure_node(
     if let Some(running) = &running {
         check_removals(cx, node, running, &specified)?;
     }
+    Box::pin(check_disks(cx, node, &config)).await?;
     let is_final = config.to_yaml() == specified.to_yaml();
     let config = &cx.keyring.with_trust(config, trust);
     let is_booting = cx.run.journal().unverified.contains(&node.machine.id);

@@ -194,7 +194,7 @@ pub(super) async fn create_machine(
     // A replacement is recorded only once it is healthy. Until then, the state must keep the old
     // machine as the node.
     if spec.replaces.is_none() {
-        let installation = run.spec.installation_of(&spec.pool);
+        let installation = run.spec.installation_of_node(&spec.pool, &machine.name());
         run.recorder.set_machine(
             run.spec,
             &machine,

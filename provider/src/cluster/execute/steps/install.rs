@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clouds::poll::Poll;
+use clouds::tags::Tags;
 use futures_util::future::join_all;
 use planner::listed::{HardDisk, InventoryEntry, Stage, check_install};
 use planner::{Component, MachineId, NewNode, Trust};
@@ -13,12 +14,14 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::create_machines::{Boot, configs_at, create_machine};
-use super::upgrade_talos::installer;
-use crate::cluster::access::listed::{Hardware, entry_of};
+use super::upgrade_talos::{installer, record_image};
+use crate::cluster::access::listed::{CUSTOM_INSTALLER_TAG, Hardware, WAITS_AT_TAG, entry_of};
+use crate::cluster::execute::disk_writes::{after_installation, check_planned};
+use crate::cluster::execute::image_loss::check_image;
 use crate::cluster::execute::reset::collect;
 use crate::cluster::execute::run::{Context, ObservedNode};
 use crate::cluster::spec::listed::ListedMachine;
-use crate::cluster::spec::machine_config::ConfigGenerator;
+use crate::cluster::spec::machine_config::{ConfigGenerator, PLACEHOLDER_ZONE};
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::machine::{self, NotWaiting, Waiting};
 
@@ -37,7 +40,7 @@ struct Checked<'a> {
 pub(crate) fn cannot_install(listed: &ListedMachine, detail: &str) -> Diagnostic {
     let summary = format!(
         "Cannot install node `{}` at `{}`",
-        listed.request.node, listed.address
+        listed.request.node, listed.waits_at
     );
     Diagnostic::error(summary)
         .detail(format!("{detail}\n\nThe machine was not changed."))
@@ -101,12 +104,40 @@ async fn await_maintenance_mode(
     let patience = MAINTENANCE_TIMEOUT.min(left.saturating_sub(Duration::from_secs(10)));
     let mut poll = Poll::frequent(patience, Duration::from_secs(5));
     loop {
-        match Box::pin(Waiting::read(listed.address, listed.fingerprint)).await {
+        match Box::pin(Waiting::read(listed.waits_at, listed.fingerprint)).await {
             Ok(machine) => return Ok(machine),
             Err(NotWaiting::Silent(_)) if poll.pause().await => {}
             Err(problem) => return Err(cannot_install(listed, &format!("It {problem}")).into()),
         }
     }
+}
+
+/// Checks what the first config does besides the installation: to the other disks, and to the image.
+async fn check_effects(
+    cx: &Context<'_>,
+    checked: &Checked<'_>,
+    configs: &ConfigGenerator<'_>,
+) -> Result<(), Diagnostics> {
+    let Checked {
+        node,
+        listed,
+        machine,
+        erased,
+    } = checked;
+    let claims = configs
+        .node_config(node, PLACEHOLDER_ZONE, "")?
+        .disk_claims();
+    let disks = after_installation(&machine.disks, erased.as_ref());
+    check_planned(listed, &claims, &disks, cx.run.erasures)?;
+    let next = cx.run.spec.installation_of_node(&node.pool, &node.name());
+    let image_factory = &cx.run.region_context.image_factory;
+    Ok(Box::pin(check_image(
+        listed,
+        (&machine.image, &Tags::new()),
+        next,
+        image_factory,
+    ))
+    .await?)
 }
 
 /// Installs new machines, unless one of them fails a check.
@@ -152,8 +183,13 @@ pub(crate) async fn install_machines(
             })
         });
     let checked = collect(checks.collect())?;
-    cx.report("Installing");
     let configs = configs_at(cx, kubernetes)?;
+    let effects: Vec<_> = checked
+        .iter()
+        .map(|it| check_effects(cx, it, &configs))
+        .collect();
+    collect(join_all(effects).await)?;
+    cx.report("Installing");
     let installs: Vec<_> = checked
         .iter()
         .zip(nodes)
@@ -168,7 +204,7 @@ pub(crate) async fn resume_installation(
     observed: ObservedNode<'_>,
 ) -> Result<(), Diagnostics> {
     let (node, listed) = listed(cx, &observed.name())?;
-    let machine = match Box::pin(Waiting::read(listed.address, listed.fingerprint)).await {
+    let machine = match Box::pin(Waiting::read(listed.waits_at, listed.fingerprint)).await {
         Ok(machine) => machine,
         // It has got the config after all.
         Err(NotWaiting::HasConfig) => {
@@ -191,18 +227,21 @@ pub(crate) async fn resume_installation(
         Some(oldest) => configs_at(cx, oldest)?,
         None => cx.configs(),
     };
-    install(
-        cx,
-        &Checked {
-            node,
-            listed,
-            machine,
-            erased,
-        },
-        &observed.machine.zone,
-        &configs,
-    )
-    .await
+    let checked = &Checked {
+        node,
+        listed,
+        machine,
+        erased,
+    };
+    check_effects(cx, checked, &configs).await?;
+    install(cx, checked, &observed.machine.zone, &configs).await?;
+    // The entry is that of the interrupted apply, which may have had another image.
+    let next = cx.run.spec.installation_of_node(&node.pool, &node.name());
+    let custom = next
+        .schematic
+        .installer()
+        .filter(|_| checked.erased.is_some());
+    record_image(cx, observed, custom).await
 }
 
 async fn install(
@@ -236,14 +275,22 @@ async fn install(
             .find(|disk| disk.is_system_disk || is_erased(&disk.path)),
     };
     spec.tags.extend(hardware.tags(Stage::Claimed));
+    spec.tags.extend(
+        listed
+            .waits_elsewhere()
+            .map(|it| (WAITS_AT_TAG.to_owned(), it)),
+    );
     // Only the first config names the installer. The next step takes it out again.
     if erased.is_some() {
-        let installation = cx.run.spec.installation_of(&node.pool);
+        let installation = cx.run.spec.installation_of_node(&node.pool, &node.name());
+        let custom = installation.schematic.installer();
+        spec.tags
+            .extend(custom.map(|it| (CUSTOM_INSTALLER_TAG.to_owned(), it.to_owned())));
         cx.run.region_context.create_schematic(installation).await?;
         let (image, _) = installer(
             cx,
             &spec.tags,
-            installation.schematic.custom(),
+            (custom, installation.schematic.custom()),
             &installation.version,
         )?;
         let patch = json!({ "machine": { "install": { "image": image } } }).to_string();

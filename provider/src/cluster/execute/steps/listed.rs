@@ -4,14 +4,18 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use planner::listed::{Presence, Stage};
+use talos::config::MachineConfig;
 use talos::kubernetes::Node;
 use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::{Instant, sleep};
 
-use crate::cluster::access::listed::{STAGE_TAG, ask, entry_of, stage_name};
+use crate::cluster::access::listed::{RESET_LOSS_TAG, STAGE_TAG, ask, entry_of, stage_name, tag};
+use crate::cluster::execute::disk_writes::{check_planned, new_claims};
+use crate::cluster::execute::image_loss::check_image;
 use crate::cluster::execute::run::{
     BOOT_TIMEOUT, Context, Observed, ObservedNode, RESPONSE_TIMEOUT, Run,
 };
+use crate::cluster::spec::installation::Installation;
 
 const SHORTEST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
@@ -37,8 +41,66 @@ pub(crate) async fn confirm_machines(
             run.tag(node.machine, STAGE_TAG, stage_name(Stage::Known))
                 .await?;
         }
+        record_reset_loss(run, node).await?;
     }
     Ok(())
+}
+
+/// Records what a reset would destroy. Its plan has neither the machine's block nor, with
+/// write-only patches, its config.
+async fn record_reset_loss(run: &Run<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
+    let Some(config) = entry_of(node.machine).and_then(|_| node.facts.config()) else {
+        return Ok(());
+    };
+    let lost = config.volumes_lost_in_reset().join(", and ");
+    if tag(&node.machine.tags, RESET_LOSS_TAG).unwrap_or_default() == lost {
+        return Ok(());
+    }
+    run.tag(node.machine, RESET_LOSS_TAG, &lost).await
+}
+
+/// Stops before a config that would write to a disk which the plan has not named.
+pub(super) async fn check_disks(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    config: &MachineConfig,
+) -> Result<(), Diagnostics> {
+    let Some(listed) = cx.desired(&node.state.node)?.listed else {
+        return Ok(());
+    };
+    let claims = new_claims(node.facts.config().as_ref(), config);
+    if claims.is_empty() {
+        return Ok(());
+    }
+    let disks = Box::pin(cx.operation.talos.node(&node.address()?).disks()).await;
+    let disks = disks.map_err(|error| unreadable(node, "disks", &error))?;
+    Ok(check_planned(&listed, &claims, &disks, cx.run.erasures)?)
+}
+
+/// Stops before an installer with which a machine would lose a part of its image.
+pub(super) async fn check_next_image(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    next: &Installation,
+) -> Result<(), Diagnostics> {
+    let Some(listed) = cx.desired(&node.state.node)?.listed else {
+        return Ok(());
+    };
+    let booted = cx
+        .operation
+        .talos
+        .node(&node.address()?)
+        .booted_image()
+        .await;
+    let booted = booted.map_err(|error| unreadable(node, "extensions", &error))?;
+    let image_factory = &cx.run.region_context.image_factory;
+    Ok(check_image(&listed, (&booted, &node.machine.tags), next, image_factory).await?)
+}
+
+fn unreadable(node: ObservedNode<'_>, what: &str, error: &talos::client::Error) -> Diagnostic {
+    Diagnostic::error(format!("Cannot read the {what} of node `{}`", node.name())).detail(format!(
+        "{error}.\n\nThe machine was not changed. Apply again."
+    ))
 }
 
 /// Waits until each address gives an answer that the planner can act on.
@@ -68,7 +130,7 @@ async fn await_answer(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Di
         BOOT_TIMEOUT
     };
     loop {
-        let (answer, cause) = ask(&client, &entry).await;
+        let (answer, cause) = ask(&client, &entry, &node.machine.tags).await;
         let is_news = match entry.presence(&answer) {
             Presence::Responds | Presence::Misplaced => true,
             Presence::Waits => !has_config,
@@ -82,8 +144,8 @@ async fn await_answer(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Di
         // Shortly before the deadline, because the apply's general timeout would hide the cause.
         if started.elapsed() >= patience || Instant::now() + LONGEST_PAUSE * 2 >= cx.run.deadline {
             let next_step = if entry.stage == Stage::Claimed {
-                "Its console shows whether the installation has failed. It must keep its address \
-                 with its config. If it is in maintenance mode again, the next apply installs it."
+                "Its console shows whether the installation has failed. With its config, it must \
+                 have its `address`. If it is in maintenance mode again, the next apply installs it."
             } else {
                 "Start the machine, or correct its `address`. If it is gone for good, remove its \
                  block, and list its node in `accept_unreachable` in the block `metal`."

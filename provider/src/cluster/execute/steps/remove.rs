@@ -149,6 +149,8 @@ async fn reset(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Result<(), Diagn
         talos: &cx.operation.talos,
         erasures: cx.run.erasures,
         given_up_nodes: &cx.run.spec.given_up_nodes,
+        after: cx.run.spec.after_reset,
+        deadline: cx.run.deadline,
         deletes_entries: false,
     };
     let machines: Vec<_> = nodes.iter().map(|node| node.machine).collect();

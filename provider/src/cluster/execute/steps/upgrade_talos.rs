@@ -12,9 +12,13 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::disruption::while_drained;
-use crate::cluster::access::listed::INSTALLER_TAG;
+use super::listed::check_next_image;
+use crate::cluster::access::listed::{
+    CUSTOM_INSTALLER_TAG, INSTALLER_TAG, KERNEL_ARGUMENTS_TAG, tag,
+};
 use crate::cluster::access::machines::INSTALLS_TAG;
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
+use crate::cluster::model::VERSION_PLACEHOLDER;
 use crate::cluster::spec::extensions::Schematic;
 
 /// How long to wait for a node that completes an upgrade or a reboot.
@@ -23,14 +27,24 @@ const SETTLE_TIMEOUT: Duration = Duration::from_mins(15);
 /// How often an installation is repeated whose result is in doubt.
 const MAX_INSTALLATIONS: u32 = 3;
 
-/// Returns the installer image for a schematic, or for that of the official images, and what it
-/// installs. The tags of a listed machine name its platform.
+/// Returns the user's installer if there is one, or else that of a schematic or of the official
+/// images. Also returns what it installs. The tags of a listed machine name its platform.
 pub(super) fn installer(
     cx: &Context<'_>,
     tags: &Tags,
-    schematic: Option<&str>,
+    (custom, schematic): (Option<&str>, Option<&str>),
     version: &TalosVersion,
 ) -> Result<(String, Installation), Diagnostic> {
+    if let Some(custom) = custom {
+        let installation = Installation {
+            version: version.clone(),
+            schematic: None,
+        };
+        return Ok((
+            custom.replace(VERSION_PLACEHOLDER, &version.to_string()),
+            installation,
+        ));
+    }
     let installer = cx.run.spec.cloud().descriptor().talos_installer.as_ref();
     let installer =
         installer.ok_or_else(|| Diagnostic::error("The cloud has no installer of Talos").bug())?;
@@ -56,11 +70,14 @@ pub(crate) async fn upgrade_talos(
     is_first: bool,
 ) -> Result<(), Diagnostics> {
     let spec = cx.run.spec;
-    let specified = spec.installation_of(&node.machine.pool);
+    let specified = spec.installation_of_node(&node.machine.pool, &node.name());
     let address = &node.address()?;
     // Once for each step, before its first node is drained.
     if is_first {
         check_running_configs(cx)?;
+    }
+    // Each listed machine can have another.
+    if is_first || spec.lists_machines() {
         cx.run.region_context.create_schematic(specified).await?;
     }
     let running = cx
@@ -77,41 +94,78 @@ pub(crate) async fn upgrade_talos(
     };
     // A node that is newer than the spec keeps its version, and only changes its extensions. An
     // older Talos might not read the node's data.
-    let (image, wanted) = installer(
-        cx,
-        &node.machine.tags,
-        schematic,
-        (&specified.version).max(&running.version),
-    )?;
+    let version = (&specified.version).max(&running.version);
+    let custom = specified.schematic.installer();
+    let (image, wanted) = installer(cx, &node.machine.tags, (custom, schematic), version)?;
     // The reboot of an interrupted apply has just completed the upgrade. Another one would disrupt
     // the node for nothing, but it still has to be verified.
-    if running == wanted {
+    let is_complete = match custom {
+        Some(_) => {
+            running.version == *version && custom == tag(&node.machine.tags, CUSTOM_INSTALLER_TAG)
+        }
+        None => running == wanted,
+    };
+    if is_complete {
         cx.run.journal().unverified.insert(node.machine.id.clone());
-        return Ok(());
+        return record_image(cx, node, custom).await;
     }
+    Box::pin(check_next_image(cx, node, specified)).await?;
     // Where Talos allows it, the installer runs before the drain. If it fails, no pod was evicted
     // for nothing.
     if running.version.installs_for_next_boot() {
         Box::pin(install(cx, node, &running, &image)).await?;
     }
-    while_drained(
-        cx,
-        node,
-        Box::pin(async {
-            Box::pin(cx.operation.boot_talos(address, &wanted, &image))
-                .await
-                .map_err(failed)
-        }),
-    )
-    .await?;
-    cx.run.recorder.set_machine(
-        spec,
-        node.machine,
-        &wanted.version,
-        wanted.schematic.as_deref(),
-    );
+    let boot = async {
+        let booted = if custom.is_some() {
+            Box::pin(cx.operation.boot_custom_talos(address, version, &image)).await
+        } else {
+            let booted = Box::pin(cx.operation.boot_talos(address, &wanted, &image)).await;
+            booted.map(|()| wanted.clone())
+        };
+        let schematic = booted.map_err(failed)?.schematic;
+        cx.run
+            .recorder
+            .set_machine(spec, node.machine, version, schematic.as_deref());
+        record_image(cx, node, custom).await
+    };
+    while_drained(cx, node, Box::pin(boot)).await?;
     cx.run.recorder.count_reboot(node.machine);
+    // In a creation, nothing has waited for the node.
+    if cx.run.is_creating() {
+        cx.run.journal().unverified.insert(node.machine.id.clone());
+    }
     Ok(())
+}
+
+/// Records the image that a listed machine has booted. The kernel arguments of its former config
+/// are gone with it.
+pub(super) async fn record_image(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    custom: Option<&str>,
+) -> Result<(), Diagnostics> {
+    for (key, value) in [(KERNEL_ARGUMENTS_TAG, None), (CUSTOM_INSTALLER_TAG, custom)] {
+        if tag(&node.machine.tags, key) != value {
+            cx.run
+                .tag(node.machine, key, value.unwrap_or_default())
+                .await?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the installer of what a node runs.
+fn running_installer(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    running: &Installation,
+) -> Result<String, Diagnostic> {
+    let tags = &node.machine.tags;
+    let source = (
+        tag(tags, CUSTOM_INSTALLER_TAG),
+        running.schematic.as_deref(),
+    );
+    Ok(installer(cx, tags, source, &running.version)?.0)
 }
 
 /// Installs an image for the next boot, and keeps what the node runs as its other boot entry.
@@ -138,12 +192,7 @@ async fn install(
     for _ in 0..MAX_INSTALLATIONS {
         // An installer keeps only the default boot entry, which an earlier run may have changed.
         if may_have_run {
-            let (current, _) = installer(
-                cx,
-                &node.machine.tags,
-                running.schematic.as_deref(),
-                &running.version,
-            )?;
+            let current = running_installer(cx, node, running)?;
             let restored = Box::pin(cx.operation.install_talos(address, &current)).await;
             restored.map_err(failed)?;
         }
@@ -181,12 +230,7 @@ pub(crate) async fn keep_installation(
         .installation(address)
         .await
         .map_err(failed)?;
-    let (image, _) = installer(
-        cx,
-        &node.machine.tags,
-        running.schematic.as_deref(),
-        &running.version,
-    )?;
+    let image = running_installer(cx, node, &running)?;
     // From here on, the tag must not say that the next boot starts the reverted installation.
     let tag = node.machine.tags.get(INSTALLS_TAG);
     if let Some((_, boot_id)) = tag.and_then(|tag| tag.split_once('@')) {

@@ -7,14 +7,15 @@ use clouds::MachineRole;
 use futures_util::future::join_all;
 use ipnet::Ipv4Net;
 use talos::client::Clients;
-use talos::config::ClusterInput;
+use talos::config::{ClusterInput, MachineConfig};
 use talos::patch::diff;
 use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::images::{custom_installer, kernel_arguments};
 use super::inspection::RunningNode;
-use super::template::{Draft, DraftMachine};
+use super::template::{Draft, DraftImage, DraftMachine};
 use crate::cluster::access::credentials::{invalid, talos_identity};
 use crate::cluster::execute::reset::collect;
 use crate::cluster::spec::extensions::schematic_value;
@@ -48,15 +49,9 @@ pub(crate) async fn write(
     let first = running
         .first()
         .ok_or_else(|| cannot_describe("It has no control plane."))?;
-    let schematic = |node: &RunningNode| {
-        schematic_value(clouds::ProviderType::Metal, node.schematic.as_deref()).into_known()
-    };
-    if let Some(other) = running
-        .iter()
-        .find(|it| it.version != first.version || schematic(it) != schematic(first))
-    {
+    if let Some(other) = running.iter().find(|it| it.version != first.version) {
         return Err(cannot_describe(&format!(
-            "`{}` and `{}` run different versions or extensions of Talos. Finish their upgrade first.",
+            "`{}` and `{}` run different versions of Talos. Finish their upgrade first.",
             first.address, other.address
         )));
     }
@@ -78,7 +73,7 @@ pub(crate) async fn write(
                 ..ListedInput::default()
             };
             let input = ConfigInput::of_listed(cluster.clone(), network.to_string(), listed);
-            describe_machine(input, bundle, node, running)
+            describe_machine(input, bundle, node, running, first)
         };
         match nodes
             .iter()
@@ -187,19 +182,40 @@ fn cluster_input(first: &RunningNode, contract_minor: u16) -> Result<ClusterInpu
     })
 }
 
+fn schematic(node: &RunningNode) -> Option<String> {
+    schematic_value(clouds::ProviderType::Metal, node.schematic.as_deref()).into_known()
+}
+
+/// Returns `None` if a node has the image of the cluster, which is that of the first node.
+fn own_image(node: &RunningNode, first: &RunningNode) -> Option<DraftImage> {
+    if let Some(image) = custom_installer(&node.config, node.schematic.as_deref()) {
+        return Some(DraftImage::Installer(image));
+    }
+    let own = schematic(node);
+    (own != schematic(first)).then(|| own.map_or(DraftImage::Official, DraftImage::Schematic))
+}
+
 fn describe_machine(
     input: ConfigInput,
     bundle: &SecretsBundle,
     node: &DesiredNode,
     running: &RunningNode,
+    first: &RunningNode,
 ) -> Result<DraftMachine, Diagnostics> {
     let RunningNode {
         address, version, ..
     } = running;
-    let generated = input
-        .with_secrets(bundle)
-        .node_config(node, PLACEHOLDER_ZONE, "")?;
-    let existing = running.config.without_installer();
+    // No patch can express these two settings: the provider sets them itself.
+    let network = input.pod_network();
+    let comparable = |config: &MachineConfig| match network {
+        Some(address) => config
+            .without_cluster_name()
+            .without_flannel_towards(address),
+        None => config.without_cluster_name(),
+    };
+    let configs = input.with_secrets(bundle);
+    let generated = comparable(&configs.node_config(node, PLACEHOLDER_ZONE, "")?);
+    let existing = comparable(&running.config.without_installer());
     let public = existing.without_secret_changes(&generated, version);
     let patches = |from, to| {
         let patches = diff(from, to, version).map_err(|_| {
@@ -221,6 +237,8 @@ fn describe_machine(
         index: node.index,
         address: *address,
         uuid: running.uuid.clone(),
+        image: own_image(running, first),
+        kernel_arguments: kernel_arguments(&running.config).join(", "),
         patches: patches(&generated, &without_disk)?,
         disk_patches: patches(&without_disk, &public)?,
         secret_paths: public

@@ -15,6 +15,7 @@ use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::images::custom_installer;
 use super::inventory::cluster_secrets;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::execute::refusals::bullets;
@@ -194,7 +195,12 @@ fn check_machine(
     running: &RunningNode,
     others: &RunningCluster,
 ) -> Result<(), Diagnostics> {
-    let installation = spec.installation_of(&node.pool);
+    let installation = spec.installation_of_node(&node.pool, &node.name());
+    let configured = installation.schematic.installer();
+    // The user's word counts, because no API tells the installer.
+    let installer = configured
+        .map(str::to_owned)
+        .or_else(|| custom_installer(&running.config, running.schematic.as_deref()));
     let uuid = &running.uuid;
     let problem = if listed.request.uuid.as_ref().is_some_and(|it| it != uuid) {
         format!("It has the UUID `{uuid}`. Correct `address` or `uuid`.")
@@ -208,13 +214,19 @@ fn check_machine(
             "It runs Talos {}. Set `talos_version` to that, and upgrade later.",
             running.version
         )
-    } else if !installation
-        .schematic
-        .matches(spec.cloud(), running.schematic.as_deref())
-    {
-        match &running.schematic {
-            Some(id) => format!("It runs the schematic `{id}`. Set `schematic_id` to that."),
-            None => {
+    } else if !installation.schematic.matches(
+        spec.cloud(),
+        running.schematic.as_deref(),
+        installer.as_deref(),
+    ) {
+        match (&installer, &running.schematic) {
+            (Some(image), _) => format!(
+                "It runs an installer of its own. Set `installer = \"{image}\"` in its block."
+            ),
+            (None, Some(id)) => {
+                format!("It runs the schematic `{id}`. Set `schematic_id` to that.")
+            }
+            (None, None) => {
                 "Its image is not from an Image Factory. Remove `extensions` and `schematic_id`."
                     .to_owned()
             }

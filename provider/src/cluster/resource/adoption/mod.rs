@@ -7,6 +7,7 @@
 //! does.
 
 pub(crate) mod draft;
+mod images;
 mod inspection;
 mod inventory;
 mod template;
@@ -21,10 +22,14 @@ use zeroize::Zeroizing;
 pub(super) use self::inspection::{RunningCluster, inspect};
 pub(super) use self::inventory::existing_anchor;
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::listed::Hardware;
+use crate::cluster::access::listed::{
+    CUSTOM_INSTALLER_TAG, Hardware, KERNEL_ARGUMENTS_TAG, UUID_TAG, WAITS_AT_TAG, tag,
+};
 use crate::cluster::access::machines::CONTRACT_TAG;
 use crate::cluster::execute::run::Run;
 use crate::cluster::model::ClusterModel;
+use crate::cluster::spec::listed::ListedMachine;
+use crate::cluster::spec::machine_config::NODE_LABEL;
 use crate::diagnostics;
 
 /// Tag of the anchor of a cluster that the provider has not installed.
@@ -102,6 +107,12 @@ pub(super) fn check_resumption(
 }
 
 impl RunningCluster {
+    /// Returns whether this provider has configured one of the nodes before.
+    pub(super) fn is_managed(&self) -> bool {
+        let mut configs = self.nodes.iter().map(|(_, running)| &running.config);
+        configs.any(|config| config.detect_inputs().labels.contains_key(NODE_LABEL))
+    }
+
     /// Records the machines, in place of those of an interrupted adoption. It calls none of them.
     pub(super) async fn record(
         &self,
@@ -122,6 +133,27 @@ impl RunningCluster {
             };
             let mut tags = hardware.tags(Stage::Known);
             tags.insert(CONTRACT_TAG.to_owned(), configs.contract().to_string());
+            // An interrupted adoption can have taken the installer's settings out of the config.
+            let before = earlier
+                .iter()
+                .find(|it| tag(&it.tags, UUID_TAG) == Some(&running.uuid));
+            let arguments = images::kernel_arguments(&running.config).join(" ");
+            let arguments = Some(arguments.as_str()).filter(|it| !it.is_empty());
+            let installation = run.spec.installation_of_node(&node.pool, &node.name());
+            let waits_at = node
+                .listed
+                .as_ref()
+                .and_then(ListedMachine::waits_elsewhere);
+            for (key, value) in [
+                (
+                    KERNEL_ARGUMENTS_TAG,
+                    arguments.or_else(|| tag(&before?.tags, KERNEL_ARGUMENTS_TAG)),
+                ),
+                (CUSTOM_INSTALLER_TAG, installation.schematic.installer()),
+                (WAITS_AT_TAG, waits_at.as_deref()),
+            ] {
+                tags.extend(value.map(|value| (key.to_owned(), value.to_owned())));
+            }
             let spec = MachineSpec {
                 role: node.role,
                 pool: node.pool.clone(),

@@ -24,11 +24,21 @@ pub(super) struct DraftMachine {
     pub(super) index: u32,
     pub(super) address: Ipv4Addr,
     pub(super) uuid: String,
+    /// `None` if it has the image of the cluster.
+    pub(super) image: Option<DraftImage>,
+    /// The keys of the kernel arguments in its config.
+    pub(super) kernel_arguments: String,
     pub(super) patches: Vec<String>,
     /// They select its disk. A new machine of its block must not get them.
     pub(super) disk_patches: Vec<String>,
     /// The settings that the patches leave out, because they can be secret.
     pub(super) secret_paths: Vec<String>,
+}
+
+pub(super) enum DraftImage {
+    Official,
+    Schematic(String),
+    Installer(String),
 }
 
 /// Keeps Terraform from evaluating a part of a text.
@@ -89,6 +99,23 @@ fn write_machines(out: &mut Formatter<'_>, machines: &[&DraftMachine]) -> fmt::R
         writeln!(out, "      index   = {}", machine.index)?;
         writeln!(out, "      address = {}", quoted(&machine.address))?;
         writeln!(out, "      uuid    = {}", quoted(&machine.uuid))?;
+        match &machine.image {
+            None => {}
+            Some(DraftImage::Official) => writeln!(out, "\n      extensions = []")?,
+            Some(DraftImage::Schematic(id)) => {
+                writeln!(out, "\n      schematic_id = {}", quoted(id))?;
+            }
+            Some(DraftImage::Installer(image)) => {
+                writeln!(out, "\n      installer = {}", quoted(image))?;
+            }
+        }
+        if !machine.kernel_arguments.is_empty() {
+            writeln!(
+                out,
+                "      # Its next image needs these kernel arguments of its config: {}",
+                machine.kernel_arguments.escape_debug()
+            )?;
+        }
         for path in &machine.secret_paths {
             let path = path.escape_debug();
             writeln!(

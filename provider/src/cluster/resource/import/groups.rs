@@ -145,6 +145,7 @@ fn pool(
         talos_version: Value::Null,
         extensions: Value::Null,
         schematic_id: Value::Null,
+        installer: Value::Null,
         max_surge: Value::Null,
         max_unavailable: Value::Null,
         labels: map(inputs.labels),

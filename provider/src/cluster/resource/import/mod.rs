@@ -122,7 +122,7 @@ pub(super) async fn import(
     set_hostname(&mut model, &anchor);
     let groups =
         groups::add_pools(&region_context, &anchor.id, &existing.version, &mut model).await?;
-    pool_versions::set(cx, &region_context, &mut model, &existing, &groups).await;
+    pool_versions::set(&region_context, &mut model, &existing, &groups).await;
     set_patches(cx, &mut model, bundle, &existing, &groups)?;
     set_nodes(&mut model, bundle, &existing)?;
     Ok((

@@ -99,7 +99,11 @@ fn unstored(
     let mut left_out = Vec::new();
     for (sample, public) in samples.iter().zip(public) {
         if has_write_only(sample.existing.to_yaml()) {
-            entries.extend(write_only_entries(sample.existing.to_yaml(), sample.pool));
+            entries.extend(write_only_entries(
+                sample.existing.to_yaml(),
+                sample.pool,
+                None,
+            ));
         } else if !sample.existing.is_equivalent(public, version) {
             left_out.push((sample.pool, diff(public, sample.existing, version).ok()));
         }

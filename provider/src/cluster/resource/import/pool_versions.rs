@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use talos::image_factory::ImageFactory;
-use tf_provider::{Diagnostic, ReadContext, Value};
+use tf_provider::Value;
 
 use super::groups::GroupSample;
 use super::nodes::ExistingNodes;
@@ -11,7 +11,6 @@ use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::extensions::schematic_value;
 use crate::cluster::spec::installation::{SCHEMATIC_ANNOTATION, VERSION_ANNOTATION};
-use crate::provider_data::ProviderData;
 
 /// Returns the version and the schematic of a pool. `None` if its nodes differ or do not respond.
 fn installed(
@@ -37,7 +36,6 @@ fn installed(
 }
 
 pub(super) async fn set(
-    cx: &ReadContext<ProviderData>,
     region_context: &RegionContext,
     model: &mut ClusterModel,
     existing: &ExistingNodes,
@@ -79,10 +77,8 @@ pub(super) async fn set(
                 .schematic(id)
                 .await
             else {
-                cx.warn(Diagnostic::warning("Cannot read the extensions of a pool").detail(format!(
-                    "The Image Factory does not return schematic `{id}`, or it has more than \
-                     extensions. Set `extensions` of the pool, or its nodes get those of the cluster."
-                )));
+                // The schematic has more than extensions, or the Image Factory does not return it.
+                pool.schematic_id = id.into();
                 continue;
             };
             names.extend(listed);

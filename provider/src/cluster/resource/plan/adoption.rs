@@ -121,6 +121,18 @@ pub(super) async fn plan_adoption(
         running.changes.len(),
         lines.collect::<Vec<_>>().concat()
     )));
+    let is_recorded = match &cloud {
+        Some(cloud) => adoption::existing_anchor(&**cloud, plan).await?.is_some(),
+        None => false,
+    };
+    if running.is_managed() && !is_recorded {
+        let summary = format!("Another state may manage cluster `{name}`");
+        cx.warn(Diagnostic::warning(summary).detail(
+            "Its nodes have the label of this provider, but this inventory does not have the \
+             cluster. Two states would undo each other's changes. Continue only if the other state \
+             and its inventory are lost.",
+        ));
+    }
     if !running.unlisted.is_empty() {
         let summary = format!("Nodes of cluster `{name}` are not listed");
         cx.warn(Diagnostic::warning(summary).detail(format!(

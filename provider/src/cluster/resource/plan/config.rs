@@ -89,6 +89,15 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
                 .at(Path::root().attribute(second)),
         );
     }
+    for (block, choice) in config.image_choices() {
+        if let [first, .., last @ "installer"] = choice.attributes()[..] {
+            diagnostics.push(
+                Diagnostic::error(format!("`{first}` and `{last}` cannot be combined"))
+                    .detail("The installer decides which system extensions nodes have. Remove one.")
+                    .at(block.attribute(last)),
+            );
+        }
+    }
 }
 
 /// Refuses attributes that the cloud does not support. Usually, `region_id` and thus the cloud is
@@ -126,11 +135,9 @@ fn check_capabilities(config: &ClusterModel, cloud: ProviderType, diagnostics: &
         (!config.extensions.is_null(), path!("extensions")),
         (!config.schematic_id.is_null(), path!("schematic_id")),
     ];
-    let of_pools = config.pools().map(|(index, _, pool)| {
-        (
-            !pool.extensions.is_null(),
-            path!("worker_pool").element(index).attribute("extensions"),
-        )
+    let of_pools = config.pools().flat_map(|(index, _, pool)| {
+        let names = pool.image().attributes().into_iter();
+        names.map(move |name| (true, path!("worker_pool", [index]).attribute(name)))
     });
     capabilities::check(
         cloud,
@@ -252,20 +259,23 @@ pub(super) fn patch_lists(config: &ClusterModel) -> Vec<(Path, &Value<Vec<Value<
             &it.config_patches_wo,
         )
     });
+    let machines = config.machine_blocks().into_iter();
+    let machines = machines.map(|it| {
+        (
+            it.path,
+            &it.machine.config_patches,
+            &it.machine.config_patches_wo,
+        )
+    });
     let blocks = std::iter::once(cluster).chain(control_plane).chain(pools);
     blocks
+        .chain(machines)
         .flat_map(|(block, stored, write_only)| {
             [
                 (block.clone().attribute("config_patches"), stored),
                 (block.attribute("config_patches_wo"), write_only),
             ]
         })
-        .chain(config.machine_blocks().into_iter().map(|it| {
-            (
-                it.path.attribute("config_patches"),
-                &it.machine.config_patches,
-            )
-        }))
         .collect()
 }
 

@@ -122,6 +122,14 @@ pub(super) fn warn_about_effects(cx: &PlanContext<ProviderData>, changes: &Confi
                 .into_iter()
                 .filter(|name| !is_own(name)),
         );
+        if node.listed.is_some() && running.hostname() != next.hostname() {
+            cx.warn(
+                Diagnostic::warning(format!("Node `{}` gets another host name", node.name())).detail(
+                    "Kubernetes takes it for another node, unless that is its name already. Local \
+                     volumes stay bound to the former name, and their pods stay pending.",
+                ),
+            );
+        }
         if !running.has_network_of(next) {
             untried.extend((!is_reached_directly).then(|| node.pool_name()));
             firewalls.extend(next.has_firewall().then(|| node.pool_name()));

@@ -4,58 +4,132 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::tags::{ADDRESS, Tags};
 use futures_util::future::join_all;
-use planner::listed::{Erasures, InventoryEntry};
+use planner::listed::{Erasures, InventoryEntry, VolumeDisks};
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
-use crate::cluster::access::listed::SYSTEM_DISK_TAG;
+use super::config::patch_lists;
+use super::machine_effects::{MachineEffects, WaitingMachines};
+use crate::cluster::access::listed::{RESET_LOSS_TAG, SYSTEM_DISK_TAG, tag};
 use crate::cluster::execute::steps::install::{cannot_install, check};
 use crate::cluster::model::{ClusterModel, ListedBlock};
 use crate::cluster::resource::listed::wipes_on_destroy;
+use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::listed::ListedMachine;
 use crate::cluster::spec::nodes::desired_nodes;
-use crate::cluster::state::known_machines::KnownMachines;
-use crate::cluster::state::private::ClusterPrivate;
+use crate::cluster::state::private::{ClusterPrivate, PlannedPrivate};
 use crate::machine::{NotWaiting, Waiting};
 use crate::provider_data::ProviderData;
+use crate::values::strings;
 
-/// Plans `erased_disks`. `known` has the machines of an existing cluster.
+const UNCHECKED_VOLUMES: &str = "New volumes can take each disk that their selectors match, if it \
+                                 has no data to lose or is in `accept_disk_loss`";
+
+/// Words without which no patch selects a disk.
+const SELECTORS: [&str; 3] = ["diskSelector", "volumeSelector", "disks"];
+
+/// Plans `erased_disks`, and returns what the apply may erase. `prior` is an existing cluster.
 ///
-/// The result follows from values that must be known and from the state, and not from what machines
-/// say. So the plan during the apply has the same.
+/// Installations and resets follow from values that must be known and from the state. Only the
+/// machines can say which disks a volume takes. If one cannot, the attribute stays unknown.
 pub(in crate::cluster::resource) async fn plan(
     cx: &PlanContext<ProviderData>,
-    known: Option<&KnownMachines>,
+    prior: Option<(&ClusterModel, Option<&ClusterPrivate>)>,
     plan: &mut ClusterModel,
-) -> Result<Erasures, Diagnostics> {
+) -> Result<PlannedPrivate, Diagnostics> {
     if !plan.lists_machines() {
-        return Ok(Erasures::default());
+        return Ok(PlannedPrivate::default());
     }
-    if known.is_none() {
+    if prior.is_none() {
         plan.erased_disks = BTreeMap::new().into();
         if plan.adoption().is_some() {
-            return Ok(Erasures::default());
+            return Ok(PlannedPrivate::default());
         }
     }
-    let recorded = known.map(KnownMachines::listed).unwrap_or_default();
+    let private = prior.and_then(|(_, private)| private);
+    let recorded = private.map(|it| it.machines.listed()).unwrap_or_default();
     let inventory: Vec<InventoryEntry> = recorded.iter().map(|(entry, _)| entry.clone()).collect();
     let mut blocks = plan.machine_blocks();
-    let erasures = Erasures::of(
-        &blocks.iter().filter_map(|it| it.node.clone()).collect(),
-        &inventory,
-    );
+    let names: BTreeSet<String> = blocks.iter().filter_map(|it| it.node.clone()).collect();
+    let mut erasures = Erasures::of(&names, &inventory);
     blocks.retain(|it| {
         it.node
             .as_ref()
             .is_some_and(|name| erasures.installs.contains(name))
     });
-    check_machines(cx, plan, &blocks, inventory).await?;
+    let waiting = check_machines(cx, plan, &blocks, inventory).await?;
+    let volumes = match Spec::parse(plan) {
+        Some(spec) => {
+            let effects = MachineEffects {
+                cx,
+                spec: &spec,
+                plan,
+                prior,
+            };
+            Box::pin(effects.check(&erasures.installs, &waiting)).await?
+        }
+        None if may_select_disks(plan) => names.into_iter().map(|name| (name, None)).collect(),
+        None => BTreeMap::new(),
+    };
+
     let mut disks = describe_resets(&recorded, &erasures);
     disks.extend(blocks.iter().filter_map(describe_install));
+    let mut is_known = blocks.iter().all(|it| {
+        it.machine
+            .install_disk
+            .known()
+            .is_none_or(|it| it.selector().is_some())
+    });
+    for (node, writes) in volumes {
+        is_known &= writes.is_some();
+        let texts = match &writes {
+            Some(writes) => writes.iter().map(|it| it.description.clone()).collect(),
+            None => vec![UNCHECKED_VOLUMES.to_owned()],
+        };
+        let sentences: Vec<String> = disks.remove(&node).into_iter().chain(texts).collect();
+        disks.extend((!sentences.is_empty()).then(|| (node.clone(), sentences.join(". "))));
+        let named = writes.map(|all| all.iter().map(|it| it.disk.name().to_owned()).collect());
+        erasures.volumes.insert(
+            node,
+            named.map_or(VolumeDisks::Unchecked, VolumeDisks::Named),
+        );
+    }
     if !disks.is_empty() {
         warn(cx, plan, &disks);
-        plan.erased_disks = disks.into();
+        plan.erased_disks = if is_known {
+            value(&disks)
+        } else {
+            Value::unknown()
+        };
     }
-    Ok(erasures)
+    Ok(PlannedPrivate {
+        erasures,
+        erased_disks: disks,
+        ..PlannedPrivate::default()
+    })
+}
+
+fn may_select_disks(plan: &ClusterModel) -> bool {
+    let selects = |text: &String| SELECTORS.iter().any(|word| text.contains(word));
+    let mut lists = patch_lists(plan).into_iter();
+    lists.any(|(_, list)| strings(list).is_none_or(|patches| patches.iter().any(selects)))
+}
+
+fn value(disks: &BTreeMap<String, String>) -> Value<BTreeMap<String, Value<String>>> {
+    let entries = disks
+        .iter()
+        .map(|(node, text)| (node.clone(), text.clone().into()));
+    Value::Known(entries.collect())
+}
+
+/// Gives an unknown `erased_disks` the text of the plan's warning, for the apply.
+pub(in crate::cluster::resource) fn settle(
+    mut plan: ClusterModel,
+    planned: &PlannedPrivate,
+) -> ClusterModel {
+    if plan.erased_disks.is_unknown() {
+        plan.erased_disks = value(&planned.erased_disks);
+    }
+    plan
 }
 
 /// Says what a destroy does to the machines.
@@ -76,8 +150,9 @@ pub(in crate::cluster::resource) fn plan_destroy(
             prior.name.display()
         );
         cx.warn(Diagnostic::warning(summary).detail(format!(
-            "The destroy deletes only the inventory, with the cluster's secrets. To keep access, first \
-             run `terraform-provider-inferadb talosconfig {}`. To reset the machines instead, first \
+            "The destroy deletes the inventory, with the cluster's secrets. Without them, nobody can \
+             manage the machines. To save them, first run `terraform-provider-inferadb export {} \
+             --output DIR`. To reset the machines instead, which erases their data, first \
              apply `wipe_on_destroy = true`.",
             prior.id.display()
         )));
@@ -92,7 +167,7 @@ pub(in crate::cluster::resource) fn plan_destroy(
 fn describe_resets(
     recorded: &[(InventoryEntry, &Tags)],
     erasures: &Erasures,
-) -> BTreeMap<String, Value<String>> {
+) -> BTreeMap<String, String> {
     let describe = |(entry, tags): &(InventoryEntry, &Tags)| {
         let disk = tags
             .get(SYSTEM_DISK_TAG)
@@ -102,11 +177,13 @@ fn describe_resets(
             .get(ADDRESS)
             .map(|it| format!(" at {it}"))
             .unwrap_or_default();
+        let others = tag(tags, RESET_LOSS_TAG).map(|it| format!(". It also destroys {it}"));
+        let others = others.unwrap_or_default();
         let text = format!(
-            "Reset erases the system volumes{disk} of machine {}{address}",
+            "Reset erases the system volumes{disk} of machine {}{address}{others}",
             entry.uuid
         );
-        (entry.node.clone(), text.into())
+        (entry.node.clone(), text)
     };
     recorded
         .iter()
@@ -116,54 +193,51 @@ fn describe_resets(
 }
 
 /// Returns `None` for a machine without `install_disk`, which gets its config only if it has Talos.
-fn describe_install(block: &ListedBlock<'_>) -> Option<(String, Value<String>)> {
+fn describe_install(block: &ListedBlock<'_>) -> Option<(String, String)> {
     let disk = block.machine.install_disk.known()?;
     let condition = if disk.erase_data.known() == Some(&true) {
         "with all its data"
     } else {
         "if it is empty"
     };
-    let text = disk
-        .selector()
-        .map(|selector| format!("Installation erases {selector}, {condition}"));
+    let selector = disk.selector().map(|it| it.to_string());
+    let selector = selector
+        .as_deref()
+        .unwrap_or("a disk that is not known yet");
     Some((
         block.node.clone()?,
-        text.map_or_else(Value::unknown, Value::from),
+        format!("Installation erases {selector}, {condition}"),
     ))
 }
 
-fn warn(
-    cx: &PlanContext<ProviderData>,
-    model: &ClusterModel,
-    disks: &BTreeMap<String, Value<String>>,
-) {
-    let line = |(node, text): (&String, &Value<String>)| {
-        let text = text
-            .as_str()
-            .unwrap_or("Installation erases a disk that is not known yet, if it is empty");
-        format!("- {node}: {text}")
-    };
-    let lines: Vec<String> = disks.iter().map(line).collect();
+fn warn(cx: &PlanContext<ProviderData>, model: &ClusterModel, disks: &BTreeMap<String, String>) {
+    let lines: Vec<String> = disks
+        .iter()
+        .map(|(node, text)| format!("- {node}: {text}"))
+        .collect();
     let summary = format!("Disks of cluster `{}` will be erased", model.name.display());
     cx.warn(Diagnostic::warning(summary).detail(lines.join("\n")));
 }
 
 /// Checks the machines that already wait. Another resource of the same apply can create the others.
+/// Returns them by node, each with the disk that its installation erases.
 async fn check_machines(
     cx: &PlanContext<ProviderData>,
     plan: &ClusterModel,
     blocks: &[ListedBlock<'_>],
     mut inventory: Vec<InventoryEntry>,
-) -> Result<(), Diagnostics> {
-    let parse =
-        |it: &ListedBlock<'_>| ListedMachine::parse(it.path.clone(), it.node.clone()?, it.machine);
+) -> Result<WaitingMachines, Diagnostics> {
+    let parse = |it: &ListedBlock<'_>| {
+        ListedMachine::parse(it.path.clone(), it.role, it.node.clone()?, it.machine)
+    };
     let machines: Vec<ListedMachine> = blocks.iter().filter_map(parse).collect();
     let reads: Vec<_> = machines
         .iter()
-        .map(|it| Box::pin(Waiting::read(it.address, it.fingerprint)))
+        .map(|it| Box::pin(Waiting::read(it.waits_at, it.fingerprint)))
         .collect();
     let mut errors = Diagnostics::new();
     let mut unchecked = Vec::new();
+    let mut waiting = WaitingMachines::new();
     for (listed, answer) in machines.iter().zip(join_all(reads).await) {
         let node = &listed.request.node;
         match answer {
@@ -171,15 +245,18 @@ async fn check_machines(
                 let version = node
                     .rsplit_once('-')
                     .and_then(|(pool, _)| plan.talos_version_of(pool));
-                errors.extend(check(listed, &machine, &mut inventory, version.as_ref()).err());
                 if let Some(warning) = check_vip_link(plan, node, &machine).await {
                     cx.warn(warning);
+                }
+                match check(listed, &machine, &mut inventory, version.as_ref()) {
+                    Ok(erased) => drop(waiting.insert(node.clone(), (machine, erased))),
+                    Err(error) => errors.push(error),
                 }
             }
             Err(problem @ NotWaiting::NeedsFingerprint) => {
                 errors.push(cannot_install(listed, &format!("It {problem}")));
             }
-            Err(problem) => unchecked.push(format!("- {node} ({}) {problem}", listed.address)),
+            Err(problem) => unchecked.push(format!("- {node} ({}) {problem}", listed.waits_at)),
         }
     }
     if !unchecked.is_empty() {
@@ -188,7 +265,7 @@ async fn check_machines(
             unchecked.join("\n")
         )));
     }
-    errors.into_result()
+    errors.into_result().map(|()| waiting)
 }
 
 /// Returns a warning if nothing would hold the virtual IP. Talos accepts any name of a link, so the

@@ -5,13 +5,15 @@ use std::collections::BTreeSet;
 use clouds::{ProviderType, TalosInstaller};
 use talos::image_factory::ImageFactory;
 use talos::version::TalosVersion;
-use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
+use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
-use crate::cluster::model::{ClusterModel, WorkerPool};
-use crate::cluster::spec::extensions::{extension_names, with_official};
+use crate::cluster::model::{ClusterModel, ImageChoice};
+use crate::cluster::spec::extensions::with_official;
 use crate::provider_data::ProviderData;
+use crate::values::string_set;
 
-/// Sets both attributes in the plan. `cloud` is `None` while it is unknown, and `prior` is the
+/// Sets both attributes in the plan, for the cluster, its pools and its machines.
+/// `cloud` is `None` while it is unknown, and `prior` is the
 /// state of an existing cluster.
 pub(super) async fn plan_extensions(
     cx: &PlanContext<ProviderData>,
@@ -21,54 +23,124 @@ pub(super) async fn plan_extensions(
     plan: &mut ClusterModel,
 ) -> Result<(), Diagnostics> {
     Box::pin(plan_cluster(cx, cloud, prior, config, plan)).await?;
-    let mut pools = plan.worker_pool.clone();
-    for (index, pool) in pools.known_mut().into_iter().flatten().enumerate() {
-        pool.schematic_id =
-            pool_schematic(cx, cloud, prior, plan, pool)
-                .await
-                .map_err(|error| {
-                    error.at(path!("worker_pool").element(index).attribute("extensions"))
-                })?;
+    let installer = cloud.and_then(|cloud| cloud.descriptor().talos_installer.as_ref());
+    let planner = Schematics {
+        cx,
+        installer,
+        prior,
+    };
+    // By name, because the plan can have the pools in their prior order.
+    for (index, name, pool) in config.pools() {
+        let id = planner.of_block(plan, pool.image(), (name, None)).await;
+        let id = id.map_err(|error| at(error, path!("worker_pool", [index]), pool.image()))?;
+        let mut planned = plan.worker_pool.known_mut().into_iter().flatten();
+        if let Some(planned) = planned.find(|it| it.name == pool.name) {
+            planned.schematic_id = id;
+        }
     }
-    plan.worker_pool = pools;
+    let pools = plan.worker_pool.known_mut().into_iter().flatten();
+    for pool in pools.filter(|it| it.name.is_unknown() && !it.extensions.is_null()) {
+        if pool.schematic_id.is_null() {
+            pool.schematic_id = Value::unknown();
+        }
+    }
+    let mut ids = Vec::new();
+    for block in config.machine_blocks() {
+        let choice = block.machine.image();
+        let place = (block.pool.unwrap_or_default(), block.index);
+        let id = planner.of_block(plan, choice, place).await;
+        ids.push(id.map_err(|error| at(error, block.path, choice))?);
+    }
+    for (machine, id) in plan.machines_mut().zip(ids) {
+        machine.schematic_id = id;
+    }
     Ok(())
 }
 
-/// Returns `schematic_id` of a pool. Checks that its version of Talos has its extensions, also
-/// those that it inherits.
-async fn pool_schematic(
-    cx: &PlanContext<ProviderData>,
-    cloud: Option<ProviderType>,
-    prior: Option<&ClusterModel>,
-    plan: &ClusterModel,
-    pool: &WorkerPool,
-) -> Result<Value<String>, Diagnostic> {
-    let inherits = pool.extensions.is_null();
-    let own = |id: Value<String>| if inherits { Value::Null } else { id };
-    let inputs = |model: &ClusterModel| {
-        let name = pool.name.as_str()?;
-        Some((
-            model.talos_version_of(name)?,
-            extension_names(model.extensions_of(name).0)?,
-        ))
-    };
-    let installer = cloud.and_then(|cloud| cloud.descriptor().talos_installer.as_ref());
-    let (Some((version, names)), Some(installer)) = (inputs(plan), installer) else {
-        return Ok(own(Value::unknown()));
-    };
-    if names.is_empty() || (inherits && pool.talos_version.is_null()) {
-        return Ok(Value::Null);
+fn at(error: Diagnostic, block: Path, choice: ImageChoice<'_>) -> Diagnostic {
+    error.at(block.attribute(choice.attributes().pop().unwrap_or("extensions")))
+}
+
+struct Schematics<'a> {
+    cx: &'a PlanContext<ProviderData>,
+    /// `None` while the cloud is unknown.
+    installer: Option<&'a TalosInstaller>,
+    prior: Option<&'a ClusterModel>,
+}
+
+impl Schematics<'_> {
+    /// Returns `schematic_id` of a pool, or of its machine with this index.
+    async fn of_block(
+        &self,
+        plan: &ClusterModel,
+        configured: ImageChoice<'_>,
+        (pool, index): (&str, Option<u32>),
+    ) -> Result<Value<String>, Diagnostic> {
+        let id = configured.schematic_id;
+        if !configured.extensions.is_null() {
+            let derived = self.derive(plan, configured, (pool, index)).await?;
+            return match id {
+                Value::Null => Ok(derived),
+                Value::Known(_) if !derived.is_unknown() && derived != *id => Err(cannot_combine()),
+                _ => Ok(id.clone()),
+            };
+        }
+        let is_new = self
+            .prior
+            .is_none_or(|it| it.image_of(pool, index).schematic_id != id);
+        let host = self.cx.provider_data.image_factory_if_known();
+        if let (Some(id), Some(host), Some(_), true) = (id.as_str(), host, self.installer, is_new) {
+            check_schematic(host, id).await?;
+        }
+        // A pool's own version of Talos must have the extensions that the pool inherits.
+        let has_own_version = plan
+            .pool(pool)
+            .is_some_and(|it| !it.talos_version.is_null());
+        if index.is_none() && has_own_version && configured.attributes().is_empty() {
+            self.derive(plan, plan.image_of(pool, None), (pool, None))
+                .await?;
+        }
+        Ok(id.clone())
     }
-    let unchanged = prior.filter(|prior| inputs(prior) == inputs(plan));
-    if let Some((prior, name)) = unchanged.zip(pool.name.as_str()) {
-        return Ok(own(prior.extensions_of(name).1.clone()));
+
+    /// Returns the schematic with the extensions of a choice. Checks that they exist.
+    async fn derive(
+        &self,
+        plan: &ClusterModel,
+        choice: ImageChoice<'_>,
+        (pool, index): (&str, Option<u32>),
+    ) -> Result<Value<String>, Diagnostic> {
+        let inputs = plan
+            .talos_version_of(pool)
+            .zip(string_set(choice.extensions));
+        let (Some((version, names)), Some(installer)) = (&inputs, self.installer) else {
+            return Ok(Value::unknown());
+        };
+        if names.is_empty() {
+            return Ok(Value::Null);
+        }
+        if let Some(prior) = self.prior {
+            let before = prior.image_of(pool, index);
+            if prior
+                .talos_version_of(pool)
+                .zip(string_set(before.extensions))
+                == inputs
+            {
+                return Ok(before.schematic_id.clone());
+            }
+        }
+        Ok(match self.cx.provider_data.image_factory_if_known() {
+            Some(host) => create_schematic(host, version, installer, names)
+                .await?
+                .into(),
+            None => Value::unknown(),
+        })
     }
-    Ok(own(match cx.provider_data.image_factory_if_known() {
-        Some(host) => create_schematic(host, &version, installer, &names)
-            .await?
-            .into(),
-        None => Value::unknown(),
-    }))
+}
+
+fn cannot_combine() -> Diagnostic {
+    Diagnostic::error("`extensions` and `schematic_id` cannot be combined")
+        .detail("The schematic has other extensions. Remove one of the two attributes.")
 }
 
 async fn plan_cluster(
@@ -92,12 +164,7 @@ async fn plan_cluster(
     if derived.is_unknown() || plan.schematic_id.is_unknown() || derived == plan.schematic_id {
         return Ok(());
     }
-    Err(
-        Diagnostic::error("`extensions` and `schematic_id` cannot be combined")
-            .detail("The schematic has other extensions. Remove one of the two attributes.")
-            .at(path!("schematic_id"))
-            .into(),
-    )
+    Err(cannot_combine().at(path!("schematic_id")).into())
 }
 
 /// Plans a configuration that sets at most one of the two attributes.
@@ -129,7 +196,7 @@ async fn plan_from_one(
         }
         return Ok(());
     }
-    let names = extension_names(&config.extensions);
+    let names = string_set(&config.extensions);
     if names.as_ref().is_some_and(BTreeSet::is_empty) {
         return Ok(());
     }
@@ -157,7 +224,7 @@ async fn plan_from_one(
     let is_unchanged = |prior: &&ClusterModel| {
         prior.schematic_id.is_known()
             && prior.talos_version == plan.talos_version
-            && extension_names(&prior.extensions).as_ref() == Some(&names)
+            && string_set(&prior.extensions).as_ref() == Some(&names)
     };
     if let Some(prior) = prior.filter(is_unchanged) {
         plan.schematic_id = prior.schematic_id.clone();

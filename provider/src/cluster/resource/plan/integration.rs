@@ -10,14 +10,14 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 use super::config::{dependent_attributes, patch_lists};
 use super::context::Context;
 use crate::cloud_blocks::{DigitalOceanCluster, Setting};
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, ImageChoice};
 use crate::cluster::spec::cloud_controller::of_cloud;
-use crate::cluster::spec::extensions::extension_names;
 use crate::cluster::spec::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
 use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
 use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::provider_data::ProviderData;
+use crate::values::string_set;
 
 /// Since this minor version, Talos lets an API server accept several issuers.
 const SEVERAL_ISSUERS_SINCE: u16 = 13;
@@ -202,7 +202,11 @@ fn default_registry_credentials(
 
 /// Returns whether the nodes boot an official image, with or without `extensions`.
 fn has_official_image(config: &ClusterModel) -> bool {
-    config.image.is_null() && config.schematic_id.is_null()
+    // Beside `extensions`, the ID only repeats them.
+    let has_own_schematic = |(_, it): &(_, ImageChoice<'_>)| it.attributes() == ["schematic_id"];
+    config.image.is_null()
+        && config.schematic_id.is_null()
+        && !config.image_choices().iter().any(has_own_schematic)
 }
 
 /// Refuses the credential provider for official images that do not have its program. The kubelet
@@ -220,8 +224,7 @@ fn check_official_image(
     else {
         return Ok(());
     };
-    let has_no_extensions =
-        extension_names(&config.extensions).is_some_and(|names| names.is_empty());
+    let has_no_extensions = string_set(&config.extensions).is_some_and(|names| names.is_empty());
     let version = config
         .talos_version
         .as_str()
@@ -274,7 +277,13 @@ fn check_credential_provider(
     } else if config.image.is_unknown() && config.registry_credentials.is_null() {
         plan.registry_credentials = Value::unknown();
     }
-    if config.schematic_id.is_known() && config.schematic_id != prior.schematic_id {
+    let of_pools = config
+        .pools()
+        .filter(|(_, _, pool)| pool.extensions.is_null());
+    let mut of_pools = of_pools
+        .map(|(_, name, pool)| (&pool.schematic_id, prior.image_of(name, None).schematic_id));
+    let is_new = |(id, before): (&Value<String>, &Value<String>)| id.is_known() && id != before;
+    if is_new((&config.schematic_id, &prior.schematic_id)) || of_pools.any(is_new) {
         errors.push(
             Diagnostic::error(format!(
                 "The new schematic may not have the credential provider for {registry}"

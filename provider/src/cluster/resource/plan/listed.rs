@@ -15,6 +15,7 @@ use crate::cluster::model::{
 use crate::cluster::spec::endpoints::host;
 use crate::cluster::state::known_machines::KnownMachines;
 use crate::provider_data::ProviderData;
+use crate::values::string_set;
 use crate::{diagnostics, ownership};
 
 pub(super) const DESTROY_FIRST: &str = "Its machines cannot run two clusters, and the plan of a replacement \
@@ -126,6 +127,10 @@ fn require_known(plan: &ClusterModel) -> Result<&MetalCluster, Diagnostic> {
                 || (it.erase_data.known() == Some(&true) && it.selector().is_none())
         };
         values.push((
+            string_set(&block.machine.accept_disk_loss).is_none(),
+            block.path.clone().attribute("accept_disk_loss"),
+        ));
+        values.push((
             block.machine.index.is_unknown(),
             block.path.clone().attribute("index"),
         ));
@@ -179,7 +184,7 @@ fn check_update(
     let before = prior.machine_blocks();
     let before: BTreeMap<_, _> = before
         .iter()
-        .filter_map(|it| Some((it.node.as_ref()?, selector(&it.machine.install_disk)?)))
+        .filter_map(|it| Some((it.node.as_ref()?, it.machine)))
         .collect();
     for block in &blocks {
         let Some((entry, _)) = block.node.as_ref().and_then(|name| leaving.remove(name)) else {
@@ -193,17 +198,33 @@ fn check_update(
             .is_some_and(|uuid| uuid.to_lowercase() != entry.uuid)
         {
             let detail = format!(
-                "Node `{node}` is the machine `{}`. To use another machine, give it another `index`.",
+                "Node `{node}` is the machine `{}`. A new UUID counts only if the node reports it at its `address`. \
+                 To use another machine, give it another `index`, which resets this one.",
                 entry.uuid
             );
             refuse(block.path.clone().attribute("uuid"), detail);
         }
-        if let (Some(before), Some(after)) =
-            (before.get(node), selector(&block.machine.install_disk))
-            && *before != after
+        let Some(before) = before.get(prior.name_of(&entry.id.0).unwrap_or(node)) else {
+            continue;
+        };
+        let vm_id = &block.machine.vm_id;
+        if before.vm_id.is_known() && !vm_id.is_null() && *vm_id != before.vm_id {
+            let detail = format!(
+                "The plan replaces the VM of node `{node}` without a drain, and deletes its data. \
+                 Revert the change of the VM. To replace it, remove it with its `machine` block, and \
+                 add another VM with another `index`. If the VM is gone already, also list the node \
+                 in `accept_unreachable`."
+            );
+            refuse(block.path.clone().attribute("vm_id"), detail);
+        }
+        if let (Some(before), Some(after)) = (
+            selector(&before.install_disk),
+            selector(&block.machine.install_disk),
+        ) && before != after
         {
             let detail = format!(
-                "Node `{node}` is installed on {before}. To move it, remove the machine, wipe that disk, and add it again."
+                "Node `{node}` is installed on {before}. To move it, remove the machine, wipe that disk, and add it again. \
+                 That erases the data of its pods."
             );
             refuse(block.path.clone().attribute("install_disk"), detail);
         }
@@ -216,7 +237,12 @@ fn check_update(
         {
             errors.push(
                 Diagnostic::error(format!("Node `{}` still has this address", entry.node))
-                    .detail("First apply only its removal. Then use the address for another node.")
+                    .detail(
+                        "A node can get another name only while it responds, and only in the same \
+                         role. Start it, or restore its block.\n\nTo install the machine again, first \
+                         apply only its removal, which erases the data of its pods. If the machine \
+                         has lost its config, also list the node in `accept_unreachable`.",
+                    )
                     .at(block.path.clone().attribute("address")),
             );
         }

@@ -172,10 +172,16 @@ pub(super) fn check_support(
     );
     if supported.new_machines.is_supported() {
         let support = Support::Unsupported("The provider creates the machines there.");
+        let installers = config.pools().map(|(index, _, pool)| {
+            (
+                !pool.installer.is_null(),
+                path!("worker_pool", [index]).attribute("installer"),
+            )
+        });
         capabilities::check(
             cloud,
             support,
-            [(config.lists_machines(), path!("metal"))],
+            installers.chain([(config.lists_machines(), path!("metal"))]),
             diagnostics,
         );
         return;

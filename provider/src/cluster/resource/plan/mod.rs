@@ -3,7 +3,8 @@
 //! [`create`] and [`update`] plan the computed attributes, and then run the list in `checks`. Each
 //! check reads the same `context`. `steps` asks the planner, `nodes` shows its result for each
 //! node, `config_changes` for each setting, and `config_effects` what such a change loses or fails
-//! to do. `listed_config`, `listed` and `erasures` are about machines that the user lists.
+//! to do. `listed_config`, `listed`, `erasures` and `machine_effects` are about machines
+//! that the user lists.
 
 mod addresses;
 pub(super) mod adoption;
@@ -27,9 +28,11 @@ mod ingress_targets;
 mod integration;
 pub(super) mod keys;
 mod kubernetes_upgrade;
+mod limit;
 pub(super) mod listed;
 mod listed_config;
 mod machine_configs;
+mod machine_effects;
 mod machine_types;
 mod nodes;
 mod pod_blocks;
@@ -179,7 +182,7 @@ pub(super) async fn update(
             .planned
             .add_state(prior.ownership_id.require("ownership_id")?);
         super::delete::check_protection(prior)?;
-        rollout::check_limit(
+        limit::check_limit(
             cx,
             plan,
             Disruption::Replace,

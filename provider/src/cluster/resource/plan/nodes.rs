@@ -34,7 +34,7 @@ pub(super) fn new_node(
         talos_version: plan
             .talos_version_of(&node.pool)
             .map_or_else(Value::unknown, |version| version.to_string().into()),
-        schematic_id: plan.new_node_schematic(&node.pool),
+        schematic_id: plan.new_node_schematic(&node.pool, node.index),
         config: Value::unknown(),
         reboots: 0.into(),
     }
@@ -73,9 +73,14 @@ impl PlannedNodes<'_> {
             let Some(desired) = self.spec.nodes.get(&name) else {
                 continue;
             };
+            // A listed machine can have had another name.
+            let former = desired
+                .listed
+                .as_ref()
+                .and_then(|_| self.prior.name_of(&machine.id.0));
             let node = match self
                 .prior
-                .node(&name)
+                .node(former.unwrap_or(&name))
                 .filter(|node| node.instance_id.as_str() == Some(&machine.id.0))
             {
                 Some(existing) => self.changed(
@@ -138,7 +143,7 @@ impl PlannedNodes<'_> {
                     node.talos_version = format!("v{}", machine.talos).into();
                     node.schematic_id = self
                         .plan
-                        .node_schematic(&desired.pool)
+                        .node_schematic(&desired.pool, Some(desired.index))
                         .unwrap_or(node.schematic_id);
                 }
                 Action::Configure(ConfigChange::Unknown) => node.reboots = Value::unknown(),
@@ -152,6 +157,7 @@ impl PlannedNodes<'_> {
                 *reboots += 1;
             }
         }
+        node.pool = pool_value(desired.role, &desired.pool);
         node.private_ip = address(desired).unwrap_or(node.private_ip);
         // All configs contain the endpoint and the CAs, and those of the control plane the issuer.
         let has_new_issuer = desired.is_control_plane() && self.plan.oidc_issuer_url.is_unknown();

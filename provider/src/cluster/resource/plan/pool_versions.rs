@@ -30,6 +30,7 @@ pub(super) fn validate(config: &ClusterModel, errors: &mut Diagnostics) {
         for (own, is_set) in [
             ("talos_version", pool.talos_version.is_known()),
             ("extensions", pool.extensions.is_known()),
+            ("schematic_id", pool.schematic_id.is_known()),
         ] {
             if is_set && config.image.is_known() {
                 errors.push(

@@ -1,4 +1,4 @@
-//! Puts the planner's steps into `rollout`, and enforces `max_disruption`.
+//! Puts the planner's steps into `rollout`.
 //!
 //! Terraform plans again during the apply, when all values are known. So the limit also holds for
 //! steps that the saved plan could not show, and `rollout` must come out the same both times.
@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 
 use planner::{Action, Approval, Plan, Step};
 use talos::config::Edit;
-use tf_provider::{Diagnostic, PlanContext, Value, path};
+use tf_provider::{Diagnostic, PlanContext, Value};
 
 use super::config_changes::ConfigChanges;
+use super::limit::{check_limit, disruption};
 use crate::cluster::model::{ClusterModel, Rollout};
 use crate::provider_data::ProviderData;
-use crate::safeguards::{Disruption, MAX_DISRUPTION};
 use crate::values::list_value;
 
 /// Sets `rollout` to at least one step. `description` is their numbered list.
@@ -28,13 +28,7 @@ pub(super) fn plan_rollout(
     let deleted = nodes(steps, Action::deletes);
     let pools = Vec::from_iter(approval.pools());
     let interrupts_api = steps.steps.iter().any(|step| step.interrupts_api);
-    let disruption = if !deleted.is_empty() || !pools.is_empty() {
-        Disruption::Replace
-    } else if !nodes(steps, Action::drains).is_empty() || interrupts_api {
-        Disruption::Reboot
-    } else {
-        Disruption::None
-    };
+    let disruption = disruption(steps, approval);
     check_limit(cx, plan, disruption, description)?;
 
     // Without the number, Terraform would hide the lines that the last update also had.
@@ -77,41 +71,4 @@ fn nodes(steps: &Plan, matches: fn(Action) -> bool) -> Vec<String> {
         }
     }
     nodes.into_iter().map(ToString::to_string).collect()
-}
-
-/// Refuses more disruption than the resource or the environment allows.
-pub(super) fn check_limit(
-    cx: &PlanContext<ProviderData>,
-    plan: &ClusterModel,
-    needed: Disruption,
-    description: &str,
-) -> Result<(), Diagnostic> {
-    let configured = plan
-        .max_disruption
-        .as_str()
-        .and_then(|text| text.parse().ok());
-    let limits = [
-        ("max_disruption", configured),
-        (MAX_DISRUPTION, cx.provider_data.safeguards.max_disruption),
-    ];
-    let exceeded: Vec<String> = limits
-        .into_iter()
-        .filter(|(_, limit)| limit.is_some_and(|limit| limit < needed))
-        .map(|(name, _)| format!("`{name}`"))
-        .collect();
-    if exceeded.is_empty() {
-        return Ok(());
-    }
-    let settings = exceeded.join(" and ");
-    let summary = format!(
-        "The changes to cluster `{}` exceed {settings}",
-        plan.id.display()
-    );
-    let detail = format!(
-        "{description}\n\nThe cluster was not changed. To allow this, set {settings} to `{}`.",
-        needed.as_str()
-    );
-    Err(Diagnostic::error(summary)
-        .detail(detail)
-        .at(path!("max_disruption")))
 }

@@ -7,6 +7,7 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 use super::config_changes::ConfigChanges;
 use super::config_effects::{check_firewalls, check_import, warn_about_effects};
 use super::disk_encryption::check_volumes;
+use super::limit::{Allowed, hold_back};
 use super::nodes::PlannedNodes;
 use super::replacements::check_hostname;
 use super::rollout::plan_rollout;
@@ -71,7 +72,11 @@ pub(super) async fn plan_steps(
     };
     let facts = &Box::pin(facts.clone().with_withheld_configs(spec, keyring)).await?;
     let keyring = &keyring.clone().for_generation(spec.ca_generation)?;
-    let prior_spec = Spec::parse(prior);
+    let names = facts
+        .machines
+        .iter()
+        .map(|it| (it.id.as_str(), it.node().to_string()));
+    let prior_spec = Spec::of_state(prior, names);
     let saved_nodes = &saved_nodes_of(prior);
     let journal = &Journal::default();
     let comparison = &Comparison {
@@ -108,12 +113,17 @@ pub(super) async fn plan_steps(
         Ok(steps) => steps,
         Err(refusal) => return refuse(cx, spec, &refusal, private, prior, plan),
     };
+    let (steps, is_partial) = match hold_back(cx, plan, (&target, observed), steps) {
+        Allowed::All(steps) => (steps, false),
+        Allowed::First(steps) => (steps, true),
+    };
     check_hostnames(spec, keyring, &steps)?;
     check_firewalls(cx, prior, changes, &steps)?;
     warn_about_generations(cx, spec, prior_spec.as_ref(), observed);
     let extensions = &spec.installation.describe_extensions();
     let mut approval = Approval::of(observed, &steps);
     approval.outline = steps.outline(&target, observed, extensions);
+    approval.is_partial = is_partial;
     approval.removed_paths = changes.paths(Edit::Remove);
     if !steps.steps.is_empty() {
         let detail = steps.describe(&target, observed, extensions, |pools| {
@@ -128,6 +138,13 @@ pub(super) async fn plan_steps(
     }
     warn_about_result(cx, spec, &steps.warnings, Some(facts));
     warn_about_workloads(cx, spec, &steps, facts);
+    if is_partial {
+        cx.warn(held_back(spec));
+        let rollout = plan.rollout.clone();
+        set_unknown(private, plan);
+        plan.rollout = rollout;
+        return Ok(Some(approval));
+    }
 
     let nodes = PlannedNodes {
         spec,
@@ -243,6 +260,17 @@ fn refuse(
             .filter(|it| it.is_unhealthy)
             .map(|machine| MachineId(machine.id.clone())),
     )))
+}
+
+fn held_back(spec: &Spec) -> Diagnostic {
+    let name = &spec.id.name;
+    Diagnostic::warning(format!(
+        "The limit of disruption holds back changes to cluster `{name}`"
+    ))
+    .detail(
+        "The apply repairs etcd, and then fails before the first step that `max_disruption` or \
+         `INFERADB_MAX_DISRUPTION` does not allow.",
+    )
 }
 
 fn without_steps(prior: &ClusterModel, detail: &str) -> Diagnostic {

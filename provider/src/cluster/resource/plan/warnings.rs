@@ -107,7 +107,7 @@ fn explain(reason: NoRepair) -> &'static str {
         NoRepair::ControlPlane => "several control-plane nodes are unhealthy or missing",
         NoRepair::Pool => "more nodes of the pool are unhealthy than `max_unavailable` allows",
         NoRepair::Listed => "an apply resets a machine only if you remove its block",
-        NoRepair::NotPlanned => "the plan has not shown that",
+        NoRepair::NotPlanned => "`max_disruption` or `INFERADB_MAX_DISRUPTION` does not allow it",
         NoRepair::Cluster => "too many other nodes are unhealthy",
     }
 }

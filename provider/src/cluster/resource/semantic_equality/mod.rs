@@ -83,11 +83,14 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
         plan.disk_type = disk_type(&config.disk_type);
         plan.disk_size = disk_size(&config.disk_size, &plan.disk_size);
         plan.zones = config.zones.clone();
-        plan.schematic_id = Value::Null;
+        plan.schematic_id = config.schematic_id.clone();
         plan.labels = config.labels.clone();
         plan.annotations = config.annotations.clone();
         plan.taints = config.taints.clone();
         plan.config_patches = config.config_patches.clone();
+    }
+    for (plan, config) in plan.machines_mut().zip(config.machine_blocks()) {
+        plan.schematic_id = config.machine.schematic_id.clone();
     }
 }
 
@@ -232,7 +235,10 @@ fn keep_equal_values(
                 &prior.talos_version,
                 |plan, prior| parse_equal(plan, prior, TalosVersion::parse),
             );
-            if plan.extensions == prior.extensions {
+            if plan.extensions.is_known()
+                && plan.extensions == prior.extensions
+                && plan.schematic_id.is_null()
+            {
                 plan.schematic_id = prior.schematic_id.clone();
             }
         }
@@ -307,6 +313,7 @@ fn can_plan_prior(config: &WorkerPool, prior: &WorkerPool) -> bool {
     let lists = |pool: &WorkerPool| {
         [
             pool.zones.is_null(),
+            pool.schematic_id.is_null(),
             pool.taints.is_null(),
             pool.config_patches.is_null(),
         ]
@@ -322,6 +329,7 @@ fn can_plan_prior(config: &WorkerPool, prior: &WorkerPool) -> bool {
             pool.autoscaling.is_null(),
             pool.talos_version.is_null(),
             pool.extensions.is_null(),
+            pool.installer.is_null(),
             pool.max_surge.is_null(),
             pool.max_unavailable.is_null(),
         )
@@ -335,6 +343,8 @@ fn can_plan_prior(config: &WorkerPool, prior: &WorkerPool) -> bool {
         && maps(config).into_iter().zip(maps(prior)).all(is_allowed)
         && is_allowed((instance_types(config), instance_types(prior)))
         && others(config) == others(prior)
+        // The same would have to hold for each `machine` block.
+        && [config, prior].iter().all(|it| it.machine.known().is_none_or(Vec::is_empty))
 }
 
 /// Keeps all prior patches, labels, annotations, taints and SANs if the machine configs of all

@@ -1,11 +1,11 @@
-//! Schematics with system extensions. Their ID is a hash of their canonical form (`pkg/schematic`
+//! Schematics with extensions, kernel arguments and overlays. Their ID is a hash of their canonical form (`pkg/schematic`
 //! of siderolabs/image-factory).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use serde_json::Value as Json;
+use serde::Deserialize;
 
 use crate::hash::hex;
 
@@ -18,81 +18,132 @@ pub(crate) const EXTENSIONS: &[&str] = &[
     "siderolabs/util-linux-tools",
 ];
 
-/// The schematics that clients have created. Clones share them.
+/// The schematics that clients have created, and the installers that they have built themselves.
+/// Clones share them.
 #[derive(Clone)]
-pub struct Schematics(Arc<Mutex<BTreeMap<String, Vec<String>>>>);
+pub struct Schematics(Arc<Mutex<Images>>);
+
+#[derive(Default)]
+struct Images {
+    schematics: BTreeMap<String, Schematic>,
+    repositories: BTreeSet<String>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Schematic {
+    overlay: Option<Overlay>,
+    customization: Customization,
+}
+
+#[derive(Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Overlay {
+    image: String,
+    name: String,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+struct Customization {
+    extra_kernel_args: Vec<String>,
+    system_extensions: SystemExtensions,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+struct SystemExtensions {
+    official_extensions: Vec<String>,
+}
 
 impl Default for Schematics {
     /// Contains the schematic without extensions, and that of the official AMIs.
     fn default() -> Self {
         let schematics = Self(Arc::default());
-        schematics.insert(Vec::new());
-        schematics.insert(vec!["siderolabs/ecr-credential-provider".to_owned()]);
+        let mut schematic = Schematic::default();
+        schematics.insert(schematic.clone());
+        let extensions = &mut schematic.customization.system_extensions;
+        extensions.official_extensions = vec!["siderolabs/ecr-credential-provider".to_owned()];
+        schematics.insert(schematic);
         schematics
     }
 }
 
 impl Schematics {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Vec<String>>> {
+    fn lock(&self) -> MutexGuard<'_, Images> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn insert(&self, names: Vec<String>) -> String {
-        let id = hex(canonical(&names).as_bytes());
-        self.lock().insert(id.clone(), names);
+    fn insert(&self, schematic: Schematic) -> String {
+        let id = hex(schematic.canonical().as_bytes());
+        self.lock().schematics.insert(id.clone(), schematic);
         id
     }
 
     /// Creates a schematic from YAML or JSON. Returns its ID and its canonical form. Like the real
     /// one, accepts extensions that do not exist.
-    pub(crate) fn create(&self, text: &[u8]) -> Result<(String, String), String> {
-        let schematic: Json = serde_saphyr::from_str(&String::from_utf8_lossy(text))
-            .map_err(|error| error.to_string())?;
-        let mut value = &schematic;
-        for key in ["customization", "systemExtensions", "officialExtensions"] {
-            let unknown = value
-                .as_object()
-                .into_iter()
-                .flat_map(|fields| fields.keys())
-                .find(|field| *field != key);
-            if let Some(unknown) = unknown {
-                return Err(format!(
-                    "field {unknown} not found, or not supported by the sandbox"
-                ));
-            }
-            value = &value[key];
-        }
-        let names = value.as_array().cloned().unwrap_or_default();
-        let names: Vec<String> = names
-            .iter()
-            .filter_map(Json::as_str)
-            .map(str::to_owned)
-            .collect();
-        let yaml = canonical(&names);
-        Ok((self.insert(names), yaml))
+    pub fn create(&self, text: &[u8]) -> Result<(String, String), String> {
+        let schematic: Schematic = serde_saphyr::from_str(&String::from_utf8_lossy(text))
+            .map_err(|error| format!("invalid, or not supported by the sandbox: {error}"))?;
+        let yaml = schematic.canonical();
+        Ok((self.insert(schematic), yaml))
+    }
+
+    /// Publishes an installer without a schematic for each release of Talos.
+    pub fn publish_installer(&self, repository: &str) {
+        self.lock().repositories.insert(repository.to_owned());
+    }
+
+    pub(crate) fn has_installer(&self, repository: &str) -> bool {
+        self.lock().repositories.contains(repository)
     }
 
     /// Returns the extensions of a schematic, if it exists.
     pub(crate) fn extensions(&self, id: &str) -> Option<Vec<String>> {
-        self.lock().get(id).cloned()
+        let schematic = self.lock().schematics.get(id).cloned()?;
+        Some(
+            schematic
+                .customization
+                .system_extensions
+                .official_extensions,
+        )
     }
 
     /// Returns the canonical form of a schematic, if it exists.
     pub(crate) fn yaml(&self, id: &str) -> Option<String> {
-        self.extensions(id).map(|names| canonical(&names))
+        self.lock().schematics.get(id).map(Schematic::canonical)
     }
 }
 
-fn canonical(names: &[String]) -> String {
-    if names.is_empty() {
-        return "customization: {}\n".to_owned();
+impl Schematic {
+    fn canonical(&self) -> String {
+        let mut yaml = String::new();
+        if let Some(Overlay { image, name }) = &self.overlay {
+            let _ = writeln!(yaml, "overlay:\n    image: {image}\n    name: {name}");
+        }
+        let arguments = &self.customization.extra_kernel_args;
+        let extensions = &self.customization.system_extensions.official_extensions;
+        if arguments.is_empty() && extensions.is_empty() {
+            return yaml + "customization: {}\n";
+        }
+        yaml.push_str("customization:\n");
+        for (head, indent, items) in [
+            ("    extraKernelArgs:\n", 8, arguments),
+            (
+                "    systemExtensions:\n        officialExtensions:\n",
+                12,
+                extensions,
+            ),
+        ] {
+            if !items.is_empty() {
+                yaml.push_str(head);
+            }
+            for item in items {
+                let _ = writeln!(yaml, "{:indent$}- {item}", "");
+            }
+        }
+        yaml
     }
-    let mut yaml =
-        "customization:\n    systemExtensions:\n        officialExtensions:\n".to_owned();
-    for name in names {
-        let _ = writeln!(yaml, "            - {name}");
-    }
-    yaml
 }
 
 #[cfg(test)]

@@ -32,7 +32,8 @@ pub(crate) fn schematic_of_image(name: &str, talos: &str) -> Option<String> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Installer {
     reference: String,
-    platform: String,
+    /// `None` if it keeps that of the node.
+    platform: Option<String>,
     system: System,
 }
 
@@ -46,6 +47,13 @@ impl Installer {
             )
         };
         let (repository, talos) = reference.rsplit_once(':').ok_or_else(missing)?;
+        if schematics.has_installer(repository) && versions::is_released(talos) {
+            return Ok(Self {
+                reference: reference.to_owned(),
+                platform: None,
+                system: System::new(talos, None, schematics),
+            });
+        }
         let mut path = repository.split('/');
         let (Some(host), Some(image), Some(schematic), None) =
             (path.next(), path.next(), path.next(), path.next())
@@ -62,7 +70,7 @@ impl Installer {
         let system = System::new(talos, Some(schematic.to_owned()), schematics);
         Ok(Self {
             reference: reference.to_owned(),
-            platform: platform.to_owned(),
+            platform: Some(platform.to_owned()),
             system,
         })
     }
@@ -105,11 +113,10 @@ impl Installer {
                 versions::check_upgrade(&node.system.talos, &self.system.talos)?;
             }
             node.disk.install(self.system.clone());
-            if self.platform != node.instance.platform.name() {
-                let text = format!(
-                    "instance `{id}` got an installer for the platform `{}`",
-                    self.platform
-                );
+            let own = node.instance.platform.name();
+            if let Some(platform) = self.platform.as_ref().filter(|it| *it != own) {
+                let text =
+                    format!("instance `{id}` got an installer for the platform `{platform}`");
                 state.violations.push(text);
             }
             Ok(())
@@ -132,8 +139,11 @@ mod tests {
         );
         let installer = installer.expect("an installer");
         assert_eq!(
-            (installer.platform.as_str(), installer.system.talos.as_str()),
-            ("aws", "v1.14.1")
+            (
+                installer.platform.as_deref(),
+                installer.system.talos.as_str()
+            ),
+            (Some("aws"), "v1.14.1")
         );
         for unknown in [
             "ghcr.io/siderolabs/installer:v1.13.9".to_owned(),

@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::NodeHost;
 use super::runtime::Runtime;
-use super::state::{Hardware, State};
+use super::state::{Hardware, Node, State};
 use crate::instance_host::{Instance, Platform, UserData};
 
 const API_PORT: u16 = 6443;
@@ -24,7 +24,10 @@ pub struct Machine {
     pub hardware: Hardware,
     /// The version of Talos that it boots.
     pub talos: String,
-    /// The config that somebody has given it. Without one, it waits in maintenance mode.
+    /// The schematic of that image. `None` if it is not from an Image Factory.
+    pub schematic: Option<String>,
+    /// The config in its platform's user data, which it gets again after a reset. Without one, it
+    /// waits in maintenance mode.
     pub config: Option<String>,
 }
 
@@ -41,7 +44,7 @@ impl NodeHost {
             image_id: String::new(),
             image_name: String::new(),
             talos_version: Some(machine.talos),
-            schematic: None,
+            schematic: machine.schematic,
             region: String::new(),
             zone: String::new(),
             instance_type: String::new(),
@@ -54,12 +57,18 @@ impl NodeHost {
     }
 
     /// Returns what was erased on machines since the previous call, sorted: `NAME: DISK` for an
-    /// installation, and `NAME: LABELS` for a reset.
+    /// installation or a volume, and `NAME: LABELS` for a reset.
     pub fn take_erasures(&self) -> Vec<String> {
-        let mut erasures = self
-            .runtime()
-            .state
-            .update(|state| std::mem::take(&mut state.erasures));
+        let mut erasures = self.runtime().state.update(|state| {
+            let mut erasures = std::mem::take(&mut state.erasures);
+            let names: Vec<String> = state.nodes.keys().cloned().collect();
+            for name in names {
+                let node = state.nodes.get_mut(&name).into_iter();
+                let disks = node.flat_map(|it| it.disk.partitions.erased.drain(..));
+                erasures.extend(disks.map(|disk| format!("{name}: {disk}")));
+            }
+            erasures
+        });
         erasures.sort();
         erasures
     }
@@ -78,15 +87,42 @@ impl NodeHost {
         fingerprint
     }
 
-    /// Wipes a machine's config and boots it, as its boot menu can.
+    /// Wipes a machine's system volumes and boots it, as its boot menu can.
     pub fn reset_at_console(&self, name: &str) {
-        self.power_off(name);
-        self.runtime().state.update(|state| {
-            if let Some(node) = state.nodes.get_mut(name) {
-                node.disk.config = None;
-                node.disk.etcd = None;
+        self.while_off(name, |node| {
+            node.disk.config = None;
+            node.disk.etcd = None;
+        });
+    }
+
+    /// Wipes only a machine's config, and boots it.
+    pub fn wipe_state(&self, name: &str) {
+        self.while_off(name, |node| node.disk.config = None);
+    }
+
+    /// Boots a machine with a mainboard that has another UUID.
+    pub fn replace_mainboard(&self, name: &str, uuid: &str) {
+        self.while_off(name, |node| {
+            if let Some(hardware) = &mut node.hardware {
+                uuid.clone_into(&mut hardware.uuid);
             }
         });
+    }
+
+    /// Returns whether a machine has no power, and does not reboot.
+    pub fn is_off(&self, name: &str) -> bool {
+        let state = self.runtime().state.read();
+        state
+            .nodes
+            .get(name)
+            .is_some_and(|node| node.powered_off && !node.rebooting)
+    }
+
+    fn while_off(&self, name: &str, change: impl FnOnce(&mut Node)) {
+        self.power_off(name);
+        self.runtime()
+            .state
+            .update(|state| state.nodes.get_mut(name).map(change));
         self.power_on(name);
     }
 

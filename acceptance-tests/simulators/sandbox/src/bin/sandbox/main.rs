@@ -1,5 +1,6 @@
 //! Runs the sandbox until Ctrl-C, for Terraform configurations of your own.
 
+mod machines;
 mod options;
 mod state_folder;
 
@@ -66,6 +67,8 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
     }
     let control = Control::start(Arc::clone(&sandbox), options.control_port).await?;
 
+    let machines = machines::boot(&sandbox, options.machines).await?;
+
     let cli_config = folder.write_cli_config()?;
     let mut env = sandbox.env_of_all_clouds();
     env.push(("SANDBOX_CONTROL_URL".to_owned(), control.url()));
@@ -82,6 +85,7 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
         &folder,
         cli_config.is_some(),
     ));
+    print(&machines);
 
     tokio::select! {
         _ = interrupt.recv() => {}

@@ -39,6 +39,9 @@ pub(crate) struct Options {
     /// Give all clouds the low limits of a new account
     #[arg(long)]
     pub(crate) new_account: bool,
+    /// Number of machines to boot into maintenance mode, for a cluster on `metal`
+    #[arg(long, value_name = "COUNT", default_value_t, value_parser = value_parser!(u8).range(..=200))]
+    pub(crate) machines: u8,
 
     /// Install moto and exit
     #[arg(long)]

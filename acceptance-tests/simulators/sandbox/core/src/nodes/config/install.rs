@@ -1,4 +1,6 @@
-//! The settings that only machines without a cloud need: the installer's, and the virtual IP.
+//! The settings that only machines without a cloud need: the installer's, and their addresses.
+
+use std::net::Ipv4Addr;
 
 use serde_json::Value;
 
@@ -26,6 +28,14 @@ impl MachineConfig {
                 .is_none_or(|wanted| wanted.as_str() == actual)
         };
         fits("serial", serial) && fits("wwid", wwid)
+    }
+
+    /// Returns the static address of the node's only link.
+    pub(crate) fn static_address(&self) -> Option<Ipv4Addr> {
+        let mut links = self.documents_of("LinkConfig");
+        let link = links.find(|it| it.get("name").and_then(Value::as_str) == Some("eth0"))?;
+        let prefix = link.get("addresses")?.pointer("/0/address")?.as_str()?;
+        prefix.split('/').next()?.parse().ok()
     }
 
     /// Whether the node competes for this virtual IP on its only link.

@@ -23,13 +23,13 @@ pub(crate) struct Volume {
 }
 
 /// Where a volume is.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Place {
     /// In a directory, or on another host.
     NoPartition,
     SystemDisk,
-    /// Instances have no other disk.
-    OtherDisk,
+    /// With its selector. Only machines have other disks.
+    OtherDisk(String),
 }
 
 fn at<'d>(document: &'d Map<String, Value>, field: &str, pointer: &str) -> Option<&'d Value> {
@@ -47,7 +47,8 @@ impl MachineConfig {
                 } else if text("provisioning", "/diskSelector/match") == Some("system_disk") {
                     Place::SystemDisk
                 } else {
-                    Place::OtherDisk
+                    let selector = text("provisioning", "/diskSelector/match");
+                    Place::OtherDisk(selector.unwrap_or_default().to_owned())
                 };
                 let keys = at(document, "encryption", "/keys").and_then(Value::as_array);
                 volumes.push(Volume {
@@ -58,6 +59,14 @@ impl MachineConfig {
             }
         }
         volumes
+    }
+
+    /// Returns the selector of the disk for `EPHEMERAL`.
+    pub(crate) fn ephemeral_selector(&self) -> Option<&str> {
+        let mut documents = self.documents_of("VolumeConfig");
+        let document =
+            documents.find(|it| it.get("name").and_then(Value::as_str) == Some("EPHEMERAL"))?;
+        at(document, "provisioning", "/diskSelector/match")?.as_str()
     }
 
     /// Whether `EPHEMERAL` leaves a part of the disk free when Talos creates it.

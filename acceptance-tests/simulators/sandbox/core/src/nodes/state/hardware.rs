@@ -41,6 +41,21 @@ impl HardDisk {
     pub(crate) fn wwid(&self) -> Option<String> {
         self.serial.as_ref().map(|serial| format!("naa.{serial}"))
     }
+
+    /// Evaluates a selector for a disk without Talos. The sandbox knows only conjunctions of
+    /// `!system_disk`, and of comparisons with `disk.serial` and `disk.dev_path`.
+    pub(crate) fn is_selected_by(&self, selector: &str) -> bool {
+        selector.split("&&").all(|term| {
+            let (field, value) = term.split_once("==").unwrap_or((term, ""));
+            let value = value.trim().trim_matches(['\'', '"']);
+            match field.trim() {
+                "!system_disk" => true,
+                "disk.serial" => self.serial.as_deref() == Some(value),
+                "disk.dev_path" => value.strip_prefix("/dev/") == Some(&self.name),
+                _ => false,
+            }
+        })
+    }
 }
 
 impl Hardware {

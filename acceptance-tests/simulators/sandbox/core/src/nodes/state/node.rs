@@ -58,6 +58,8 @@ pub(crate) struct System {
     pub(crate) schematic: Option<String>,
     /// Names of the extensions, such as `iscsi-tools`.
     pub(crate) extensions: Vec<String>,
+    /// The schematic itself.
+    pub(crate) description: String,
 }
 
 impl System {
@@ -72,6 +74,10 @@ impl System {
             .collect();
         Self {
             talos: talos.to_owned(),
+            description: schematic
+                .as_deref()
+                .and_then(|id| schematics.yaml(id))
+                .unwrap_or_default(),
             schematic,
             extensions,
         }
@@ -116,6 +122,8 @@ pub(crate) struct Node {
     pub(crate) disk: Disk,
     /// `None` for the instance of a cloud.
     pub(crate) hardware: Option<Hardware>,
+    /// The address that DHCP gives it, while its config gives it another one.
+    pub(crate) lease: Option<Ipv4Addr>,
     /// Of its latest certificate in maintenance mode, as its console shows it.
     pub(crate) fingerprint: String,
     /// What runs since the boot.
@@ -188,6 +196,7 @@ impl Node {
                 ..Disk::default()
             },
             hardware: None,
+            lease: None,
             fingerprint: String::new(),
             system,
             installing: false,
@@ -230,6 +239,7 @@ impl Node {
     pub(crate) fn power_on(&mut self) -> u64 {
         self.boot += 1;
         self.boot_id = uuid();
+        self.take_address();
         self.system = self.disk.system.clone();
         self.installing = false;
         self.images_in_memory.clear();
@@ -254,6 +264,20 @@ impl Node {
         self.boot
     }
 
+    /// Gives a machine the static address in the config on its disk, or else that from DHCP.
+    fn take_address(&mut self) {
+        let address = &mut self.instance.private_ip;
+        *address = self.lease.take().unwrap_or(*address);
+        let config = self
+            .disk
+            .config
+            .as_ref()
+            .filter(|_| self.hardware.is_some());
+        if let Some(own) = config.and_then(MachineConfig::static_address) {
+            self.lease = Some(std::mem::replace(address, own));
+        }
+    }
+
     /// Returns the images of one of the two instances of containerd.
     pub(crate) fn images_mut(&mut self, driver: ContainerDriver) -> &mut BTreeSet<String> {
         match driver {
@@ -264,7 +288,10 @@ impl Node {
 
     /// Lets Talos' controllers process a config.
     pub(crate) fn put_into_effect(&mut self, config: MachineConfig) {
-        self.volumes = self.disk.partitions.open(&config, &self.volumes);
+        self.volumes = self
+            .disk
+            .partitions
+            .open(&config, self.hardware.as_ref(), &self.volumes);
         self.effective_config = Some(config);
     }
 

@@ -7,7 +7,6 @@ use tonic::Status;
 
 use super::super::Call;
 use super::super::grpc::Reply;
-use crate::instance_host::UserData;
 use crate::nodes::state::Stage;
 use crate::random::uuid;
 
@@ -81,10 +80,10 @@ pub(super) fn reset(call: &Call) -> Result<Reply, Status> {
             if is_wiped("EPHEMERAL") {
                 node.disk.etcd = None;
                 node.disk.images.clear();
+                node.disk.partitions.elsewhere.remove("EPHEMERAL");
             }
             node.stage = Stage::Resetting;
             if node.hardware.is_some() {
-                node.instance.user_data = UserData::new([]);
                 node.disk.kubelet_ca = None;
                 let labels = request
                     .system_partitions_to_wipe

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::{Kind, Outputs, Spec};
-use crate::nodes::state::{Content, Node};
+use crate::nodes::state::{Content, HardDisk, Node};
 
 const SYSTEM: Kind = (
     "hardware",
@@ -26,6 +26,24 @@ const LINK: Kind = (
     "LinkStatuses.net.talos.dev",
     "network.LinkStatusController",
 );
+
+/// Returns the signature of a disk, and the label and the signature of each partition.
+fn layout<'n>(node: &'n Node, disk: &HardDisk) -> (&'static str, Vec<(&'n str, &'static str)>) {
+    let volumes = node.disk.partitions.elsewhere.iter();
+    let volumes = volumes.filter(|(_, name)| **name == disk.name);
+    let volumes: Vec<_> = volumes.map(|(label, _)| (label.as_str(), "xfs")).collect();
+    match disk.content {
+        _ if !volumes.is_empty() => ("gpt", volumes),
+        Content::Empty => ("", Vec::new()),
+        Content::FileSystem => ("extfs", Vec::new()),
+        Content::Partition => ("", vec![("", "")]),
+        Content::Ephemeral => ("gpt", vec![("EPHEMERAL", "xfs")]),
+        Content::Talos if node.disk.etcd.is_some() => {
+            ("gpt", vec![("META", ""), ("EPHEMERAL", "xfs")])
+        }
+        Content::Talos => ("gpt", vec![("META", "")]),
+    }
+}
 
 impl Outputs {
     pub(super) fn hardware(&mut self, node: &Node) {
@@ -59,27 +77,18 @@ impl Outputs {
                 let _ = write!(yaml, "serial: {serial:?}\nwwid: {wwid}\n");
             }
             add(DISK, name, yaml);
-            let signature = match disk.content {
-                Content::Empty | Content::Partition => "",
-                Content::FileSystem => "extfs",
-                Content::Ephemeral | Content::Talos => "gpt",
-            };
+            let (signature, partitions) = layout(node, disk);
             add(
                 VOLUME,
                 name,
                 format!("dev_path: /dev/{name}\ntype: disk\nname: {signature:?}\n"),
             );
-            let label = match disk.content {
-                Content::Empty | Content::FileSystem => None,
-                Content::Partition => Some(""),
-                Content::Ephemeral => Some("partition_label: EPHEMERAL\n"),
-                Content::Talos => Some("partition_label: META\n"),
-            };
-            if let Some(label) = label {
+            for ((label, signature), number) in partitions.into_iter().zip(1..) {
                 let yaml = format!(
-                    "dev_path: /dev/{name}1\ntype: partition\nparent: {name}\nname: \"\"\n{label}"
+                    "dev_path: /dev/{name}{number}\ntype: partition\nparent: {name}\n\
+                     name: {signature:?}\npartition_label: {label:?}\n"
                 );
-                add(VOLUME, &format!("{name}1"), yaml);
+                add(VOLUME, &format!("{name}{number}"), yaml);
             }
         }
         if let Some(disk) = hardware.system_disk() {

@@ -182,10 +182,15 @@ impl Outputs {
             .map(|name| (name.as_str(), "v1.0.0"));
         for (index, (name, version)) in names.chain([("schematic", schematic.as_str())]).enumerate()
         {
+            let info = if name == "schematic" {
+                node.system.description.as_str()
+            } else {
+                ""
+            };
             self.add(
                 ("runtime", "ExtensionStatuses.runtime.talos.dev", "runtime.ExtensionStatusController"),
                 index.to_string(),
-                format!("image: {index}.sqsh\nmetadata:\n    name: {name}\n    version: {version}\n    author: Image Factory\n"),
+                format!("image: {index}.sqsh\nmetadata:\n    name: {name}\n    version: {version}\n    author: Image Factory\n    extraInfo: {info:?}\n"),
                 Spec::default().text(1, &format!("{index}.sqsh")).nested(2, &Spec::default().text(1, name).text(2, version)),
             );
         }

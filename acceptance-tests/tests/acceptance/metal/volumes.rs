@@ -1,0 +1,106 @@
+//! The plan names each disk that a volume can take.
+
+use acceptance_macros::acceptance;
+use sandbox::nodes::Content;
+use terraform_driver::Kind;
+
+use super::lab::{Lab, NOTHING, disk};
+use crate::harness::assertions::cluster;
+
+fn patches(kind: &str, name: &str, selector: &str, more: &str) -> String {
+    format!(
+        r#"config_patches = [yamlencode({{
+          apiVersion = "v1alpha1", kind = "{kind}", name = "{name}"
+          provisioning = {{ diskSelector = {{ match = "{selector}" }}, minSize = "1GiB" }}
+          {more}
+        }})]"#
+    )
+}
+
+#[acceptance(slow)]
+async fn a_volume_takes_only_named_disks_whose_data_is_given_up(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    for number in [1, 2] {
+        let disks = [
+            ("sda", "FILES", Content::FileSystem),
+            ("sdb", "PHOTOS", Content::Partition),
+            ("sdc", "SYSTEM", Content::Empty),
+            ("sdd", "NEW", Content::Empty),
+        ];
+        let disks = disks
+            .map(|(name, serial, content)| disk(name, Some(&format!("{serial}{number}")), content));
+        lab.boot_with(number, disks.into()).await;
+    }
+    lab.cluster.control_plane = vec![lab.block(0, 1)];
+    lab.cluster.workers = vec![lab.block(0, 2)];
+    let erased = async |lab: &Lab, node: &str| {
+        let state = cluster(&lab.workspace).await;
+        state["erased_disks"][node].as_str().unwrap().to_owned()
+    };
+
+    let ephemeral = patches("VolumeConfig", "EPHEMERAL", "disk.serial == 'PHOTOS1'", "");
+    lab.cluster.control_plane[0].extra.clone_from(&ephemeral);
+    lab.plan()
+        .await
+        .fails()
+        .says(&["can overwrite data", "PHOTOS1"]);
+    lab.cluster.control_plane[0].extra = format!("{ephemeral}\naccept_disk_loss = [\"PHOTOS1\"]");
+    let locked = r#"encryption = { provider = "luks2", keys = [{ slot = 0, nodeID = {}, lockToState = true }] }"#;
+    lab.cluster.workers[0].extra =
+        patches("UserVolumeConfig", "vault", "disk.serial == 'NEW2'", locked);
+    lab.apply().await.succeeds();
+    assert_eq!(
+        lab.nodes().take_erasures(),
+        ["m1: sdb", "m1: sdc", "m2: sdc", "m2: sdd"]
+    );
+    assert!(
+        erased(&lab, "control-plane-0")
+            .await
+            .contains("PHOTOS1, with all its data")
+    );
+    assert!(erased(&lab, "general-0").await.contains("empty disk NEW2"));
+    lab.plan().await.is_empty_plan();
+
+    // On a running node, and from the patch of a pool.
+    let any = patches("UserVolumeConfig", "any", "!system_disk", "");
+    lab.cluster.pool = format!("{}\n{any}", lab.cluster.pool);
+    lab.apply()
+        .await
+        .fails()
+        .says(&["`u-any` can erase the disk PHOTOS2"]);
+    assert_eq!(lab.nodes().take_erasures(), NOTHING);
+    lab.cluster.workers[0].extra += "\naccept_disk_loss = [\"naa.PHOTOS2\"]";
+    lab.apply().await.succeeds();
+    assert_eq!(lab.nodes().take_erasures(), ["m2: sdb"]);
+    assert_eq!(
+        erased(&lab, "general-0").await,
+        "Volume `u-any` can erase the disk PHOTOS2, with all its data. \
+         Volume `u-any` can use free space on the disk NEW2"
+    );
+
+    lab.cluster.workers.clear();
+    lab.plan()
+        .await
+        .has_changes()
+        .warns(&["`u-vault`, whose keys are locked"]);
+    lab.world.assert_valid_nodes();
+}
+
+#[acceptance(slow)]
+async fn the_apply_checks_a_machine_that_the_plan_could_not(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.cluster.control_plane = vec![lab.block(0, 1)];
+    lab.cluster.extra = patches("UserVolumeConfig", "any", "!system_disk", "");
+    lab.plan()
+        .await
+        .has_changes()
+        .warns(&["New volumes can take each disk"]);
+    let disks = vec![
+        disk("sda", Some("PHOTOS"), Content::Partition),
+        disk("sdb", Some("SYSTEM1"), Content::Empty),
+    ];
+    lab.boot_with(1, disks).await;
+    let applied = lab.workspace.apply_plan().await.unwrap();
+    applied.fails().says(&["can overwrite data"]);
+    assert_eq!(lab.nodes().configs(), NOTHING);
+}

@@ -1,0 +1,123 @@
+//! Which disks the volumes of a machine config can take, and whether that loses data.
+//!
+//! Talos takes the first disk that matches and has room, in an order that can change at each boot.
+//! So each match counts.
+
+use std::collections::BTreeSet;
+
+use super::install::{HardDisk, Signature, has_twin};
+
+/// A volume that a machine's next config adds.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct VolumeRequest {
+    /// Its name, which is also the label of its partition.
+    pub name: String,
+    /// What it needs of a disk.
+    pub usage: Usage,
+    /// The paths of the disks that its selector may match.
+    pub matches: BTreeSet<String>,
+}
+
+/// What a volume needs of a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Usage {
+    /// A new partition.
+    Partition,
+    /// The whole disk, unless it has a signature.
+    WholeDisk,
+    /// The whole disk, whatever it has.
+    ArrayMember,
+}
+
+/// What Talos may do to a disk for a volume.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct VolumeWrite<'m> {
+    /// The name of the volume.
+    pub volume: String,
+    /// The disk.
+    pub disk: &'m HardDisk,
+    /// What happens to it.
+    pub effect: Effect,
+}
+
+/// What a write does to a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Effect {
+    /// It formats a disk that has no data.
+    Formats,
+    /// It uses free space, and keeps the other partitions.
+    AddsPartition,
+    /// It destroys data.
+    Overwrites,
+}
+
+impl HardDisk {
+    /// Returns what the user calls the disk: its serial number, its WWID, or else its path.
+    pub fn name(&self) -> &str {
+        self.serial
+            .as_ref()
+            .or(self.wwid.as_ref())
+            .unwrap_or(&self.path)
+    }
+
+    /// Returns whether one of the names stands for this disk, and can stand for no other.
+    fn is_among(&self, names: &BTreeSet<String>, disks: &[HardDisk]) -> bool {
+        let has = |disk: &HardDisk, name: &String| {
+            disk.serial.as_ref() == Some(name) || disk.wwid.as_ref() == Some(name)
+        };
+        if self.serial.is_none() && self.wwid.is_none() {
+            return names.contains(&self.path) && !has_twin(disks, self);
+        }
+        let is_unique = |name: &String| disks.iter().filter(|it| has(it, name)).count() == 1;
+        names.iter().any(|name| has(self, name) && is_unique(name))
+    }
+}
+
+/// Returns the writes that new volumes can cause, apart from those to the system disk's free space.
+/// `given_up` names the disks whose data the user has given up.
+///
+/// # Errors
+///
+/// The writes that would destroy other data.
+pub fn check_volumes<'m>(
+    requests: &[VolumeRequest],
+    disks: &'m [HardDisk],
+    given_up: &BTreeSet<String>,
+) -> Result<Vec<VolumeWrite<'m>>, Vec<VolumeWrite<'m>>> {
+    let mut writes = Vec::new();
+    for request in requests {
+        // Talos first looks for the label, on all disks.
+        let exists = disks.iter().any(|disk| disk.labels.contains(&request.name));
+        if exists && request.usage == Usage::Partition {
+            continue;
+        }
+        let matches = disks
+            .iter()
+            .filter(|disk| request.matches.contains(&disk.path));
+        writes.extend(matches.filter_map(|disk| {
+            Some(VolumeWrite {
+                volume: request.name.clone(),
+                disk,
+                effect: effect(request.usage, disk)?,
+            })
+        }));
+    }
+    let mut refused = writes.clone();
+    refused.retain(|it| it.effect == Effect::Overwrites && !it.disk.is_among(given_up, disks));
+    if refused.is_empty() {
+        Ok(writes)
+    } else {
+        Err(refused)
+    }
+}
+
+/// `CheckDiskForProvisioning` of Talos, which takes a disk without a signature for empty.
+fn effect(usage: Usage, disk: &HardDisk) -> Option<Effect> {
+    match (usage, disk.signature) {
+        _ if disk.is_system_disk => None,
+        _ if !disk.has_data => Some(Effect::Formats),
+        (Usage::ArrayMember, _) | (_, Signature::None) => Some(Effect::Overwrites),
+        (Usage::Partition, Signature::Gpt) => Some(Effect::AddsPartition),
+        (Usage::Partition | Usage::WholeDisk, _) => None,
+    }
+}

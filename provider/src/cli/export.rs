@@ -1,0 +1,89 @@
+//! The command `export`.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use talos::credentials::ADMIN_ROLE;
+use talos::secrets::ClusterDetails;
+use tf_provider::{Diagnostic, Diagnostics};
+use tokio::io::AsyncWriteExt;
+use zeroize::Zeroizing;
+
+use super::credentials::Context;
+use super::{cluster_id, print};
+use crate::cluster::ExistingCluster;
+use crate::ids::MemberId;
+use crate::provider_data::ProviderData;
+
+/// As long as a talosconfig from `talosctl gen config` is valid.
+const LIFETIME: time::Duration = time::Duration::days(365);
+
+/// Write what you need to manage a cluster without this provider
+///
+/// The directory gets `secrets.yaml`, a `talosconfig` that is valid for a year, and the machine
+/// config of each node. Whoever has these files controls the cluster.
+#[derive(Debug, Args)]
+pub(super) struct ExportArgs {
+    /// `id` of the `inferadb_cluster`, such as `lab/metal/local/lab/lab`
+    #[arg(value_name = "CLUSTER_ID", value_parser = cluster_id)]
+    cluster_id: String,
+    /// Directory to create. Only you can read it
+    #[arg(long, short, value_name = "DIR")]
+    output: PathBuf,
+}
+
+pub(super) async fn run(
+    provider: &ProviderData,
+    args: &ExportArgs,
+) -> Result<Zeroizing<String>, Diagnostics> {
+    let id = MemberId::parse(&args.cluster_id)
+        .map_err(|error| Diagnostic::error("Invalid cluster ID").detail(error.to_string()))?;
+    let cluster = ExistingCluster::read(provider, id, "`CLUSTER_ID`").await?;
+    let secrets = cluster.secrets().await?;
+    let roles = [ADMIN_ROLE.to_owned()];
+    let talosconfig = Context::talos(provider, &args.cluster_id, LIFETIME, &roles).await?;
+    let mut files = vec![
+        (
+            "secrets.yaml".to_owned(),
+            secrets.to_file(&ClusterDetails::default()),
+        ),
+        ("talosconfig".to_owned(), talosconfig.to_yaml()?),
+    ];
+    for (node, config) in cluster.machine_configs(&secrets).await? {
+        match config {
+            Ok(config) => files.push((format!("{node}.yaml"), config)),
+            Err(error) => print(&format!("warning: `{node}.yaml` is missing: {error}.")),
+        }
+    }
+    let folder = args.output.display();
+    write(&args.output, &files).await.map_err(|error| {
+        Diagnostic::error(format!("Cannot write `{folder}`")).detail(format!(
+            "{error}. Choose a directory that does not exist yet."
+        ))
+    })?;
+    print(&format!(
+        "Wrote {} files to `{folder}`. Keep them secret.",
+        files.len()
+    ));
+    Ok(Zeroizing::default())
+}
+
+async fn write(folder: &Path, files: &[(String, Zeroizing<String>)]) -> std::io::Result<()> {
+    let mut builder = tokio::fs::DirBuilder::new();
+    let mut options = tokio::fs::OpenOptions::new();
+    #[cfg(unix)]
+    {
+        builder.mode(0o700);
+        options.mode(0o600);
+    }
+    builder.create(folder).await?;
+    options.write(true).create_new(true);
+    for (name, content) in files {
+        let mut file = options.open(folder.join(name)).await?;
+        file.write_all(content.as_bytes()).await?;
+        // The next command may be the destroy that deletes the only other copy.
+        file.flush().await?;
+        file.sync_all().await?;
+    }
+    Ok(())
+}

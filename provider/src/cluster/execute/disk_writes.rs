@@ -1,0 +1,112 @@
+//! The disks of a listed machine that its next config writes to. Plans and applies use the same code.
+
+use planner::listed::{
+    Effect, Erasures, HardDisk, Usage, VolumeRequest, VolumeWrite, check_volumes,
+};
+use talos::client::Disk;
+use talos::config::{DiskClaim, DiskUse, MachineConfig};
+use tf_provider::Diagnostic;
+
+use crate::cluster::spec::listed::ListedMachine;
+use crate::machine::hard_disk;
+
+/// A disk that a new volume can take.
+pub(crate) struct DiskWrite {
+    pub(crate) disk: HardDisk,
+    pub(crate) description: String,
+}
+
+/// Returns the claims that a node does not have yet.
+pub(crate) fn new_claims(running: Option<&MachineConfig>, next: &MachineConfig) -> Vec<DiskClaim> {
+    let existing = running.map(MachineConfig::disk_claims).unwrap_or_default();
+    let mut claims = next.disk_claims();
+    claims.retain(|claim| !existing.contains(claim));
+    claims
+}
+
+/// Returns the disks as they are once Talos is installed on `erased`.
+pub(crate) fn after_installation(disks: &[Disk], erased: Option<&HardDisk>) -> Vec<Disk> {
+    let mut disks = disks.to_vec();
+    for disk in disks
+        .iter_mut()
+        .filter(|disk| erased.is_some_and(|it| it.path == disk.path))
+    {
+        disk.is_system_disk = true;
+        disk.labels.clear();
+    }
+    disks
+}
+
+/// Returns where the claims can write. Fails if that would destroy data that is not given up.
+pub(crate) fn disk_writes(
+    listed: &ListedMachine,
+    claims: &[DiskClaim],
+    disks: &[Disk],
+) -> Result<Vec<DiskWrite>, Diagnostic> {
+    let request = |claim: &DiskClaim| {
+        let matches = disks.iter().filter(|disk| claim.may_select(disk));
+        VolumeRequest {
+            name: claim.name.clone(),
+            usage: match claim.usage {
+                DiskUse::Partition => Usage::Partition,
+                DiskUse::WholeDisk => Usage::WholeDisk,
+                DiskUse::ArrayMember => Usage::ArrayMember,
+            },
+            matches: matches.map(|disk| disk.path.clone()).collect(),
+        }
+    };
+    let requests: Vec<_> = claims.iter().map(request).collect();
+    let disks: Vec<_> = disks.iter().map(hard_disk).collect();
+    let writes = check_volumes(&requests, &disks, &listed.accepted_disk_loss).map_err(|refused| {
+        let lines: Vec<_> = refused.iter().map(|it| format!("- {}", describe(it))).collect();
+        Diagnostic::error(format!("A volume of node `{}` can overwrite data", listed.request.node))
+            .detail(format!(
+                "{}\n\nThe machine was not changed. Select another disk in the patch, for example \
+                 with `disk.serial == 'SERIAL'`. To lose the data, add the disk to `accept_disk_loss` \
+                 in the machine's block, by a serial number or WWID that no other disk has.",
+                lines.join("\n")
+            ))
+            .at(listed.path.clone())
+    })?;
+    let owned = |write: &VolumeWrite<'_>| DiskWrite {
+        disk: write.disk.clone(),
+        description: describe(write),
+    };
+    Ok(writes.iter().map(owned).collect())
+}
+
+/// Like [`disk_writes`], and also fails for a disk that the plan has not named.
+pub(crate) fn check_planned(
+    listed: &ListedMachine,
+    claims: &[DiskClaim],
+    disks: &[Disk],
+    planned: &Erasures,
+) -> Result<(), Diagnostic> {
+    let node = &listed.request.node;
+    let writes = disk_writes(listed, claims, disks)?;
+    let Some(write) = writes
+        .iter()
+        .find(|it| !planned.allows_volume_on(node, &it.disk))
+    else {
+        return Ok(());
+    };
+    Err(
+        Diagnostic::error(format!("The plan has not named a disk of node `{node}`"))
+            .detail(format!(
+                "{}.\n\nThe machine was not changed. Plan again.",
+                write.description
+            ))
+            .at(listed.path.clone()),
+    )
+}
+
+fn describe(write: &VolumeWrite<'_>) -> String {
+    let (volume, disk) = (&write.volume, write.disk.name());
+    match write.effect {
+        Effect::Formats => format!("Volume `{volume}` can format the empty disk {disk}"),
+        Effect::AddsPartition => format!("Volume `{volume}` can use free space on the disk {disk}"),
+        Effect::Overwrites => {
+            format!("Volume `{volume}` can erase the disk {disk}, with all its data")
+        }
+    }
+}
