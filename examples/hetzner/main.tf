@@ -1,5 +1,4 @@
-# A cluster on servers of Hetzner Cloud. Its attributes were compared by hand with the source of
-# hetznercloud/hcloud 1.68. That provider has never run it, not even with `terraform validate`.
+# A cluster on servers of Hetzner Cloud. It plans with hetznercloud/hcloud 1.68, but was never applied.
 # Terraform must reach the private network, for example through a VPN.
 # Read docs/guides/existing-machines.md first.
 

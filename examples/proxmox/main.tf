@@ -1,5 +1,4 @@
-# A cluster on VMs of Proxmox VE. Its attributes were compared by hand with the source of
-# bpg/proxmox 0.111. That provider has never run it, not even with `terraform validate`.
+# A cluster on VMs of Proxmox VE. It plans with bpg/proxmox 0.111, but was never applied.
 # Read docs/guides/existing-machines.md first.
 
 variable "inventory" {

@@ -20,8 +20,8 @@ const LIFETIME: time::Duration = time::Duration::days(365);
 
 /// Write what you need to manage a cluster without this provider
 ///
-/// The directory gets `secrets.yaml`, a `talosconfig` that is valid for a year, and the machine
-/// config of each node. Whoever has these files controls the cluster.
+/// The directory gets `secrets.yaml`, a `talosconfig` that is valid for a year, the machine
+/// config of each node, and `images.txt` with each node's schematic or installer. Whoever has these files controls the cluster.
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
     /// `id` of the `inferadb_cluster`, such as `lab/metal/local/lab/lab`
@@ -49,12 +49,21 @@ pub(super) async fn run(
         ),
         ("talosconfig".to_owned(), talosconfig.to_yaml()?),
     ];
-    for (node, config) in cluster.machine_configs(&secrets).await? {
-        match config {
-            Ok(config) => files.push((format!("{node}.yaml"), config)),
-            Err(error) => print(&format!("warning: `{node}.yaml` is missing: {error}.")),
+    let mut images = Vec::new();
+    for (name, node) in cluster.export_nodes(&secrets).await? {
+        match node {
+            Ok(node) => {
+                images.push(match (node.installer, node.schematic) {
+                    (Some(installer), _) => format!("{name}: installer {installer}\n"),
+                    (None, Some(id)) => format!("{name}: schematic {id}\n"),
+                    (None, None) => format!("{name}: no schematic\n"),
+                });
+                files.push((format!("{name}.yaml"), node.config));
+            }
+            Err(error) => print(&format!("warning: `{name}.yaml` is missing: {error}.")),
         }
     }
+    files.push(("images.txt".to_owned(), images.concat().into()));
     let folder = args.output.display();
     write(&args.output, &files).await.map_err(|error| {
         Diagnostic::error(format!("Cannot write `{folder}`")).detail(format!(

@@ -134,7 +134,7 @@ impl Waiting {
             disks: self.disks.iter().map(hard_disk).collect(),
             // The installer of an upgrade validates the config for the platform.
             needs_disk_in_config: self.platform.name == "metal",
-            may_have_etcd_data: system_disks.any(|disk| disk.has_etcd_volume),
+            may_have_etcd_data: system_disks.any(Disk::has_etcd_volume),
         }
     }
 }
@@ -152,8 +152,8 @@ pub(crate) fn hard_disk(disk: &Disk) -> HardDisk {
             Some("gpt") => Signature::Gpt,
             Some(_) => Signature::Other,
         },
-        labels: disk.labels.clone(),
-        has_system_volumes: disk.has_system_volumes,
+        labels: disk.partitions.iter().map(|it| it.label.clone()).collect(),
+        has_system_volumes: disk.system_volumes().next().is_some(),
         is_system_disk: disk.is_system_disk,
     }
 }

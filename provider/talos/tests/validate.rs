@@ -246,6 +246,17 @@ fn names_the_invalid_field() {
     }
 }
 
+#[test]
+fn a_rule_applies_only_to_the_versions_that_have_it() {
+    let text = "machine: {features: {hostDNS: {enabled: false, forwardKubeDNSToHost: true}}}";
+    for (version, is_refused) in [("v1.12.0", false), ("v1.13.0", true)] {
+        let version = TalosVersion::parse(version).unwrap();
+        let violations = validate(&MachineConfig::parse(text, &version).unwrap(), &version);
+        let has_violation = violations.iter().any(|it| it.path.ends_with("hostDNS"));
+        assert_eq!(has_violation, is_refused, "{version}");
+    }
+}
+
 /// Applies patches for older contracts to configs that have these settings in other documents.
 #[test]
 #[ignore = "needs machinery"]

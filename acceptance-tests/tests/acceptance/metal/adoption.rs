@@ -12,7 +12,7 @@ use talos::config::{ClusterInput, MachineConfig, NodeInput, Role, generate};
 use talos::patch::Patch;
 use talos::secrets::{ClusterDetails, SecretsBundle};
 use talos::version::{KubernetesVersion, TalosVersion};
-use terraform_driver::Kind;
+use terraform_driver::{Kind, Outcome};
 use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 
 use super::lab::{BOARD, INSTALLER, Lab, NOTHING, disk, installed, reset};
@@ -110,7 +110,7 @@ async fn start_machines(
 }
 
 /// Returns what the command `adopt` prints.
-async fn draft(lab: &Lab, control_plane: &[u8], workers: &[u8]) -> String {
+async fn adopt(lab: &Lab, control_plane: &[u8], workers: &[u8]) -> Outcome {
     let list = |numbers: &[u8]| {
         numbers
             .iter()
@@ -127,7 +127,11 @@ async fn draft(lab: &Lab, control_plane: &[u8], workers: &[u8]) -> String {
         "--workers",
         &list(workers),
     ];
-    lab.command(&arguments).await.succeeds().stdout
+    lab.command(&arguments).await
+}
+
+async fn draft(lab: &Lab, control_plane: &[u8], workers: &[u8]) -> String {
+    adopt(lab, control_plane, workers).await.succeeds().stdout
 }
 
 fn configs(lab: &Lab) -> Vec<MachineConfig> {
@@ -509,11 +513,21 @@ async fn the_patch_that_made_a_config_describes_it(kind: Kind) {
 }
 
 #[acceptance(slow)]
-async fn adopts_a_worker_whose_config_has_no_cluster_name(kind: Kind) {
+async fn the_output_of_adopt_always_plans(kind: Kind) {
     let mut lab = Lab::start(kind).await;
     start_cluster(&mut lab, "v1.11.0", "machine: {sysctls: {a: b}}", true).await;
     let config = lab.nodes().config("m4").unwrap();
     let lines = config.lines().filter(|line| !line.contains("clusterName"));
+    let label = "\n    nodeLabels: {node-role.kubernetes.io/storage: a}\n    sysctls:";
+    let labeled = config.replacen("\n    sysctls:", label, 1);
+    lab.nodes().apply_config("m4", &labeled).await.unwrap();
+    let refused = adopt(&lab, &[1, 2, 3], &[4]).await;
+    assert!(
+        refused.stderr.contains("talosctl edit machineconfig"),
+        "{}",
+        refused.report()
+    );
+
     let older = lines.collect::<Vec<_>>().join("\n");
     assert!(config.contains("clusterName"));
     lab.nodes().apply_config("m4", &older).await.unwrap();

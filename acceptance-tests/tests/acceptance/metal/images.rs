@@ -24,6 +24,13 @@ async fn a_board_keeps_its_overlay_unless_it_is_given_up(kind: Kind) {
     lab.cluster.pool.clone_from(&with_extensions);
     lab.plan().await.fails().says(&losses).says(&[&board]);
 
+    let wiping = lab.schematic(&BOARD.replace("console=ttyAMA0", "talos.experimental.wipe=system"));
+    lab.cluster.pool = format!("{pool}\nschematic_id = \"{wiping}\"");
+    lab.plan()
+        .await
+        .fails()
+        .says(&["erases the disk at each boot"]);
+
     // It has booted another image than it is to run.
     let extension = ", systemExtensions: {officialExtensions: [siderolabs/gvisor]}}";
     let extended = lab.schematic(&BOARD.replace("]}", &format!("]{extension}")));

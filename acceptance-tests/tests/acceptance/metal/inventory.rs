@@ -199,6 +199,7 @@ async fn an_export_gives_access_after_a_destroy(kind: Kind) {
     );
     let read = |name: &str| std::fs::read_to_string(folder.join(name)).unwrap();
     assert_eq!(read("general-0.yaml"), lab.nodes().config("m2").unwrap());
+    assert!(read("images.txt").contains("general-0: schematic "));
     let expiry = talos::credentials::expiry(&read("talosconfig")).unwrap();
     assert!(expiry > time::OffsetDateTime::now_utc() + time::Duration::days(364));
     let (secrets, _) = SecretsBundle::from_file(read("secrets.yaml").as_bytes()).unwrap();

@@ -8,6 +8,13 @@ use super::lab::{Lab, NOTHING, reset, uuid};
 #[acceptance(slow)]
 async fn a_node_gets_another_name_and_uuid_in_place(kind: Kind) {
     let mut lab = Lab::with_cluster(kind, 1, 2).await;
+    let both = lab.cluster.clone();
+    lab.cluster.workers.remove(0);
+    lab.cluster.workers[0].index = 0;
+    let refused = lab.plan().await.fails().says(&["an unused `index`"]);
+    assert!(!refused.report().contains("wipe"), "{}", refused.report());
+
+    lab.cluster = both;
     lab.cluster.pool = "name = \"storage\"".to_owned();
     lab.cluster.workers[1].index = 5;
     lab.plan()
@@ -41,6 +48,19 @@ async fn a_node_gets_another_name_and_uuid_in_place(kind: Kind) {
         .fails()
         .says(&["`storage-5` still has this address"]);
     assert_eq!(lab.nodes().take_erasures(), NOTHING);
+}
+
+#[acceptance(slow)]
+async fn a_machine_does_not_lose_its_write_only_patches_in_a_move(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.list(1, 1).await;
+    lab.cluster.workers[0].extra =
+        "config_patches_wo = [\"machine: {sysctls: {a: b}}\"]".to_owned();
+    lab.apply().await.succeeds();
+    lab.cluster.workers[0].extra.clear();
+    lab.cluster.workers[0].index = 1;
+    let attribute = ["worker_pool.general.machine.1.config_patches_wo"];
+    lab.plan().await.fails().says(&attribute);
 }
 
 #[acceptance(slow)]

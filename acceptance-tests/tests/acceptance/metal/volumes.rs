@@ -78,6 +78,16 @@ async fn a_volume_takes_only_named_disks_whose_data_is_given_up(kind: Kind) {
          Volume `u-any` can use free space on the disk NEW2"
     );
 
+    assert_eq!(
+        cluster(&lab.workspace).await["rollout"]["irreversible"],
+        true
+    );
+
+    let worker = &mut lab.cluster.workers[0];
+    worker.extra = worker.extra.replace("slot = 0", "slot = 1");
+    let warning = ["`u-vault` on the disk NEW2 loses an encryption key"];
+    lab.plan().await.has_changes().warns(&warning);
+
     lab.cluster.workers.clear();
     lab.plan()
         .await
@@ -103,4 +113,25 @@ async fn the_apply_checks_a_machine_that_the_plan_could_not(kind: Kind) {
     let applied = lab.workspace.apply_plan().await.unwrap();
     applied.fails().says(&["can overwrite data"]);
     assert_eq!(lab.nodes().configs(), NOTHING);
+}
+
+#[acceptance(slow)]
+async fn the_disks_count_and_not_the_patches(kind: Kind) {
+    let mut lab = Lab::start(kind).await;
+    lab.list(1, 0).await;
+    let disks = vec![
+        disk("sda", Some("SYSTEM2"), Content::Empty),
+        disk("sdb", Some("SPARE"), Content::Empty),
+    ];
+    lab.boot_with(2, disks).await;
+    lab.cluster.workers = vec![lab.block(0, 2)];
+    lab.cluster.workers[0].extra = patches("VolumeConfig", "EPHEMERAL", "!system_disk", "");
+    lab.apply().await.succeeds();
+    lab.cluster.workers[0].extra.clear();
+    lab.cluster.extra = "accept_config_loss = [\"VolumeConfig[EPHEMERAL]\"]".to_owned();
+    lab.apply().await.succeeds();
+
+    lab.cluster.workers.clear();
+    let warning = ["also destroys `EPHEMERAL` on the disk SPARE"];
+    lab.plan().await.has_changes().warns(&warning);
 }

@@ -16,6 +16,8 @@ pub struct VolumeRequest {
     pub usage: Usage,
     /// The paths of the disks that its selector may match.
     pub matches: BTreeSet<String>,
+    /// The paths of the disks with an existing partition that it may take.
+    pub matches_partitions_of: BTreeSet<String>,
 }
 
 /// What a volume needs of a disk.
@@ -91,14 +93,16 @@ pub fn check_volumes<'m>(
         if exists && request.usage == Usage::Partition {
             continue;
         }
-        let matches = disks
-            .iter()
-            .filter(|disk| request.matches.contains(&disk.path));
-        writes.extend(matches.filter_map(|disk| {
+        writes.extend(disks.iter().filter_map(|disk| {
+            let effect = if request.matches_partitions_of.contains(&disk.path) {
+                Effect::Overwrites
+            } else {
+                effect(request.usage, disk).filter(|_| request.matches.contains(&disk.path))?
+            };
             Some(VolumeWrite {
                 volume: request.name.clone(),
                 disk,
-                effect: effect(request.usage, disk)?,
+                effect,
             })
         }));
     }

@@ -12,6 +12,7 @@ use zeroize::Zeroizing;
 
 use super::hostname;
 use super::keyring::Keyring;
+use super::listed::{CUSTOM_INSTALLER_TAG, tag};
 use super::machines::talos_address;
 use super::secret_sources::{self, SecretsLocation};
 use crate::cluster::spec::endpoints::endpoint;
@@ -20,6 +21,14 @@ use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// What it takes to configure and to upgrade a node.
+pub(crate) struct ExportedNode {
+    pub(crate) config: Zeroizing<String>,
+    pub(crate) schematic: Option<String>,
+    /// The installer of the user.
+    pub(crate) installer: Option<String>,
+}
 
 /// A cluster as its cloud describes it.
 pub(crate) struct ExistingCluster {
@@ -76,19 +85,28 @@ impl ExistingCluster {
         Ok(keyring.bundle)
     }
 
-    /// Asks each node for its machine config.
-    pub(crate) async fn machine_configs(
+    /// Asks each node for its machine config and its image.
+    pub(crate) async fn export_nodes(
         &self,
         secrets: &SecretsBundle,
-    ) -> Result<Vec<(String, Result<Zeroizing<String>, talos::client::Error>)>, Diagnostics> {
+    ) -> Result<Vec<(String, Result<ExportedNode, talos::client::Error>)>, Diagnostics> {
         let keyring = Keyring::new(secrets.clone(), 0);
         let (talos, _) = keyring.connect(&endpoint(&self.state.api_address))?;
         let addresses: Vec<String> = self.machines.iter().filter_map(talos_address).collect();
-        let read = |client: Client| async move { client.machine_config().await };
-        let mut configs = talos.each(&addresses, READ_TIMEOUT, read).await;
-        let named =
-            |machine: &Machine| Some((machine.name(), configs.remove(&talos_address(machine)?)?));
-        Ok(self.machines.iter().filter_map(named).collect())
+        let read = |client: Client| async move {
+            tokio::try_join!(client.machine_config(), client.schematic())
+        };
+        let mut answers = talos.each(&addresses, READ_TIMEOUT, read).await;
+        let export = |machine: &Machine| {
+            let answer = answers.remove(&talos_address(machine)?)?;
+            let node = answer.map(|(config, schematic)| ExportedNode {
+                config,
+                schematic,
+                installer: tag(&machine.tags, CUSTOM_INSTALLER_TAG).map(str::to_owned),
+            });
+            Some((machine.name(), node))
+        };
+        Ok(self.machines.iter().filter_map(export).collect())
     }
 }
 

@@ -85,7 +85,7 @@ pub(crate) async fn converge(
         }
         previous = (!run.is_creating()).then(|| observed.facts.clone());
         doubts = 0;
-        confirm_machines(run, &observed).await?;
+        confirm_machines(run, &operation.talos, &observed).await?;
         let plan = approved_plan(run, &spec, &observed.observation)?;
         let cx = Context {
             run,

@@ -14,6 +14,7 @@ use crate::machine::hard_disk;
 pub(crate) struct DiskWrite {
     pub(crate) disk: HardDisk,
     pub(crate) description: String,
+    pub(crate) destroys_data: bool,
 }
 
 /// Returns the claims that a node does not have yet.
@@ -32,7 +33,7 @@ pub(crate) fn after_installation(disks: &[Disk], erased: Option<&HardDisk>) -> V
         .filter(|disk| erased.is_some_and(|it| it.path == disk.path))
     {
         disk.is_system_disk = true;
-        disk.labels.clear();
+        disk.partitions.clear();
     }
     disks
 }
@@ -44,7 +45,10 @@ pub(crate) fn disk_writes(
     disks: &[Disk],
 ) -> Result<Vec<DiskWrite>, Diagnostic> {
     let request = |claim: &DiskClaim| {
-        let matches = disks.iter().filter(|disk| claim.may_select(disk));
+        let paths = |matches: fn(&DiskClaim, &Disk) -> bool| {
+            let matching = disks.iter().filter(|disk| matches(claim, disk));
+            matching.map(|disk| disk.path.clone()).collect()
+        };
         VolumeRequest {
             name: claim.name.clone(),
             usage: match claim.usage {
@@ -52,7 +56,8 @@ pub(crate) fn disk_writes(
                 DiskUse::WholeDisk => Usage::WholeDisk,
                 DiskUse::ArrayMember => Usage::ArrayMember,
             },
-            matches: matches.map(|disk| disk.path.clone()).collect(),
+            matches: paths(DiskClaim::may_select),
+            matches_partitions_of: paths(DiskClaim::may_overwrite_partition),
         }
     };
     let requests: Vec<_> = claims.iter().map(request).collect();
@@ -71,8 +76,44 @@ pub(crate) fn disk_writes(
     let owned = |write: &VolumeWrite<'_>| DiskWrite {
         disk: write.disk.clone(),
         description: describe(write),
+        destroys_data: write.effect == Effect::Overwrites,
     };
     Ok(writes.iter().map(owned).collect())
+}
+
+/// Returns the encrypted disks from which Talos removes a key if a node gets `next`.
+pub(crate) fn key_removals(
+    running: &MachineConfig,
+    next: &MachineConfig,
+    disks: &[Disk],
+) -> Vec<DiskWrite> {
+    let claims = next.disk_claims();
+    let mut writes = Vec::new();
+    for volume in running.volumes_losing_keys(next) {
+        let has_volume = |disk: &&Disk| {
+            let takes_whole_disk = |it: &DiskClaim| {
+                it.name == volume && it.usage == DiskUse::WholeDisk && it.may_select(disk)
+            };
+            disk.partitions.iter().any(|it| it.label == volume)
+                || (disk.signature.as_deref() == Some("luks")
+                    && claims.iter().any(takes_whole_disk))
+        };
+        writes.extend(
+            disks
+                .iter()
+                .filter(has_volume)
+                .map(hard_disk)
+                .map(|disk| DiskWrite {
+                    description: format!(
+                        "Volume `{volume}` on the disk {} loses an encryption key",
+                        disk.name()
+                    ),
+                    disk,
+                    destroys_data: false,
+                }),
+        );
+    }
+    writes
 }
 
 /// Like [`disk_writes`], and also fails for a disk that the plan has not named.
@@ -108,5 +149,26 @@ fn describe(write: &VolumeWrite<'_>) -> String {
         Effect::Overwrites => {
             format!("Volume `{volume}` can erase the disk {disk}, with all its data")
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use talos::version::TalosVersion;
+
+    use super::*;
+
+    #[test]
+    fn a_volume_that_needs_less_space_is_checked_again() {
+        let config = |size: &str| {
+            let text = format!(
+                "{{apiVersion: v1alpha1, kind: UserVolumeConfig, name: a, \
+                 provisioning: {{diskSelector: {{match: '!system_disk'}}, minSize: {size}}}}}"
+            );
+            MachineConfig::parse(&text, &TalosVersion::parse("v1.14.1").unwrap()).unwrap()
+        };
+        let running = config("500GiB");
+        assert_eq!(new_claims(Some(&running), &config("500GiB")).len(), 0);
+        assert_eq!(new_claims(Some(&running), &config("1GiB")).len(), 1);
     }
 }

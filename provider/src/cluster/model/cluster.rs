@@ -180,8 +180,8 @@ pub(crate) struct ClusterModel {
     pub(crate) unchecked_disruption_budgets: Value<Set<String>>,
     /// Most that an update may do to running nodes: `none`, `reboot`, or `replace`, which also allows
     /// deleting them. An update that needs more fails before it changes the cluster, except that it
-    /// still replaces a lost member of etcd. The environment
-    /// variable `INFERADB_MAX_DISRUPTION` can lower it. Defaults to `replace`.
+    /// still replaces a lost member of etcd. The environment variable `INFERADB_MAX_DISRUPTION` can
+    /// lower it. Defaults to `replace`.
     #[attr(optional, validate = crate::safeguards::Disruption::validate)]
     pub(crate) max_disruption: Value<String>,
     /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Each defaults to 0. Increase

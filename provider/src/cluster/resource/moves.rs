@@ -164,8 +164,9 @@ pub(super) async fn apply(
                 entry.node, listed.address
             ))
             .detail(format!(
-                "There, {cause}. No machine was changed. Correct `address`. To use another \
-                     machine, give it another `index`, which resets this one."
+                "There, {cause}. No machine was changed. Correct `address`. If the machine \
+                 there is another node, give its block an unused `index`. To use a new machine, give \
+                 it an unused `index` too, which resets the former machine."
             ))
             .at(listed.path.clone().attribute("address"))
             .into())

@@ -264,7 +264,7 @@ fn missing_secrets(name: &str) -> Diagnostics {
     Diagnostic::error(format!("The secrets of cluster `{name}` are lost"))
         .detail(
             "Neither the state, the secret store nor the user data has the secrets that the nodes \
-             were created with. Nothing was changed. Restore a version of the state or of the \
+             were created with. No node was changed. Restore a version of the state or of the \
              secret that has them, or set `secrets_wo`.",
         )
         .into()

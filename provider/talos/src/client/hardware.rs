@@ -26,7 +26,6 @@ const SYSTEM_LABELS: [&str; 7] = [
 
 /// A disk that can be written to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Disk {
     /// Its device, such as `/dev/sda`.
     pub path: String,
@@ -48,16 +47,37 @@ pub struct Disk {
     pub symlinks: Vec<String>,
     /// What Talos has found on the disk itself, such as `gpt` or `xfs`. An MBR table has none.
     pub signature: Option<String>,
-    /// The labels of its partitions.
-    pub labels: Vec<String>,
-    /// Whether it has a file system that can have the data of an etcd member.
-    pub has_etcd_volume: bool,
+    /// The partitions in its GPT. Talos does not read an MBR table.
+    pub partitions: Vec<Partition>,
     /// Whether it has partitions or a signature that Talos knows, or has not been probed yet.
     pub has_data: bool,
-    /// Whether it has a partition with the label of one of Talos' system volumes.
-    pub has_system_volumes: bool,
     /// Whether Talos is installed on it.
     pub is_system_disk: bool,
+}
+
+/// A partition in a GPT.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Partition {
+    /// Its label, such as `EPHEMERAL` or `u-data`. It can be empty.
+    pub label: String,
+    /// What Talos has found in it, such as `xfs`. Talos does not know NTFS, for example.
+    pub signature: Option<String>,
+}
+
+impl Disk {
+    /// Returns the labels of its partitions that Talos takes for its system volumes.
+    pub fn system_volumes(&self) -> impl Iterator<Item = &str> {
+        let labels = self.partitions.iter().map(|it| it.label.as_str());
+        labels.filter(|label| SYSTEM_LABELS.contains(label))
+    }
+
+    /// Returns whether it has a file system that can have the data of an etcd member.
+    pub fn has_etcd_volume(&self) -> bool {
+        self.partitions.iter().any(|partition| {
+            matches!(partition.label.as_str(), "EPHEMERAL" | "ETCD")
+                && partition.signature.is_some()
+        })
+    }
 }
 
 /// A physical network link.
@@ -119,6 +139,14 @@ struct DiscoveredVolume {
     /// The signature, such as `gpt` or `ext4`.
     name: String,
     partition_label: String,
+}
+
+/// A device of the kernel.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct BlockDevice {
+    /// The ID of the disk of a partition.
+    parent: String,
 }
 
 #[derive(Deserialize)]
@@ -185,8 +213,9 @@ impl Client {
 
     /// Returns the disks that can be written to.
     pub async fn disks(&self) -> Result<Vec<Disk>, Error> {
-        let (disks, volumes, system_disk) = tokio::try_join!(
+        let (disks, devices, volumes, system_disk) = tokio::try_join!(
             self.specs_with_ids::<DiskSpec>("runtime", "Disks.block.talos.dev"),
+            self.specs::<BlockDevice>("runtime", "BlockDevices.block.talos.dev"),
             self.specs_with_ids::<DiscoveredVolume>("runtime", "DiscoveredVolumes.block.talos.dev"),
             self.system_disk(),
         )?;
@@ -194,12 +223,13 @@ impl Client {
         let describe = |(id, disk): (String, DiskSpec)| {
             let own = volumes.iter().find(|(other, _)| *other == id);
             let signature = text(own.map(|(_, volume)| volume.name.clone()));
-            let partitions = volumes.iter().map(|(_, volume)| volume);
-            let partitions: Vec<_> = partitions.filter(|it| it.parent == id).collect();
-            let labels: Vec<_> = partitions
-                .iter()
-                .map(|it| it.partition_label.clone())
-                .collect();
+            let partitions = volumes.iter().filter(|(_, volume)| volume.parent == id);
+            let partitions = partitions.map(|(_, volume)| Partition {
+                label: volume.partition_label.clone(),
+                signature: text(Some(volume.name.clone())),
+            });
+            // Talos discovers only the partitions of a GPT. The kernel also finds those of an MBR.
+            let has_partitions = devices.iter().any(|device| device.parent == id);
             Disk {
                 path: disk.dev_path,
                 size: disk.size,
@@ -210,15 +240,10 @@ impl Client {
                 bus_path: text(disk.bus_path),
                 is_rotational: disk.rotational,
                 symlinks: disk.symlinks,
-                has_data: own.is_none() || signature.is_some() || !partitions.is_empty(),
-                has_system_volumes: labels.iter().any(|it| SYSTEM_LABELS.contains(&it.as_str())),
-                has_etcd_volume: partitions.iter().any(|it| {
-                    matches!(it.partition_label.as_str(), "EPHEMERAL" | "ETCD")
-                        && !it.name.is_empty()
-                }),
+                has_data: own.is_none() || signature.is_some() || has_partitions,
                 is_system_disk: system_disk.as_ref() == Some(&id),
                 signature,
-                labels,
+                partitions: partitions.collect(),
             }
         };
         let writable = disks

@@ -29,7 +29,7 @@ mod upgrade;
 pub use clients::Clients;
 pub use error::{Error, ErrorKind};
 pub use etcd::{EtcdMember, EtcdStatus};
-pub use hardware::{Disk, Link, Platform};
+pub use hardware::{Disk, Link, Partition, Platform};
 pub use identity::{Identity, IdentityError};
 pub use images::ImageUser;
 pub use machine::{AfterReset, ApplyMode, RebootMode, Service, Timestamp};

@@ -29,13 +29,19 @@ enum Value {
     Text(String),
     List(Vec<Value>),
     Disk,
+    Volume,
 }
 
-/// Returns `false` only if the expression is known to be false for a disk.
-pub(super) fn may_match(expression: &str, disk: &Disk) -> bool {
+/// Returns `false` only if the expression is known to be false for a disk. `label` is that of a
+/// partition, and empty for a whole disk.
+pub(super) fn may_match(expression: &str, disk: &Disk, label: &str) -> bool {
     let result = tokens(expression).and_then(|tokens| {
         let tokens = tokens.into_iter().peekable();
-        let mut parser = Parser { tokens, disk };
+        let mut parser = Parser {
+            tokens,
+            disk,
+            label,
+        };
         let value = parser.binary(0)?;
         parser.tokens.next().is_none().then_some(value)
     });
@@ -65,6 +71,7 @@ fn tokens(expression: &str) -> Option<Vec<&str>> {
 struct Parser<'a> {
     tokens: Peekable<IntoIter<&'a str>>,
     disk: &'a Disk,
+    label: &'a str,
 }
 
 impl Parser<'_> {
@@ -96,6 +103,7 @@ impl Parser<'_> {
             value = match value {
                 _ if self.takes("(") => call(name, &[vec![value], self.list(")")?].concat()),
                 Value::Disk => field(self.disk, name),
+                Value::Volume if name == "partition_label" => Value::Text(self.label.to_owned()),
                 _ => Value::Unknown,
             };
         }
@@ -109,6 +117,7 @@ impl Parser<'_> {
             "true" => Value::Bool(true),
             "false" => Value::Bool(false),
             "disk" => Value::Disk,
+            "volume" => Value::Volume,
             "system_disk" => Value::Bool(self.disk.is_system_disk),
             text if text.starts_with(['\'', '"']) => {
                 Value::Text(text.get(1..text.len() - 1)?.to_owned())
@@ -244,10 +253,11 @@ mod tests {
             "glob('Sam*SSD*0', disk.model) && !glob('*SSD', disk.model)",
             "disk.model.startsWith('Sam') && disk.model.contains('SSD')",
             "true || false && false",
+            "volume.partition_label.startsWith('r-')",
         ] {
-            assert!(may_match(expression, &disk()), "{expression}");
+            assert!(may_match(expression, &disk(), "r-a"), "{expression}");
             assert!(
-                !may_match(&format!("!({expression})"), &disk()),
+                !may_match(&format!("!({expression})"), &disk(), "r-a"),
                 "{expression}"
             );
         }
@@ -259,7 +269,7 @@ mod tests {
             "disk.model.matches('^Intel')",
             "disk.symlinks.exists(link, link == 'b')",
             "disk.modalias == 'a'",
-            "volume.partition_label == 'r-a'",
+            "volume.name == 'xfs'",
             "disk.size > 1u + 600u * GB",
             "disk.size > 1.5",
             "system_disk ? false : true",
@@ -268,15 +278,16 @@ mod tests {
             "disk.serial == 'ä",
             &"(".repeat(100_000),
         ] {
-            assert!(may_match(expression, &disk()), "{expression}");
+            assert!(may_match(expression, &disk(), "r-a"), "{expression}");
             assert!(
-                may_match(&format!("!({expression})"), &disk()),
+                may_match(&format!("!({expression})"), &disk(), "r-a"),
                 "{expression}"
             );
         }
         assert!(!may_match(
             "system_disk && disk.model.matches('a')",
-            &disk()
+            &disk(),
+            ""
         ));
     }
 }

@@ -37,6 +37,8 @@ fn is_default(expression: &str, value: &ConfigValue) -> bool {
         (FieldType::Integer | FieldType::Unsigned, ConfigValue::Number(number)) => number == "0",
         (FieldType::Bool, ConfigValue::Bool(flag)) => !flag,
         (FieldType::Text, ConfigValue::Text(text)) => text.is_empty(),
+        (FieldType::List(_), ConfigValue::List(items)) => items.is_empty(),
+        (FieldType::Map(_), ConfigValue::Map(entries)) => entries.is_empty(),
         _ => false,
     }
 }
@@ -101,6 +103,11 @@ mod tests {
             (file("permissions: 0o0"), file("permissions: 0")),
             (file("permissions: 0o644"), file("permissions: 420")),
             (file("permissions: 0o644"), file("permissions: 0644")),
+            (
+                "{network: {interfaces: [{interface: a, bond: {mode: b}}]}}".to_owned(),
+                "{network: {interfaces: [{interface: a, bond: {mode: b, interfaces: []}}]}}"
+                    .to_owned(),
+            ),
             (
                 "{time: {bootTimeout: 1h}}".to_owned(),
                 "{time: {bootTimeout: 60m0s}}".to_owned(),

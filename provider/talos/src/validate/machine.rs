@@ -108,7 +108,8 @@ impl Validator<'_> {
         let documents = self.documents;
         let is_enabled =
             |path: &[&str]| documents.machine(path).and_then(ConfigValue::as_bool) == Some(true);
-        if is_enabled(&["features", "hostDNS", "forwardKubeDNSToHost"])
+        if self.minor >= 13
+            && is_enabled(&["features", "hostDNS", "forwardKubeDNSToHost"])
             && !is_enabled(&["features", "hostDNS", "enabled"])
         {
             self.add(

@@ -302,6 +302,7 @@ impl Apply<'_> {
                 name: VOLUME.to_owned(),
                 usage: Usage::Partition,
                 matches: others.iter().map(|it| it.path.clone()).collect(),
+                matches_partitions_of: BTreeSet::new(),
             };
             require((self.rules.check_volumes)(&[request], &others, given_up).is_ok())?;
         }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
+use futures_util::future::{join_all, try_join_all};
 use planner::listed::{Presence, Stage};
+use talos::client::Clients;
 use talos::config::MachineConfig;
 use talos::kubernetes::Node;
 use tf_provider::{Diagnostic, Diagnostics};
@@ -16,6 +17,7 @@ use crate::cluster::execute::run::{
     BOOT_TIMEOUT, Context, Observed, ObservedNode, RESPONSE_TIMEOUT, Run,
 };
 use crate::cluster::spec::installation::Installation;
+use crate::machine::hard_disk;
 
 const SHORTEST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
@@ -24,6 +26,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 /// From then on, they get no config in maintenance mode.
 pub(crate) async fn confirm_machines(
     run: &Run<'_>,
+    talos: &Clients,
     observed: &Observed,
 ) -> Result<(), Diagnostics> {
     for node in observed
@@ -41,22 +44,35 @@ pub(crate) async fn confirm_machines(
             run.tag(node.machine, STAGE_TAG, stage_name(Stage::Known))
                 .await?;
         }
-        record_reset_loss(run, node).await?;
+    }
+    let nodes = observed.nodes();
+    let losses: Vec<_> = nodes.iter().map(|node| reset_loss(talos, *node)).collect();
+    // The plan of a reset has neither the machine's block nor, with write-only patches, its config.
+    for (node, lost) in nodes.iter().zip(join_all(losses).await) {
+        let recorded = tag(&node.machine.tags, RESET_LOSS_TAG).unwrap_or_default();
+        if let Some(lost) = lost.filter(|lost| lost != recorded) {
+            run.tag(node.machine, RESET_LOSS_TAG, &lost).await?;
+        }
     }
     Ok(())
 }
 
-/// Records what a reset would destroy. Its plan has neither the machine's block nor, with
-/// write-only patches, its config.
-async fn record_reset_loss(run: &Run<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
-    let Some(config) = entry_of(node.machine).and_then(|_| node.facts.config()) else {
-        return Ok(());
-    };
-    let lost = config.volumes_lost_in_reset().join(", and ");
-    if tag(&node.machine.tags, RESET_LOSS_TAG).unwrap_or_default() == lost {
-        return Ok(());
+/// Says what a reset destroys besides the system disk's volumes. `None` if the machine has not told.
+async fn reset_loss(talos: &Clients, node: ObservedNode<'_>) -> Option<String> {
+    let config = entry_of(node.machine).and_then(|_| node.facts.config())?;
+    let disks = Box::pin(talos.node(&node.address().ok()?).disks())
+        .await
+        .ok()?;
+    let mut lost = config.volumes_lost_in_reset();
+    // Talos finds its volumes by their labels, also when the patch that has placed them is gone.
+    for disk in disks.iter().filter(|disk| !disk.is_system_disk) {
+        let name = hard_disk(disk).name().to_owned();
+        lost.extend(
+            disk.system_volumes()
+                .map(|it| format!("`{it}` on the disk {name}")),
+        );
     }
-    run.tag(node.machine, RESET_LOSS_TAG, &lost).await
+    Some(lost.join(", and "))
 }
 
 /// Stops before a config that would write to a disk which the plan has not named.

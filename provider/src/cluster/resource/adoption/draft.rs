@@ -10,6 +10,7 @@ use talos::client::Clients;
 use talos::config::{ClusterInput, MachineConfig};
 use talos::patch::diff;
 use talos::secrets::SecretsBundle;
+use talos::validate::forbidden_on_workers;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
@@ -17,6 +18,7 @@ use super::images::{custom_installer, kernel_arguments};
 use super::inspection::RunningNode;
 use super::template::{Draft, DraftImage, DraftMachine};
 use crate::cluster::access::credentials::{invalid, talos_identity};
+use crate::cluster::execute::refusals::bullets;
 use crate::cluster::execute::reset::collect;
 use crate::cluster::spec::extensions::schematic_value;
 use crate::cluster::spec::join_token;
@@ -56,6 +58,10 @@ pub(crate) async fn write(
         )));
     }
     let nodes = name_nodes(addresses.iter().map(|(role, _)| *role).zip(&running));
+    let all = nodes.iter().zip(&running);
+    for (_, worker) in all.filter(|(node, _)| !node.is_control_plane()) {
+        check_worker(worker)?;
+    }
     let has_talosctl_defaults = first.config.inline_manifest(join_token::MANIFEST).is_none();
     // No node says which contract it has. The one that needs the fewest patches is the closest.
     let mut best: Option<(usize, Draft)> = None;
@@ -88,6 +94,7 @@ pub(crate) async fn write(
                     schematic: schematic(first),
                     network,
                     has_talosctl_defaults,
+                    has_static_addresses: running.iter().any(has_static_address),
                     machines,
                 };
                 let size = draft.size();
@@ -98,6 +105,22 @@ pub(crate) async fn write(
         }
     }
     best.map(|(_, draft)| draft.to_string()).ok_or(failure)
+}
+
+/// Refuses a config that no plan would accept.
+fn check_worker(worker: &RunningNode) -> Result<(), Diagnostics> {
+    let violations = forbidden_on_workers(&worker.config).into_iter();
+    let paths: BTreeSet<String> = violations.map(|violation| violation.path).collect();
+    if paths.is_empty() {
+        return Ok(());
+    }
+    Err(cannot_describe(&format!(
+        "The config of the worker `{}` has taints, or labels below `kubernetes.io`, that Kubernetes \
+         does not let a worker set:\n{}\n\nRemove them with `talosctl edit machineconfig`, and run \
+         this command again. After the adoption, set them in `labels` and `taints` of the pool.",
+        worker.address,
+        bullets(paths)
+    )))
 }
 
 /// Nodes that have had a name keep it.
@@ -180,6 +203,12 @@ fn cluster_input(first: &RunningNode, contract_minor: u16) -> Result<ClusterInpu
         original_endpoint: None,
         external_cloud_provider: false,
     })
+}
+
+fn has_static_address(node: &RunningNode) -> bool {
+    node.config
+        .to_yaml()
+        .contains(&format!("{}/", node.address))
 }
 
 fn schematic(node: &RunningNode) -> Option<String> {

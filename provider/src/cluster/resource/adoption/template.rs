@@ -10,11 +10,17 @@ use talos::config::ClusterInput;
 /// The limit of `name`.
 const MAX_NAME: usize = 32;
 
+const SHUT_DOWN: &str = "
+    # A removed machine loses its static address, so the provider could not find it again.
+    shut_down_after_reset = true
+";
+
 pub(super) struct Draft {
     pub(super) cluster: ClusterInput,
     pub(super) schematic: Option<String>,
     pub(super) network: Ipv4Net,
     pub(super) has_talosctl_defaults: bool,
+    pub(super) has_static_addresses: bool,
     pub(super) machines: Vec<DraftMachine>,
 }
 
@@ -189,7 +195,7 @@ resource "inferadb_cluster" "adopted" {{
   metal {{
     endpoint          = {}
     talosctl_defaults = {}
-
+{}
     adopt {{
       config_contract = {}
     }}
@@ -197,6 +203,11 @@ resource "inferadb_cluster" "adopted" {{
 ",
             quoted(&cluster.endpoint),
             self.has_talosctl_defaults,
+            if self.has_static_addresses {
+                SHUT_DOWN
+            } else {
+                ""
+            },
             quoted(&cluster.contract)
         )?;
         let mut pools: BTreeMap<&str, Vec<&DraftMachine>> = BTreeMap::new();

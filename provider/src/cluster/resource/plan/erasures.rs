@@ -79,6 +79,8 @@ pub(in crate::cluster::resource) async fn plan(
             .known()
             .is_none_or(|it| it.selector().is_some())
     });
+    let mut all_writes = volumes.values().flatten().flatten();
+    let destroys_data = all_writes.any(|write| write.destroys_data);
     for (node, writes) in volumes {
         is_known &= writes.is_some();
         let texts = match &writes {
@@ -92,6 +94,9 @@ pub(in crate::cluster::resource) async fn plan(
             node,
             named.map_or(VolumeDisks::Unchecked, VolumeDisks::Named),
         );
+    }
+    if let Some(rollout) = plan.rollout.known_mut().filter(|_| destroys_data) {
+        rollout.irreversible = true.into();
     }
     if !disks.is_empty() {
         warn(cx, plan, &disks);
@@ -151,8 +156,8 @@ pub(in crate::cluster::resource) fn plan_destroy(
         );
         cx.warn(Diagnostic::warning(summary).detail(format!(
             "The destroy deletes the inventory, with the cluster's secrets. Without them, nobody can \
-             manage the machines. To save them, first run `terraform-provider-inferadb export {} \
-             --output DIR`. To reset the machines instead, which erases their data, first \
+             manage the machines. To save them, set `INFERADB_METAL_INVENTORY`, and first run \
+             `terraform-provider-inferadb export {} --output DIR`. To reset the machines instead, which erases their data, first \
              apply `wipe_on_destroy = true`.",
             prior.id.display()
         )));

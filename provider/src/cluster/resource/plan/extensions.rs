@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use clouds::{ProviderType, TalosInstaller};
-use talos::image_factory::ImageFactory;
+use talos::image_factory::{Addition, ImageFactory};
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
@@ -12,9 +12,10 @@ use crate::cluster::spec::extensions::with_official;
 use crate::provider_data::ProviderData;
 use crate::values::string_set;
 
-/// Sets both attributes in the plan, for the cluster, its pools and its machines.
-/// `cloud` is `None` while it is unknown, and `prior` is the
-/// state of an existing cluster.
+const WIPE: &str = "talos.experimental.wipe";
+
+/// Sets both attributes in the plan, for the cluster, its pools and its machines. `cloud` is `None`
+/// while it is unknown, and `prior` is the state of an existing cluster.
 pub(super) async fn plan_extensions(
     cx: &PlanContext<ProviderData>,
     cloud: Option<ProviderType>,
@@ -242,7 +243,16 @@ async fn plan_from_one(
 /// Refuses a schematic that does not exist. Ignores other errors, because older Image Factories do
 /// not return schematics.
 async fn check_schematic(host: &str, id: &str) -> Result<(), Diagnostic> {
-    match ImageFactory::new(host).schematic(id).await {
+    let wipes =
+        |it: &Addition| matches!(it, Addition::KernelArgument(text) if text.starts_with(WIPE));
+    match ImageFactory::new(host).additions(id).await {
+        Ok(additions) if additions.iter().any(wipes) => Err(Diagnostic::error(format!(
+            "Schematic `{id}` erases the disk at each boot"
+        ))
+        .detail(format!(
+            "Use a schematic without the kernel argument `{WIPE}`."
+        ))
+        .at(path!("schematic_id"))),
         Err(talos::image_factory::Error::Refused {
             status: 404,
             message,

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use clouds::MachineRole;
-use clouds::tags::ADDRESS;
+use clouds::tags::{ADDRESS, Tags};
 use ipnet::Ipv4Net;
+use planner::listed::InventoryEntry;
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
 use super::steps::renew;
@@ -191,20 +192,41 @@ fn check_update(
             continue;
         };
         let node = &entry.node;
-        if block
-            .machine
-            .uuid
-            .as_str()
-            .is_some_and(|uuid| uuid.to_lowercase() != entry.uuid)
-        {
+        let before = before.get(prior.name_of(&entry.id.0).unwrap_or(node));
+        let uuid = block.machine.uuid.as_str().map(str::to_lowercase);
+        let disks = before
+            .and_then(|it| selector(&it.install_disk).zip(selector(&block.machine.install_disk)));
+        let changed_disk = disks.filter(|(before, after)| before != after);
+        // With the address alone, DHCP may have swapped two machines that both stay.
+        let is_described = |(other, tags): &&(InventoryEntry, &Tags)| {
+            let stays = blocks
+                .iter()
+                .any(|it| it.node.as_ref() == Some(&other.node));
+            let has_address = block.machine.address.known() == tags.get(ADDRESS);
+            other.id != entry.id
+                && (uuid.as_ref() == Some(&other.uuid)
+                    || (has_address && (changed_disk.is_some() || !stays)))
+        };
+        if let Some((other, _)) = inventory.iter().find(is_described) {
+            leaving.remove(&other.node);
+            let detail = format!(
+                "The block describes the machine of node `{}`, but `{node}` is the name of another \
+                 machine. Give the block an unused `index`, and apply. Once the name is free, a second \
+                 apply can move the machine there. It keeps its data.",
+                other.node
+            );
+            refuse(block.path.clone().attribute("index"), detail);
+            continue;
+        }
+        if uuid.is_some_and(|uuid| uuid != entry.uuid) {
             let detail = format!(
                 "Node `{node}` is the machine `{}`. A new UUID counts only if the node reports it at its `address`. \
-                 To use another machine, give it another `index`, which resets this one.",
+                 To use another machine, give it another `index` and `address`, which resets this one.",
                 entry.uuid
             );
             refuse(block.path.clone().attribute("uuid"), detail);
         }
-        let Some(before) = before.get(prior.name_of(&entry.id.0).unwrap_or(node)) else {
+        let Some(before) = before else {
             continue;
         };
         let vm_id = &block.machine.vm_id;
@@ -217,11 +239,7 @@ fn check_update(
             );
             refuse(block.path.clone().attribute("vm_id"), detail);
         }
-        if let (Some(before), Some(after)) = (
-            selector(&before.install_disk),
-            selector(&block.machine.install_disk),
-        ) && before != after
-        {
+        if let Some((before, _)) = changed_disk {
             let detail = format!(
                 "Node `{node}` is installed on {before}. To move it, remove the machine, wipe that disk, and add it again. \
                  That erases the data of its pods."

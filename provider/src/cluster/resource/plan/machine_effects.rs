@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use crate::cluster::access::listed::{CUSTOM_INSTALLER_TAG, tag};
 use crate::cluster::access::secrets;
 use crate::cluster::execute::disk_writes::{
-    DiskWrite, after_installation, disk_writes, new_claims,
+    DiskWrite, after_installation, disk_writes, key_removals, new_claims,
 };
 use crate::cluster::execute::image_loss::check_image;
 use crate::cluster::execute::reset::collect;
@@ -174,11 +174,9 @@ impl MachineEffects<'_> {
             return Ok(None);
         };
         let config = MachineConfig::parse(&text, configs.talos_version_of(node)).ok();
-        Ok(Some(disk_writes(
-            listed,
-            &new_claims(config.as_ref(), &next),
-            &disks,
-        )?))
+        let mut writes = disk_writes(listed, &new_claims(config.as_ref(), &next), &disks)?;
+        writes.extend(config.iter().flat_map(|it| key_removals(it, &next, &disks)));
+        Ok(Some(writes))
     }
 }
 

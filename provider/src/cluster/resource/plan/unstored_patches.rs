@@ -1,6 +1,8 @@
 //! Plans for clusters whose nodes have patches that the state lacks: write-only ones, or those that
 //! an import has left out.
 
+use std::collections::BTreeSet;
+
 use planner::Approval;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Set, Value, path};
 
@@ -27,9 +29,40 @@ pub(super) fn planned(plan: &ClusterModel) -> Value<Set<String>> {
     Value::Known(blocks.map(|it| it.block.write_only()).collect())
 }
 
+/// Returns `unstored_patches` of the state. A listed machine takes the entries of its pool and its
+/// own block with it when it moves.
+fn after_moves(
+    prior: &ClusterModel,
+    plan: &ClusterModel,
+    private: Option<&ClusterPrivate>,
+) -> BTreeSet<String> {
+    fn blocks_of<'m>(model: &'m ClusterModel, node: &String) -> Option<[Block<'m>; 2]> {
+        let mut blocks = model.machine_blocks().into_iter();
+        let block = blocks.find(|it| it.node.as_ref() == Some(node))?;
+        Some([
+            Block::of_pool(block.pool?),
+            Block::Machine(block.pool?, block.index?),
+        ])
+    }
+    let before = prior.unstored();
+    let mut after = before.clone();
+    for (entry, _) in private.map(|it| it.machines.listed()).unwrap_or_default() {
+        let former = prior
+            .name_of(&entry.id.0)
+            .filter(|name| **name != entry.node);
+        let former = former.and_then(|name| blocks_of(prior, name));
+        let pairs = former
+            .into_iter()
+            .flatten()
+            .zip(blocks_of(plan, &entry.node).into_iter().flatten());
+        let with_patches = pairs.filter(|(former, _)| before.contains(&former.write_only()));
+        after.extend(with_patches.map(|(_, block)| block.write_only()));
+    }
+    after
+}
+
 /// Returns the attributes `config_patches_wo` that a plan must have before it can change nodes.
-fn missing(prior: &ClusterModel, plan: &ClusterModel) -> Vec<String> {
-    let unstored = prior.unstored();
+fn missing(prior: &ClusterModel, plan: &ClusterModel, unstored: &BTreeSet<String>) -> Vec<String> {
     let lists = prior.patch_blocks().filter_map(|it| it.stored.known());
     let existing: Vec<_> = lists.flatten().collect();
     // What an import has left out can also return in `config_patches`.
@@ -62,7 +95,7 @@ pub(super) async fn plan_update(
     plan: &mut ClusterModel,
 ) -> Result<Option<Approval>, Diagnostics> {
     let unstored = planned(plan);
-    let missing = missing(prior, plan);
+    let missing = missing(prior, plan, &after_moves(prior, plan, private));
     if unstored.is_known() && !missing.is_empty() {
         return leave_nodes_alone(cx, &missing, prior, plan).map(|()| None);
     }

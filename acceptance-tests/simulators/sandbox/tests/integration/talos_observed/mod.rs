@@ -7,6 +7,7 @@
 mod compare;
 mod content;
 mod differences;
+mod disks;
 mod nodes;
 mod recording;
 mod replay;
@@ -40,6 +41,9 @@ async fn replay_version(recordings: Recordings) {
     loss_and_recovery(&mut replay).await;
     if replay.recordings.has("virtual-machine") {
         virtual_machine(&mut replay).await;
+    }
+    if replay.recordings.has("metal") {
+        disks::compare(&replay.recordings).await;
     }
     if replay.recordings.has("userdata") {
         userdata(&mut replay).await;

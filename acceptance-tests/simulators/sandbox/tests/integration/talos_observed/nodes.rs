@@ -9,7 +9,7 @@ use prost::Message;
 use proto::{cosi::resource as cosi, talos::common, talos::machine};
 use sandbox::instance_host::{Instance, InstanceHost, Platform, UserData};
 use sandbox::ledger::Ledger;
-use sandbox::nodes::{NodeHost, Timing};
+use sandbox::nodes::{HardDisk, Hardware, Machine, NodeHost, Timing};
 use serde_json::Value;
 
 use super::recording::Recordings;
@@ -138,10 +138,38 @@ impl Nodes {
     pub(crate) fn add(&mut self, name: &str, number: u8, user_data: &str) {
         let address = Ipv4Addr::new(127, self.octet, 0, number);
         self.addresses.insert(name.to_owned(), address);
-        let user_data = self.to_simulated(user_data).replace("NODE_NAME", name);
-        let config = self.secrets.fill(&user_data);
+        let config = self.own_config(name, user_data);
         self.host
             .started(instance(name, &self.talos, address, &config));
+    }
+
+    /// Boots a machine with these disks into maintenance mode.
+    pub(crate) fn add_machine(&mut self, name: &str, number: u8, disks: Vec<HardDisk>) {
+        let address = Ipv4Addr::new(127, self.octet, 0, number);
+        self.addresses.insert(name.to_owned(), address);
+        self.host.add_machine(Machine {
+            name: format!("i-{name}"),
+            address,
+            hardware: Hardware {
+                uuid: format!("4c4c4544-0000-4000-8000-{number:012}"),
+                disks,
+            },
+            talos: self.talos.clone(),
+            schematic: None,
+            config: None,
+        });
+    }
+
+    pub(crate) async fn wait_for_maintenance_mode(&self, name: &str) {
+        self.host
+            .wait_for_maintenance_mode(&format!("i-{name}"))
+            .await;
+    }
+
+    /// Returns a recorded config with a node's name, and the simulated addresses and CAs.
+    pub(crate) fn own_config(&self, name: &str, recorded: &str) -> String {
+        self.secrets
+            .fill(&self.to_simulated(recorded).replace("NODE_NAME", name))
     }
 
     /// Replaces recorded addresses by simulated ones.

@@ -29,7 +29,7 @@ pub enum Content {
     Empty,
     /// A file system on the whole disk.
     FileSystem,
-    /// A partition in an MBR table. Talos finds no signature on such a disk, only the partition.
+    /// A partition in an MBR table. Talos discovers nothing on such a disk, but the kernel lists the partition.
     Partition,
     /// The partition `EPHEMERAL` of an earlier installation.
     Ephemeral,

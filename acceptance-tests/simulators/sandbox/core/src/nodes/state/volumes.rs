@@ -1,6 +1,6 @@
 //! The user's volumes on a node. Talos boots and reports a ready machine even if they fail.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -19,6 +19,8 @@ pub(crate) struct Partitions {
     keys: BTreeMap<String, Vec<Value>>,
     /// The name of the disk of each partition that is not on the system disk, by its label.
     pub(crate) elsewhere: BTreeMap<String, String>,
+    /// The disks to which Talos has written a GPT. It stays when a reset deletes the last partition.
+    pub(crate) tables: BTreeSet<String>,
     /// The disks that have got a new partition table, until a test asks for them.
     pub(crate) erased: Vec<String>,
 }
@@ -62,7 +64,7 @@ impl Partitions {
             .filter(has_room)
             .find(|disk| disk.is_selected_by(selector));
         let name = &disk.ok_or("no disks matched for volume")?.name;
-        if !self.elsewhere.values().any(|other| other == name) {
+        if self.tables.insert(name.clone()) {
             self.erased.push(name.clone());
         }
         self.elsewhere.insert(label.to_owned(), name.clone());

@@ -11,6 +11,11 @@ const SYSTEM: Kind = (
     "hardware.SystemInfoController",
 );
 const DISK: Kind = ("runtime", "Disks.block.talos.dev", "block.DisksController");
+const DEVICE: Kind = (
+    "runtime",
+    "BlockDevices.block.talos.dev",
+    "block.DevicesController",
+);
 const VOLUME: Kind = (
     "runtime",
     "DiscoveredVolumes.block.talos.dev",
@@ -33,15 +38,20 @@ fn layout<'n>(node: &'n Node, disk: &HardDisk) -> (&'static str, Vec<(&'n str, &
     let volumes = volumes.filter(|(_, name)| **name == disk.name);
     let volumes: Vec<_> = volumes.map(|(label, _)| (label.as_str(), "xfs")).collect();
     match disk.content {
-        _ if !volumes.is_empty() => ("gpt", volumes),
+        _ if node.disk.partitions.tables.contains(&disk.name) => ("gpt", volumes),
         Content::Empty => ("", Vec::new()),
-        Content::FileSystem => ("extfs", Vec::new()),
+        Content::FileSystem => ("ext4", Vec::new()),
         Content::Partition => ("", vec![("", "")]),
         Content::Ephemeral => ("gpt", vec![("EPHEMERAL", "xfs")]),
-        Content::Talos if node.disk.etcd.is_some() => {
-            ("gpt", vec![("META", ""), ("EPHEMERAL", "xfs")])
+        Content::Talos => {
+            let has_config = node.disk.config.is_some();
+            let is_elsewhere = node.disk.partitions.elsewhere.contains_key("EPHEMERAL");
+            let has_ephemeral = (has_config || node.disk.etcd.is_some()) && !is_elsewhere;
+            let mut partitions = vec![("META", "talosmeta")];
+            partitions.extend(has_config.then_some(("STATE", "xfs")));
+            partitions.extend(has_ephemeral.then_some(("EPHEMERAL", "xfs")));
+            ("gpt", partitions)
         }
-        Content::Talos => ("gpt", vec![("META", "")]),
     }
 }
 
@@ -83,12 +93,20 @@ impl Outputs {
                 name,
                 format!("dev_path: /dev/{name}\ntype: disk\nname: {signature:?}\n"),
             );
+            add(DEVICE, name, "type: disk\n".to_owned());
+            let has_gpt = signature == "gpt";
             for ((label, signature), number) in partitions.into_iter().zip(1..) {
+                let id = format!("{name}{number}");
+                add(DEVICE, &id, format!("type: partition\nparent: {name}\n"));
+                // Only the kernel reads an MBR table.
+                if !has_gpt {
+                    continue;
+                }
                 let yaml = format!(
                     "dev_path: /dev/{name}{number}\ntype: partition\nparent: {name}\n\
                      name: {signature:?}\npartition_label: {label:?}\n"
                 );
-                add(VOLUME, &format!("{name}{number}"), yaml);
+                add(VOLUME, &id, yaml);
             }
         }
         if let Some(disk) = hardware.system_disk() {
