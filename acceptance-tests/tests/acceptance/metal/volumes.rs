@@ -45,7 +45,10 @@ async fn a_volume_takes_only_named_disks_whose_data_is_given_up(kind: Kind) {
         .fails()
         .says(&["can overwrite data", "PHOTOS1"]);
     lab.cluster.control_plane[0].extra = format!("{ephemeral}\naccept_disk_loss = [\"PHOTOS1\"]");
-    let locked = r#"encryption = { provider = "luks2", keys = [{ slot = 0, nodeID = {}, lockToState = true }] }"#;
+    let second_key = r#"{ slot = 1, static = { passphrase = "a" }, lockToState = true }"#;
+    let locked = &format!(
+        r#"encryption = {{ provider = "luks2", keys = [{{ slot = 0, nodeID = {{}}, lockToState = true }}, {second_key}] }}"#
+    );
     lab.cluster.workers[0].extra =
         patches("UserVolumeConfig", "vault", "disk.serial == 'NEW2'", locked);
     lab.apply().await.succeeds();
@@ -84,7 +87,7 @@ async fn a_volume_takes_only_named_disks_whose_data_is_given_up(kind: Kind) {
     );
 
     let worker = &mut lab.cluster.workers[0];
-    worker.extra = worker.extra.replace("slot = 0", "slot = 1");
+    worker.extra = worker.extra.replace(second_key, "");
     let warning = ["`u-vault` on the disk NEW2 loses an encryption key"];
     lab.plan().await.has_changes().warns(&warning);
 
