@@ -22,6 +22,8 @@ jobs:
             cache: without-sdks
           - options: --suite=cloud-clients
             cache: all-clouds
+          - options: --suite=real-servers
+            cache: all-clouds
           - options: --suite=slow --shard=1/3
             cache: all-clouds
           - options: --suite=slow --shard=2/3
@@ -37,6 +39,8 @@ jobs:
       - run: xtask/scripts/make-room.sh
       - if: contains(matrix.options, 'traffic')
         run: sudo apt-get install --yes --update ncat tini
+      - if: contains(matrix.options, 'real-servers')
+        run: sudo apt-get install --yes --update --no-install-recommends ceph-mon ceph-osd nsd radosgw unbound
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.cache }}

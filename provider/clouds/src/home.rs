@@ -26,9 +26,12 @@ pub trait HomeApi: Send + Sync {
     /// Deletes a bucket of the account with all its objects.
     async fn delete_bucket(&self, name: &str) -> Result<()>;
 
-    /// Returns whether a bucket refuses a second write with `If-None-Match: *`. Terraform's lock
-    /// on a state depends on that.
-    async fn has_conditional_writes(&self, bucket: &str) -> Result<bool>;
+    /// Takes a lock in a bucket as Terraform does, releases it, and takes it again. Returns what
+    /// has gone wrong, if anything.
+    async fn lock_problem(&self, bucket: &str) -> Result<Option<String>>;
+
+    /// Copies a Terraform state into the folder `history` of its bucket, if the state exists.
+    async fn copy_state(&self, bucket: &str, key: &str) -> Result<()>;
 
     /// Lists the account's keys for buckets.
     async fn bucket_keys(&self) -> Result<Vec<BucketKey>>;
@@ -58,14 +61,12 @@ pub trait HomeApi: Send + Sync {
     async fn set_record(&self, zone: &str, name: &str, address: Option<Ipv4Addr>) -> Result<()>;
 }
 
-/// Desired state of a bucket.
+/// Desired state of a bucket. It has no versioning.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct BucketSpec {
     /// Its name.
     pub name: String,
-    /// Days to keep replaced and deleted objects. With `None`, the bucket needs no versioning.
-    pub noncurrent_days: Option<u32>,
     /// Days until objects expire.
     pub retention_days: Option<u32>,
     /// Days until incomplete multipart uploads are aborted.

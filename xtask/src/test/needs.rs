@@ -25,8 +25,10 @@ pub(super) const BASIC_TOOLS: &[&str] = &[
 pub(super) const ORACLES: &[&str] = &["machinery", "flux-oracle"];
 
 /// The needs that are no tools of `tools.yaml`, with the tools that they include.
-const OTHER_NEEDS: [(&str, &[&str]); 8] = [
+const OTHER_NEEDS: [(&str, &[&str]); 10] = [
     ("aws", &["python3"]),
+    ("ceph", &[]),
+    ("dns", &[]),
     ("docker", &["versitygw"]),
     (
         "foundationdb",
@@ -129,6 +131,16 @@ pub(super) fn tools_of(need: &str) -> Vec<&str> {
 /// Gets what is needed. The error says why this machine cannot have it.
 pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
     match need {
+        "ceph" => require(
+            sh,
+            &["ceph", "ceph-mon", "ceph-osd", "radosgw"],
+            "On Debian or Ubuntu, run `apt-get install ceph-mon ceph-osd radosgw`.",
+        )?,
+        "dns" => {
+            let advice = "On Debian or Ubuntu, run `apt-get install nsd unbound`.";
+            require(sh, &["nsd", "unbound"], advice)?;
+            obtain(sh, "root")?;
+        }
         "docker" if sh.var_os("INFERADB_TEST_DOCKER_HOST").is_some() => {
             require(sh, &["docker"], "Install Docker's CLI.")?;
         }

@@ -214,6 +214,12 @@ pub(super) const SUITES: &[Suite] = &[
         content: Content::RustTests,
     },
     Suite {
+        name: "real-servers",
+        tier: Tier::All,
+        description: "`bootstrap` with Ceph as Spaces, and with real DNS servers",
+        content: Content::RustTests,
+    },
+    Suite {
         name: "slow",
         tier: Tier::All,
         description: "every kill point, whole environments and rarer scenarios",
@@ -222,7 +228,9 @@ pub(super) const SUITES: &[Suite] = &[
 ];
 
 /// The suite for each need, the most expensive need first.
-const SUITE_BY_NEED: [(&str, &str); 9] = [
+const SUITE_BY_NEED: [(&str, &str); 11] = [
+    ("ceph", "real-servers"),
+    ("dns", "real-servers"),
     ("cloud-clients", "cloud-clients"),
     ("network-oracle", "flux-network"),
     ("flux-live", "bootstrap"),

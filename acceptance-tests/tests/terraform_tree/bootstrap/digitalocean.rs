@@ -280,7 +280,7 @@ async fn bootstrap_needs_an_age_key_and_conditional_writes() {
     assert_fails(&laptop, &as_stranger, "Set `SOPS_AGE_KEY_FILE`").await;
     assert!(cloud.inventory().is_empty());
     cloud.configure(|it| it.has_conditional_writes = false);
-    assert_fails(&laptop, &bootstrap, "does not honor `If-None-Match`").await;
+    assert_fails(&laptop, &bootstrap, "ignores `If-None-Match`").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

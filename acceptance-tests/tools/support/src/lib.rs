@@ -14,11 +14,13 @@
 
 pub mod api_server;
 mod cached;
+pub mod ceph;
 pub mod clouds;
 pub mod folders;
 pub mod machinery;
 pub mod oracle;
 mod paths;
+pub mod process;
 pub mod random;
 pub mod resources;
 pub mod settings;

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use clouds::{
-    Bucket as _, BucketKey, BucketSpec, Error, Grants, HomeApi, ResourceKind, Result, Scope,
+    BucketKey, BucketSpec, Error, Grants, HomeApi, ResourceKind, Result, Scope,
 };
 use clouds_macros::async_trait;
 use http::Method;
@@ -18,6 +18,7 @@ use crate::api::CACHED;
 use crate::client::DigitalOcean;
 use crate::load_balancer::Balancer;
 use crate::region::dns::{path, records_named};
+use crate::states;
 
 const KEYS: &str = "/v2/spaces/keys";
 /// The lowest TTL that DigitalOcean allows. After a failover, clients use the old address for this
@@ -50,7 +51,7 @@ fn retention(spec: &BucketSpec) -> Retention {
     Retention {
         // Old versions always expire, because someone may have enabled versioning, which cannot be
         // disabled.
-        noncurrent: Some(spec.noncurrent_days.unwrap_or(1)),
+        noncurrent: Some(1),
         incomplete: Some(spec.abort_incomplete_days),
         current: spec.retention_days,
     }
@@ -68,9 +69,6 @@ impl HomeApi for DigitalOcean {
             return Ok(None);
         }
         let mut drift = bucket.access_drift().await?;
-        if spec.noncurrent_days.is_some() && !bucket.is_versioned().await? {
-            drift.push("versioning is not enabled".to_owned());
-        }
         let (actual, has_foreign_rule) = bucket.retention().await?;
         if has_foreign_rule || actual != retention(spec) {
             drift.push("its lifecycle rules differ".to_owned());
@@ -82,9 +80,6 @@ impl HomeApi for DigitalOcean {
         let bucket = self.spaces.bucket(&spec.name);
         bucket.ensure().await?;
         bucket.make_private().await?;
-        if spec.noncurrent_days.is_some() {
-            bucket.enable_versioning().await?;
-        }
         bucket.set_retention(retention(spec)).await
     }
 
@@ -98,26 +93,12 @@ impl HomeApi for DigitalOcean {
         bucket.delete_bucket().await
     }
 
-    async fn has_conditional_writes(&self, bucket: &str) -> Result<bool> {
-        let bucket = self.spaces.bucket(bucket);
-        let key = format!("lock-probe/{:016x}", rand::random::<u64>());
-        let write = bucket
-            .object("s3:PutObject", Method::PUT, &key)
-            .header("if-none-match", "*")
-            .body(b"probe");
-        let mut is_refused = false;
-        // Only the second write must be refused. The first one can be too, if its response is lost
-        // and it is retried.
-        for _ in 0..2 {
-            is_refused = match write.send().await {
-                Err(failure) if failure.status == Some(412) => true,
-                written => written.map(|_| false)?,
-            };
-        }
-        // A bucket that refuses both writes would never grant a lock.
-        let exists = bucket.get(&key).await?.is_some();
-        bucket.delete(&[key]).await?;
-        Ok(is_refused && exists)
+    async fn lock_problem(&self, bucket: &str) -> Result<Option<String>> {
+        states::lock_problem(&self.spaces.bucket(bucket)).await
+    }
+
+    async fn copy_state(&self, bucket: &str, key: &str) -> Result<()> {
+        states::copy(&self.spaces.bucket(bucket), key).await
     }
 
     async fn bucket_keys(&self) -> Result<Vec<BucketKey>> {

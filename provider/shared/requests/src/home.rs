@@ -18,8 +18,10 @@ requests! {
     DeleteBucket { name: String } -> ();
     /// Lists the names of the account's buckets in this region of its object storage.
     ListBuckets {} -> Vec<String>;
-    /// Writes one object twice, and returns whether Terraform can lock a state in the bucket.
-    ProbeLocks { bucket: String } -> bool;
+    /// Returns why Terraform cannot lock a state in the bucket, or `None` if it can.
+    ProbeLocks { bucket: String } -> Option<String>;
+    /// Copies a state into the folder `history` of its bucket, if the state exists.
+    CopyState { bucket: String, key: String } -> ();
     /// Lists the keys for buckets.
     ListKeys {} -> Vec<BucketKey>;
     /// Creates a key.

@@ -16,7 +16,8 @@ pub(super) async fn answer(cloud: &dyn Cloud, request: &HomeRequest) -> clouds::
         HomeRequest::ApplyBucket(it) => it.reply(home.apply_bucket(&it.spec).await?),
         HomeRequest::DeleteBucket(it) => it.reply(home.delete_bucket(&it.name).await?),
         HomeRequest::ListBuckets(it) => it.reply(home.buckets().await?),
-        HomeRequest::ProbeLocks(it) => it.reply(home.has_conditional_writes(&it.bucket).await?),
+        HomeRequest::ProbeLocks(it) => it.reply(home.lock_problem(&it.bucket).await?),
+        HomeRequest::CopyState(it) => it.reply(home.copy_state(&it.bucket, &it.key).await?),
         HomeRequest::ListKeys(it) => it.reply(home.bucket_keys().await?),
         HomeRequest::CreateKey(it) => {
             let (id, secret) = home.create_bucket_key(&it.name, &it.grants).await?;

@@ -46,6 +46,7 @@ pub(crate) fn write(state: &mut State, key: &str, object: Json) -> Option<()> {
         bucket.lifecycle = (!rules.is_empty()).then(|| lifecycle.document().into());
         bucket.is_public = object["public"] == true;
         bucket.is_versioned = object["versioning"] == true;
+        bucket.has_versions |= bucket.is_versioned;
         bucket.policy = object
             .get("policy")
             .filter(|policy| !policy.is_null())

@@ -40,8 +40,8 @@ pub struct Config {
     pub idle_timeout: Duration,
     /// How long a new load balancer refuses connections although it has a healthy target.
     pub balancer_delay: Duration,
-    /// Whether Spaces honors `If-None-Match: *`. Users report that it does, but it is not
-    /// documented.
+    /// Whether Spaces honors `If-None-Match: *` in buckets without versioning. Users report that
+    /// it does, but it is not documented.
     pub has_conditional_writes: bool,
     /// A kind whose creation is accepted and then fails: `droplet`, `image` or `load_balancer`.
     pub failing_kind: Option<&'static str>,
@@ -119,6 +119,8 @@ pub(crate) struct Bucket {
     pub(crate) is_foreign: bool,
     pub(crate) is_public: bool,
     pub(crate) is_versioned: bool,
+    /// Whether versioning was ever enabled. It can only be suspended.
+    pub(crate) has_versions: bool,
     /// Number of requests that do not find the new bucket yet (Terraform provider).
     pub(crate) misses: u8,
     pub(crate) lifecycle: Option<Bytes>,

@@ -2,7 +2,6 @@
 //! controllers and no nodes.
 
 mod kubectl;
-mod process;
 
 use std::fs;
 use std::net::TcpListener;
@@ -13,7 +12,7 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 pub use self::kubectl::Kubectl;
-use self::process::Process;
+use crate::process::Process;
 use crate::folders::entries;
 use crate::program;
 

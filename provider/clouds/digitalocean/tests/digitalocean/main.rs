@@ -8,3 +8,4 @@ mod fixture;
 mod interruptions;
 mod lifecycle;
 mod spaces;
+mod states;

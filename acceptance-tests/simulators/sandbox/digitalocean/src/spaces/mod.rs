@@ -107,6 +107,7 @@ pub(crate) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
         "DeleteBucketLifecycle" => bucket.lifecycle = None,
         "PutBucketVersioning" => {
             bucket.is_versioned = request.document()?.text_of("Status") == "Enabled";
+            bucket.has_versions |= bucket.is_versioned;
         }
         "GetBucketVersioning" => {
             let root = Element::new("VersioningConfiguration");

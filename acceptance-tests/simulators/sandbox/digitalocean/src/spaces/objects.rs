@@ -24,9 +24,10 @@ impl Bucket {
                 .entry(key.to_owned())
                 .or_default()
                 .push((random_id(), content));
-        } else if content.is_some() {
-            self.objects
-                .insert(key.to_owned(), vec![("null".to_owned(), content)]);
+        } else if content.is_some() || self.has_versions {
+            let versions = self.objects.entry(key.to_owned()).or_default();
+            versions.retain(|(id, _)| id != "null");
+            versions.push(("null".to_owned(), content));
         } else {
             self.objects.remove(key);
         }
@@ -35,11 +36,15 @@ impl Bucket {
 
 pub(super) fn execute(bucket: &mut Bucket, request: &Request<'_>, config: &Config) -> Reply {
     let page_size = config.page_size;
-    let must_be_new = config.has_conditional_writes && request.header("if-none-match") == "*";
+    // Ceph 16 and 18 ignore the condition with versioning. Once that is suspended, Ceph 16 takes a
+    // delete marker for an object.
+    let must_be_new = config.has_conditional_writes
+        && !bucket.is_versioned
+        && request.header("if-none-match") == "*";
     let key = &request.key;
     let prefix = request.parameter("prefix");
     match request.action() {
-        "PutObject" if must_be_new && bucket.current(key).is_some() => {
+        "PutObject" if must_be_new && bucket.objects.contains_key(key) => {
             refuse(412, "PreconditionFailed")
         }
         "PutObject" => {

@@ -7,7 +7,7 @@ use inferadb_environment::Home;
 use inferadb_terminal::error::Result;
 use provider_requests::Request;
 use provider_requests::home::{
-    ApplyBucket, CompareBucket, CreateKey, CreateZone, DeleteBucket, DeleteKey, GetIngress,
+    ApplyBucket, CompareBucket, CopyState, CreateKey, CreateZone, DeleteBucket, DeleteKey, GetIngress,
     GetRecord, ListBuckets, ListKeys, ProbeLocks, SetRecord,
 };
 
@@ -47,9 +47,14 @@ impl<'a> HomeRegion<'a> {
         self.ask(ListBuckets {}).await
     }
 
-    pub(crate) async fn can_lock(&self, bucket: &str) -> Result<bool> {
+    pub(crate) async fn lock_problem(&self, bucket: &str) -> Result<Option<String>> {
         let bucket = bucket.to_owned();
         self.ask(ProbeLocks { bucket }).await
+    }
+
+    pub(crate) async fn copy_state(&self, bucket: &str, key: &str) -> Result<()> {
+        let (bucket, key) = (bucket.to_owned(), key.to_owned());
+        self.ask(CopyState { bucket, key }).await
     }
 
     pub(crate) async fn keys(&self) -> Result<Vec<BucketKey>> {

@@ -57,8 +57,7 @@ pub(crate) struct Terraform {
     name: String,
     /// The environment variables of each command.
     variables: Vec<(OsString, OsString)>,
-    /// The region of Spaces, if the state is there.
-    spaces_region: Option<String>,
+    spaces: Option<spaces::Spaces>,
 }
 
 impl Terraform {
@@ -78,7 +77,7 @@ impl Terraform {
             journal: Journal::new(work.join(format!("{name}.journal"))),
             work: work.to_owned(),
             name: name.to_owned(),
-            spaces_region: None,
+            spaces: None,
         }
     }
 
@@ -192,6 +191,16 @@ impl Terraform {
 
     /// Applies a plan, and shows what Terraform and the provider wait for.
     pub(crate) async fn apply(&self, plan: &Plan, step: &Step) -> Result<()> {
+        // A killed run, or Terraform without the plugin, has left no copy.
+        self.copy_state().await?;
+        let applied = Box::pin(self.run_apply(plan, step)).await;
+        if let Err(error) = self.copy_state().await {
+            print_warning(&format!("{}. The next apply copies it.", error.problem()));
+        }
+        applied
+    }
+
+    async fn run_apply(&self, plan: &Plan, step: &Step) -> Result<()> {
         let log = self.work.join(format!("{}.provider.log", self.name));
         tokio::fs::write(&log, "")
             .await

@@ -13,15 +13,16 @@ use inferadb_terminal::error::Result;
 
 use super::Deployment;
 use crate::inventory::Cluster;
+use crate::provider::Provider;
 use crate::terraform::Terraform;
 pub(crate) use digitalocean::{HomePlan, Leftovers};
 pub(crate) use remainder::Remainder;
 
 /// Gives a root module what its backend needs.
-pub(super) fn with_backend(root: Terraform, backend: &Backend) -> Terraform {
+pub(super) fn with_backend(root: Terraform, backend: Backend, provider: &Provider) -> Terraform {
     match backend.home {
         Home::Aws | Home::Gcp => root,
-        Home::DigitalOcean => root.with_spaces_backend(&backend.region),
+        Home::DigitalOcean => root.with_spaces_backend(backend, provider),
     }
 }
 

@@ -14,8 +14,7 @@ use crate::inventory::Cluster;
 use crate::provider::{HomeRegion, NewKey, Provider};
 use crate::secret_store::Properties;
 
-/// The same as the defaults of the modules for AWS.
-const STATE_VERSION_DAYS: u32 = 90;
+/// The same as the default of the modules for AWS.
 const INCOMPLETE_UPLOAD_DAYS: u32 = 7;
 /// How many days a bucket keeps telemetry beyond the retention of the program that writes it.
 const MARGIN_DAYS: u32 = 14;
@@ -82,16 +81,13 @@ pub(super) fn buckets(environment: &Environment, region: &Region) -> Vec<Bucket>
         place,
         spec: BucketSpec {
             name,
-            noncurrent_days: None,
             retention_days: None,
             abort_incomplete_days: INCOMPLETE_UPLOAD_DAYS,
         },
     };
     let mut buckets = Vec::new();
     if let Some(backend) = region_backend(environment, region) {
-        let mut states = bucket(Content::States, backend.bucket, backend.region);
-        states.spec.noncurrent_days = Some(STATE_VERSION_DAYS);
-        buckets.push(states);
+        buckets.push(bucket(Content::States, backend.bucket, backend.region));
     }
     let days = settings.observability_retention_days.iter();
     for (program, days) in days.flat_map(RetentionDays::by_program) {

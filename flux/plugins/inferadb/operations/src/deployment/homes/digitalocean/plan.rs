@@ -122,8 +122,9 @@ impl HomePlan {
         }
         // In every run: the bucket of a run that has failed here looks like any other.
         for bucket in &self.state_buckets {
-            if !bucket.cloud(provider).can_lock(&bucket.spec.name).await? {
-                return Err(cannot_lock(bucket));
+            let cloud = bucket.cloud(provider);
+            if let Some(problem) = cloud.lock_problem(&bucket.spec.name).await? {
+                return Err(cannot_lock(bucket, &problem));
             }
         }
         if let Some(zone) = &self.zone {
@@ -144,14 +145,15 @@ impl HomePlan {
     }
 }
 
-fn cannot_lock(bucket: &Bucket) -> Error {
+fn cannot_lock(bucket: &Bucket, problem: &str) -> Error {
     Error::new(format!(
-        "Spaces in {} does not honor `If-None-Match`, so Terraform cannot lock a state in `{}`",
-        bucket.place, bucket.spec.name
+        "Terraform cannot lock a state in `{}` in {}: {problem}",
+        bucket.spec.name, bucket.place
     ))
     .next(
-        "No cluster was changed. Two runs could overwrite each other's state. Choose another \
-         region, or create the environment with `--home aws`.",
+        "No cluster was changed. If the bucket has ever had versioning, download its files, create \
+         it again without versioning, and upload them. Otherwise, choose another region, or create \
+         the environment with `--home aws`.",
     )
 }
 

@@ -6,10 +6,11 @@ use std::process::{Child, Command, Stdio};
 
 /// A process that stops when this is dropped, or when the test process ends, which closes its
 /// standard input.
-pub(crate) struct Process(Child);
+pub struct Process(Child);
 
 impl Process {
-    pub(crate) fn spawn(program: &Command, log: &Path) -> Self {
+    /// Starts a program with only its own variables and `PATH`.
+    pub fn spawn(program: &Command, log: &Path) -> Self {
         const STOP_AT_END_OF_INPUT: &str = r#"exec 3<&0; "$@" 3<&- & child=$!; { read -r _ <&3; kill -KILL "$child"; } & wait "$child""#;
         let log = File::create(log).unwrap();
         let mut shell = Command::new("sh");
