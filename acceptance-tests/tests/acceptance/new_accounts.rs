@@ -5,6 +5,7 @@ use std::time::Duration;
 use acceptance_macros::acceptance;
 use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes};
 use sandbox::SandboxConfig;
+use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::{Kind, Workspace};
 
 use crate::harness::configuration::Configuration;
@@ -119,6 +120,29 @@ async fn the_ingress_has_a_size_and_an_idle_timeout(kind: Kind) {
     }
 }
 
+#[acceptance(digitalocean, slow)]
+async fn a_setting_that_the_load_balancer_ignores_is_named(kind: Kind) {
+    let world = World::start().await;
+    let ignore = |field| world.digitalocean().configure(|it| it.ignored_field = Some(field));
+    let extra = "ingress_proxy_protocol = true\ningress_idle_timeout_seconds = ";
+    let configuration = |seconds: u32| {
+        let cluster = world.two_nodes("");
+        cluster.with(|it| it.region_extra = format!("{extra}{seconds}"))
+    };
+    let workspace = world.workspace(kind, &configuration(600));
+    ignore("http_idle_timeout_seconds");
+    let outcome = workspace.apply().await.unwrap().succeeds();
+    outcome.warns(&["sent 600 as `http_idle_timeout_seconds`, and got 60"]);
+    workspace.write("main.tf", &configuration(60).hcl()).unwrap();
+    workspace.plan().await.unwrap().is_empty_plan();
+
+    // Without this one, the gateway would not see the addresses of clients.
+    ignore("enable_proxy_protocol");
+    workspace.write("main.tf", &configuration(90).hcl()).unwrap();
+    let outcome = workspace.apply().await.unwrap().fails();
+    outcome.says(&["`enable_proxy_protocol`: sent true, got false"]);
+}
+
 #[acceptance(gcp)]
 async fn a_plan_names_the_limits_of_a_new_project(kind: Kind) {
     let world = World::start().await;
@@ -170,6 +194,34 @@ async fn an_apply_waits_for_a_late_load_balancer_and_uses_the_predicted_quota(ki
             .iter()
             .any(|call| call.service == "compute" && call.action == "projects.get")
     );
+}
+
+#[acceptance(aws)]
+async fn the_refusals_of_a_new_aws_account_say_what_to_do(kind: Kind) {
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.two_nodes(""));
+    for (action, code, message, advice) in [
+        (
+            "CreateLoadBalancer",
+            "OperationNotPermitted",
+            "This AWS account currently does not support creating load balancers.",
+            "Ask AWS Support",
+        ),
+        (
+            "RunInstances",
+            "InvalidParameterCombination",
+            "The specified instance type is not eligible for Free Tier.",
+            "paid plan",
+        ),
+    ] {
+        let fault = Injection::Fault(Fault::Refuse {
+            code: code.to_owned(),
+            message: message.to_owned(),
+        });
+        world.ledger().inject(Matcher::action(action), fault, None);
+        workspace.apply().await.unwrap().fails().says(&[advice]);
+        world.ledger().clear();
+    }
 }
 
 #[acceptance(aws)]

@@ -11,6 +11,14 @@ pub fn list(parts: &[String]) -> String {
     }
 }
 
+/// Adds the ID that a cloud's support asks for to the cloud's message.
+pub fn with_request_id(message: String, id: Option<&str>) -> String {
+    match id.filter(|id| !id.is_empty()) {
+        Some(id) => format!("{message} (request ID {id})"),
+        None => message,
+    }
+}
+
 /// A failed cloud call.
 ///
 /// `operation` is the cloud's name of the call (`ec2:RunInstances`), `object` describes what the

@@ -69,7 +69,7 @@ pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
 pub use dns::{
     DnsApi, DnsSpec, DnsState, DnsZone, ExternalDnsApi, ExternalRecords, Failover, HealthCheckSpec,
 };
-pub use error::{Error, Result, list};
+pub use error::{Error, Result, list, with_request_id};
 pub use firewall::{FirewallRules, PortRange};
 pub use group::{
     Group, GroupApi, GroupMachine, GroupSize, GroupSpec, Groups, LaunchFailure, NodeTemplate,

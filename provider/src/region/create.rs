@@ -1,6 +1,6 @@
 //! Creates a region, or resumes an interrupted creation.
 
-use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, RegionState, ResourceKind};
+use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, RegionSpec, RegionState, ResourceKind};
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::RegionResource;
@@ -58,7 +58,27 @@ pub(super) async fn create(
         .tag_anchor(anchor, &AnchorTag::Finished)
         .await
         .map_err(failed)?;
+    warn_of_idle_timeout(cx, &spec, &region);
     Ok(applied(&plan, &region, &ownership_id, READY))
+}
+
+/// The timeout is only a comfort, so the apply succeeds without it.
+pub(super) fn warn_of_idle_timeout(
+    cx: &ApplyContext<RegionResource>,
+    spec: &RegionSpec,
+    region: &RegionState,
+) {
+    let sent = spec.ingress_sizing.idle_timeout_seconds;
+    let sizing = region.ingress.as_ref().and_then(|ingress| ingress.sizing);
+    let reported = sizing.map_or(sent, |it| it.idle_timeout_seconds);
+    if reported != sent {
+        let warning = Diagnostic::warning("The ingress load balancer has another idle timeout");
+        cx.warn(warning.detail(format!(
+            "The provider sent {sent} as `http_idle_timeout_seconds`, and got {reported}. Let \
+             clients send keepalives. To accept the value, set `ingress_idle_timeout_seconds` to \
+             {reported}."
+        )));
+    }
 }
 
 /// Refuses DNS zones that do not exist, before the apply creates anything.

@@ -4,7 +4,7 @@ use clouds::{AnchorTag, OwnershipId, RegionSpec, ResourceKind};
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics};
 
 use super::RegionResource;
-use super::create::check_dns_zones;
+use super::create::{check_dns_zones, warn_of_idle_timeout};
 use super::dns_blocks;
 use super::external_dns::ExternalDns;
 use super::model::RegionModel;
@@ -75,6 +75,7 @@ pub(super) async fn update(
             .await
             .map_err(failed)?;
     }
+    warn_of_idle_timeout(cx, &spec, &region);
     Ok(applied(&plan, &region, &ownership_id, READY))
 }
 

@@ -107,6 +107,36 @@ pub(crate) const CAPACITY: &[&str] = &[
     "Unsupported",
 ];
 
+/// Refusals that a second apply does not get past: the code, a part of the message in lower case,
+/// and the next step.
+const ADVICE: &[(&str, &str, &str)] = &[
+    (
+        "InsufficientFreeAddressesInSubnet",
+        "",
+        "choose other `zones`, or delete unused network interfaces in the subnet",
+    ),
+    // aws-samples/eks-workshop-v2#1644.
+    (
+        "InvalidParameterCombination",
+        "free tier",
+        "the account is on the free plan, which only has small instance types. Upgrade it to the \
+         paid plan in the Billing console",
+    ),
+    (
+        "OperationNotPermitted",
+        "creating load balancers",
+        "AWS blocks load balancers in many new accounts. Ask AWS Support to enable them",
+    ),
+];
+
+/// Returns the next step after a refusal, if it is known.
+pub(crate) fn advice(code: &str, message: &str) -> Option<&'static str> {
+    let message = message.to_lowercase();
+    let mut rows = ADVICE.iter();
+    let row = rows.find(|(own, words, _)| *own == code && message.contains(words));
+    row.map(|(.., advice)| *advice)
+}
+
 /// Returns whether a code means an exhausted quota: `…LimitExceeded` on EC2, `TooMany…` on ELB and
 /// Route 53, except for tags.
 pub(crate) fn is_quota(code: &str) -> bool {

@@ -10,7 +10,9 @@ use aws_smithy_types::error::metadata::ProvideErrorMetadata;
 use clouds::{Error, Result};
 use error_causes::with_causes;
 
-use crate::error_codes::{CAPACITY, DENIED, REJECTED_CREDENTIALS, THROTTLING, TRANSIENT, is_quota};
+use crate::error_codes::{
+    CAPACITY, DENIED, REJECTED_CREDENTIALS, THROTTLING, TRANSIENT, advice, is_quota,
+};
 
 /// How to react to a failed call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +43,7 @@ pub(crate) struct Failure {
     pub(crate) retry_after: Option<Duration>,
     /// Region of the bucket, if S3 named it.
     pub(crate) bucket_region: Option<String>,
+    pub(crate) request_id: Option<String>,
 }
 
 impl Failure {
@@ -97,6 +100,10 @@ impl Failure {
             .raw_response()
             .and_then(|response| response.headers().get("x-amz-bucket-region"))
             .map(str::to_owned);
+        let request_id = error.raw_response().and_then(|response| {
+            let mut names = ["x-amzn-requestid", "x-amz-request-id"].into_iter();
+            Some(names.find_map(|name| response.headers().get(name))?.to_owned())
+        });
         let object = object.to_owned();
         Self {
             operation,
@@ -106,6 +113,7 @@ impl Failure {
             class,
             retry_after,
             bucket_region,
+            request_id,
         }
     }
 
@@ -161,8 +169,10 @@ impl From<Failure> for Error {
             code,
             message,
             class,
+            request_id,
             ..
         } = failure;
+        let message = clouds::with_request_id(message, request_id.as_deref());
         if class == Class::MissingCredentials {
             return Self::MissingCredentials {
                 cloud: "AWS",
@@ -206,19 +216,10 @@ impl From<Failure> for Error {
                 message: format!("{code}: {message}{hint}"),
             };
         }
-        if code == "InsufficientFreeAddressesInSubnet" {
-            let message = message.trim_end_matches('.');
-            let message = format!(
-                "{message}: choose other `zones`, or delete unused network interfaces in the \
-                 subnet"
-            );
-            return Self::Api {
-                operation,
-                object,
-                code,
-                message,
-            };
-        }
+        let message = match advice(&code, &message) {
+            Some(advice) => format!("{}: {advice}", message.trim_end_matches('.')),
+            None => message,
+        };
         Self::Api {
             operation,
             object,
@@ -279,6 +280,7 @@ mod tests {
             class: classify(code, 400),
             retry_after: None,
             bucket_region: None,
+            request_id: None,
         };
         failure.into()
     }

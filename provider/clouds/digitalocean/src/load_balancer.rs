@@ -10,7 +10,7 @@ use ipnet::Ipv4Net;
 use serde_json::{Value as Json, json};
 
 use crate::api::types::{AccessLists, ForwardingRule, HealthCheck, LoadBalancer, Resource, Vpc};
-use crate::api::{Api, FRESH};
+use crate::api::{Api, Difference, FRESH};
 use crate::{naming, tags};
 
 const CHECK_INTERVAL_SECONDS: u64 = 3;
@@ -18,6 +18,9 @@ const THRESHOLD: u64 = 2;
 /// How long a new target that accepts connections takes to pass its health checks.
 pub(crate) const TIME_TO_HEALTHY: Duration =
     Duration::from_secs(CHECK_INTERVAL_SECONDS * THRESHOLD + 1);
+const IDLE_TIMEOUT: &str = "http_idle_timeout_seconds";
+/// The API describes the timeout only for HTTP, so a load balancer for TCP may keep this default.
+const DEFAULT_IDLE_TIMEOUT: u32 = 60;
 const EVERYONE: &str = "cidr:0.0.0.0/0";
 
 /// The load balancer of a region or of a cluster, which need not exist.
@@ -141,16 +144,28 @@ impl<'a> Balancer<'a> {
 
     /// Returns whether it has these settings, except for its allow list.
     pub(crate) fn is_intact(&self, existing: &LoadBalancer) -> bool {
-        existing.name == self.name()
-            && existing.tag == self.target_tag()
-            && self.has_rules(existing)
-            && existing.health_check == self.health_check()
-            && existing.enable_proxy_protocol == self.proxy_protocol
-            && existing.sizing().idle_timeout_seconds == self.idle_timeout()
-            && self
-                .sizing
-                .is_none_or(|sizing| sizing.size_unit == existing.size_unit)
+        self.differences(existing, &existing.firewall).is_empty()
             && existing.firewall.deny.iter().all(|entry| entry == EVERYONE)
+    }
+
+    fn differences(&self, existing: &LoadBalancer, lists: &AccessLists) -> Vec<Difference> {
+        let rules = Difference::of("forwarding_rules", &self.rules()[..], &existing.forwarding_rules);
+        let proxy_protocol = &existing.enable_proxy_protocol;
+        let size = self.sizing.map_or(existing.size_unit, |it| it.size_unit);
+        let timeout = existing.http_idle_timeout_seconds;
+        // No attribute sets the timeout of a cluster's load balancer, so drift could never be ended.
+        let is_tolerated = self.sizing.is_none() && timeout == DEFAULT_IDLE_TIMEOUT;
+        let differences = [
+            Difference::of("name", &self.name(), &existing.name),
+            Difference::of("tag", &self.target_tag(), &existing.tag),
+            rules.filter(|_| !self.has_rules(existing)),
+            Difference::of("health_check", &self.health_check(), &existing.health_check),
+            Difference::of("enable_proxy_protocol", &self.proxy_protocol, proxy_protocol),
+            Difference::of("size_unit", &size, &existing.size_unit),
+            Difference::of(IDLE_TIMEOUT, &self.idle_timeout(), &timeout).filter(|_| !is_tolerated),
+            Difference::of("firewall", lists, &existing.firewall),
+        ];
+        differences.into_iter().flatten().collect()
     }
 
     fn body(&self, lists: &AccessLists) -> Json {
@@ -167,11 +182,11 @@ impl<'a> Balancer<'a> {
             "enable_proxy_protocol": self.proxy_protocol,
             "firewall": lists,
             "size_unit": self.sizing.unwrap_or_default().size_unit,
-            "http_idle_timeout_seconds": self.idle_timeout(),
+            IDLE_TIMEOUT: self.idle_timeout(),
         })
     }
 
-    /// Creates or updates it, and waits until it is active.
+    /// Creates or updates it, and waits until it is active. Only its idle timeout may then differ.
     pub(crate) async fn apply(&self, api: &Api, lists: &AccessLists) -> Result<LoadBalancer> {
         let mut existing = if let Some(existing) = self.find(api, FRESH).await? {
             existing
@@ -181,11 +196,10 @@ impl<'a> Balancer<'a> {
                 .await?
         };
         if !is_active(&existing) {
-            existing = self.wait(api, &existing, |_| true).await?;
+            existing = self.wait(api, &existing, |_| Vec::new()).await?;
         }
-        let is_current =
-            |existing: &LoadBalancer| self.is_intact(existing) && existing.firewall == *lists;
-        if is_current(&existing) {
+        let differences = |existing: &LoadBalancer| self.differences(existing, lists);
+        if differences(&existing).is_empty() {
             return Ok(existing);
         }
         // An update resets what it leaves out.
@@ -198,20 +212,20 @@ impl<'a> Balancer<'a> {
         }
         tags::ensure(api, &self.target_tag()).await?;
         api.update(Method::PUT, &existing, &body).await?;
-        self.wait(api, &existing, is_current).await
+        let updated = self.wait(api, &existing, differences).await?;
+        let mut remaining = differences(&updated);
+        remaining.retain(|it| it.field != IDLE_TIMEOUT);
+        Difference::check(&updated, &remaining).map(|()| updated)
     }
 
     async fn wait(
         &self,
         api: &Api,
         existing: &LoadBalancer,
-        is_done: impl Fn(&LoadBalancer) -> bool,
+        differences: impl Fn(&LoadBalancer) -> Vec<Difference>,
     ) -> Result<LoadBalancer> {
-        let current = api
-            .wait(existing, "active", |current| {
-                current.status == "errored" || (is_active(current) && is_done(current))
-            })
-            .await?;
+        let is_idle = |it: &LoadBalancer| it.status == "errored" || is_active(it);
+        let current = api.settle(existing, "active", is_idle, differences).await?;
         if is_active(&current) {
             return Ok(current);
         }

@@ -232,6 +232,7 @@ impl Request<'_> {
                 .unwrap_or_else(|| status.to_string())
         };
         let code = text(error.code);
+        let message = clouds::with_request_id(text(error.message), error.request_id.as_deref());
         let kind = if status == StatusCode::UNAUTHORIZED
             || ["InvalidAccessKeyId", "SignatureDoesNotMatch"].contains(&&*code)
         {
@@ -245,7 +246,7 @@ impl Request<'_> {
             status: Some(status.as_u16()),
             code,
             kind,
-            ..self.failure(text(error.message))
+            ..self.failure(message)
         }
     }
 }

@@ -7,6 +7,7 @@ use serde::Deserialize;
 pub(crate) struct ErrorResponse {
     pub(crate) code: Option<String>,
     pub(crate) message: Option<String>,
+    pub(crate) request_id: Option<String>,
 }
 
 #[derive(Deserialize)]

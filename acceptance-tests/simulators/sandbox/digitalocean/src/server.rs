@@ -123,7 +123,8 @@ impl Server {
                  message,
              }| {
                 ticket.failed(&code);
-                (status, json!({ "id": code, "message": message }))
+                let id = sandbox_core::random::uuid();
+                (status, json!({ "id": code, "message": message, "request_id": id }))
             },
         );
         if let Some(contract) = &state.contract {

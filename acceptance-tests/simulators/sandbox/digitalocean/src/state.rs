@@ -43,6 +43,8 @@ pub struct Config {
     /// Whether Spaces honors `If-None-Match: *` in buckets without versioning. Users report that
     /// it does, but it is not documented.
     pub has_conditional_writes: bool,
+    /// A field of load balancers that keeps its default, whatever a request says.
+    pub ignored_field: Option<&'static str>,
     /// A kind whose creation is accepted and then fails: `droplet`, `image` or `load_balancer`.
     pub failing_kind: Option<&'static str>,
 }
@@ -69,6 +71,7 @@ impl Default for Config {
             idle_timeout: Duration::from_mins(1),
             balancer_delay: Duration::ZERO,
             has_conditional_writes: true,
+            ignored_field: None,
             failing_kind: None,
         }
     }

@@ -3,6 +3,7 @@
 //! A token has 250 calls a minute and 5,000 an hour. So most reads and waits share one list of each
 //! kind of object.
 
+mod settings;
 pub(crate) mod types;
 
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clouds::poll::Poll;
 use clouds::shared_read::SharedRead;
-use clouds::{Error, Result};
+use clouds::{Error, Result, with_request_id};
 use http::{Method, Request, header};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use s3_client::{Failure, FailureKind, Repeat, Sender, if_exists};
@@ -22,6 +23,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
+pub(crate) use self::settings::Difference;
 use self::types::{Caches, Droplet, Resource, Size};
 
 /// Maximum age for reads that may use the cache. Enough for one refresh of a large state.
@@ -101,13 +103,15 @@ impl Api {
                 .map_or_else(|| response.status().to_string(), str::to_owned)
         };
         let (status, message) = (response.status().as_u16(), text("message"));
+        let in_header = response.headers().get("x-request-id");
+        let in_header = in_header.and_then(|id| id.to_str().ok());
         Err(Failure {
             operation,
             object,
             status: Some(status),
             code: text("id"),
             kind: kind_of(status, &message),
-            message,
+            message: with_request_id(message, json["request_id"].as_str().or(in_header)),
         })
     }
 

@@ -7,11 +7,12 @@ use std::time::Duration;
 use clouds::{Error, FirewallRules, PortRange, Result};
 use http::Method;
 use ipnet::Ipv4Net;
+use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use crate::anchors::Anchor;
 use crate::api::types::{Firewall, FirewallRule, Resource};
-use crate::api::{Api, CACHED, FRESH};
+use crate::api::{Api, CACHED, Difference, FRESH};
 use crate::load_balancer::Balancer;
 use crate::{naming, tags};
 
@@ -24,7 +25,7 @@ const TALOS_API_PORT: &str = "50000";
 const ADDRESSES: &str = "addresses";
 
 /// One peer that a rule allows.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 struct Permission {
     protocol: String,
     ports: String,
@@ -209,10 +210,22 @@ impl NodeFirewall {
     }
 
     fn matches(&self, firewall: &Firewall, access: &Access) -> bool {
-        firewall.name == self.name
-            && firewall.tags == [self.tag.as_str()]
-            && from_rules(&firewall.inbound_rules) == self.inbound(access)
-            && from_rules(&firewall.outbound_rules) == outbound()
+        self.differences(firewall, access).is_empty()
+    }
+
+    fn differences(&self, firewall: &Firewall, access: &Access) -> Vec<Difference> {
+        // Without the rules that both sides have.
+        let rules = |field, sent: Permissions, reported: &[FirewallRule]| {
+            let reported = from_rules(reported);
+            Difference::of(field, &(&sent - &reported), &(&reported - &sent))
+        };
+        let differences = [
+            Difference::of("name", &self.name, &firewall.name),
+            Difference::of("tags", std::slice::from_ref(&self.tag), &firewall.tags),
+            rules("inbound_rules", self.inbound(access), &firewall.inbound_rules),
+            rules("outbound_rules", outbound(), &firewall.outbound_rules),
+        ];
+        differences.into_iter().flatten().collect()
     }
 
     pub(super) fn drift(&self) -> Option<&'static str> {
@@ -272,11 +285,9 @@ pub(super) async fn apply(
             .await?
         }
     };
-    let firewall = api
-        .wait(&firewall, "applied", |firewall| {
-            firewall.status != "waiting" && current.matches(firewall, &access)
-        })
-        .await?;
+    let differences = |firewall: &Firewall| current.differences(firewall, &access);
+    let is_idle = |firewall: &Firewall| firewall.status != "waiting";
+    let firewall = api.settle(&firewall, "applied", is_idle, differences).await?;
     if firewall.status == "failed" {
         let message = "its status is `failed`. Apply again".to_owned();
         return Err(Error::Failed {
@@ -285,5 +296,5 @@ pub(super) async fn apply(
             message,
         });
     }
-    Ok(())
+    Difference::check(&firewall, &differences(&firewall))
 }

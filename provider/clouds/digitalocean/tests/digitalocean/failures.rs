@@ -26,6 +26,19 @@ async fn reports_creations_that_fail_after_they_were_accepted() {
 }
 
 #[tokio::test]
+async fn errors_have_the_request_id() {
+    let sandbox = start().await;
+    let fault = Injection::Fault(Fault::Refuse {
+        code: "unprocessable_entity".to_owned(),
+        message: "no".to_owned(),
+    });
+    let call = Matcher::action("POST /v2/vpcs");
+    sandbox.ledger().inject(call, fault, None);
+    let error = Run::new(&sandbox).region().await.unwrap_err().to_string();
+    assert!(error.contains("no (request ID "), "{error}");
+}
+
+#[tokio::test]
 async fn waits_for_the_rate_limit_and_resumes_after_the_droplet_limit() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);

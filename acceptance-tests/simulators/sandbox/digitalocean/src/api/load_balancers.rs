@@ -57,7 +57,11 @@ fn build(state: &State, body: &Json) -> Result<Json, Refusal> {
         "enable_proxy_protocol": false,
         "firewall": {},
     });
+    let defaults = balancer.clone();
     merge(&mut balancer, body);
+    if let Some(field) = state.config.ignored_field {
+        balancer[field] = defaults[field].clone();
+    }
     merge(
         &mut balancer,
         &json!({ "region": catalog::region(&body["region"])?, "status": "new" }),
