@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes};
+use provider_requests::cluster::Inspect;
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::{Kind, Workspace};
 
+use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::requests::{ask, location};
 use crate::harness::world::World;
@@ -279,4 +281,38 @@ async fn an_apply_waits_for_a_late_network_load_balancer(kind: Kind) {
     let world = World::start_with(config).await;
     let workspace = world.workspace(kind, &private_with_public_endpoint(&world));
     workspace.apply().await.unwrap().succeeds();
+}
+
+#[acceptance(every_cloud)]
+async fn programs_use_the_private_address_and_nodes_can_be_inspected(kind: Kind) {
+    let world = World::start().await;
+    let configuration = world.two_nodes("").with_cluster(|it| it.workers = 0);
+    let workspace = world.workspace(kind, &configuration);
+    workspace.apply().await.unwrap().succeeds();
+    let cluster = assertions::cluster(&workspace).await;
+    let node = &cluster["nodes"]["control-plane-0"];
+    let private = node["private_ip"].as_str().unwrap();
+    let id = node["instance_id"].as_str().unwrap();
+    assert_eq!(
+        world.nodes().unwrap().chosen_addresses(id),
+        ["kubelet", "etcd", "flannel"].map(|program| (program, private.parse().ok()))
+    );
+
+    // What `support-bundle` gets without the Kubernetes API.
+    let cluster_id = cluster["id"].as_str().unwrap().to_owned();
+    let inspect = || ask(&workspace, cluster_id.clone(), Inspect { lines: 10 });
+    let inspection = inspect().await.unwrap();
+    assert_eq!(inspection.missing, Vec::<String>::new());
+    let file = |name: &str| &inspection.files[&format!("nodes/control-plane-0/{name}")];
+    for fact in [private, "service etcd: Running", "stage: running"] {
+        assert!(file("state.txt").contains(fact), "{}", file("state.txt"));
+    }
+    assert!(!file("kubelet.log").is_empty());
+    let mut names = inspection.files.keys();
+    assert!(names.any(|name| name.contains("kube-system/kube-apiserver")));
+
+    world.nodes().unwrap().power_off(id);
+    let inspection = inspect().await.unwrap();
+    assert!(inspection.files["cloud.txt"].contains(id));
+    assert!(inspection.missing[0].starts_with("nodes/control-plane-0: "));
 }

@@ -42,6 +42,8 @@ pub struct Descriptor {
     /// Returns the machine config patches that every node needs on this cloud. They come before
     /// those of the user.
     pub config_patches: fn(ConfigPatchInput<'_>) -> Vec<String>,
+    /// Whether nodes can have other addresses than the one in `node_cidr` on their interfaces.
+    pub has_several_addresses: bool,
     /// Whether the provider must encrypt secrets for a bucket, because no key of the cloud keeps
     /// them from those who can read its objects.
     pub needs_own_encryption: bool,

@@ -120,6 +120,7 @@ fn cluster(id: &str, request: &ClusterRequest) -> Result<Reply> {
         ClusterRequest::MergeTalosconfig(it) => {
             parse(&file("merged"))?.map(|answer| it.reply(answer))
         }
+        ClusterRequest::Inspect(it) => parse(&file("inspection"))?.map(|answer| it.reply(answer)),
         ClusterRequest::CheckHealth(it) => parse(&file("health"))?.map(|answer| it.reply(answer)),
     };
     Ok(reply.unwrap_or_else(|| {

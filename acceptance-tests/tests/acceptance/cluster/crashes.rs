@@ -234,3 +234,29 @@ async fn names_a_failed_lookup_and_a_crashing_cni_while_it_waits(kind: Kind) {
     succeeds_after_warnings(&workspace, &[(CRASH, &repair_cni)]).await;
     world.assert_valid_nodes();
 }
+
+#[acceptance(digitalocean, slow)]
+async fn names_the_allow_list_while_no_node_answers(kind: Kind) {
+    let world = World::start().await;
+    let allowed = "kubernetes_api_allowed_cidrs = [\"127.0.0.0/8\"]\n\
+                   talos_api_allowed_cidrs = [\"127.0.0.0/8\"]";
+    let mut workspace = world.workspace(kind, &world.two_nodes(allowed));
+    workspace.set("TF_LOG_PROVIDER", "WARN");
+    let nodes = world.nodes().unwrap();
+    nodes.set_isolated(true);
+    let words = ["only 127.0.0.0/8 may connect", "`admin_cidrs`"];
+    succeeds_after_warnings(&workspace, &[(&words, &|| nodes.set_isolated(false))]).await;
+}
+
+#[acceptance(slow)]
+async fn the_error_for_an_unhealthy_node_has_its_services_and_addresses(kind: Kind) {
+    let world = World::start().await;
+    world.nodes().unwrap().set_cni_crash(Some("fatal\n"));
+    let configuration = world.two_nodes("timeouts {\n create = \"1m\"\n }");
+    let workspace = world.workspace(kind, &configuration);
+    workspace.apply().await.unwrap().fails().says(&[
+        "What Talos reports on node `control-plane-0`",
+        "service kubelet: Running",
+        "address on eth0",
+    ]);
+}

@@ -116,7 +116,7 @@ async fn terraform_outside_the_network_uses_a_public_endpoint(kind: Kind) {
   kubernetes_api_allowed_cidrs = ["127.0.0.1/32"]
   talos_api_allowed_cidrs      = ["127.0.0.1/32"]"#;
     let world = World::start().await;
-    world.nodes().unwrap().isolate();
+    world.nodes().unwrap().set_isolated(true);
     let workspace = world.workspace(kind, &cluster(&world, "public_endpoint = true"));
     workspace
         .plan()
@@ -153,7 +153,7 @@ print([range["CidrIp"] for group in groups for rule in group["IpPermissions"] fo
 #[acceptance(private_topology, slow)]
 async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
     let world = World::start().await;
-    world.nodes().unwrap().isolate();
+    world.nodes().unwrap().set_isolated(true);
     let workspace = world.workspace(kind, &cluster(&world, ""));
     let outcome = workspace.apply().await.unwrap().fails();
     outcome.says(&[

@@ -143,6 +143,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         reattaches_machines: true,
     },
     config_patches: |_| Vec::new(),
+    has_several_addresses: false,
     needs_own_encryption: false,
     bucket_region: |region| region,
     dual_region: None,

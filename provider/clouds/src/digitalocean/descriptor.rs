@@ -103,6 +103,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         reattaches_machines: false,
     },
     config_patches,
+    has_several_addresses: true,
     needs_own_encryption: true,
     // `SpacesRegions` in digitalocean/terraform-provider-digitalocean lists those with Spaces.
     bucket_region: |region| {

@@ -99,6 +99,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         let machine_type = DESCRIPTOR.machine_type(input.machine_type);
         vec![kubelet_patch(input, machine_type)]
     },
+    has_several_addresses: false,
     needs_own_encryption: false,
     bucket_region: |region| region,
     dual_region: None,

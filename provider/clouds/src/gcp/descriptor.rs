@@ -102,6 +102,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         reattaches_machines: false,
     },
     config_patches: |input| Vec::from_iter(input.deny_metadata_to_pods()),
+    has_several_addresses: false,
     needs_own_encryption: true,
     bucket_region: |region| region,
     dual_region: Some(super::dual_regions::dual_region),

@@ -80,6 +80,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         reattaches_machines: false,
     },
     config_patches: |input| input.select_addresses(),
+    has_several_addresses: true,
     needs_own_encryption: true,
     bucket_region: |region| region,
     dual_region: None,

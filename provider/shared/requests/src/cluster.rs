@@ -1,5 +1,6 @@
 //! The credentials and the health of a cluster.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -19,6 +20,18 @@ requests! {
     MergeTalosconfig { file: PathBuf, ttl: Duration, roles: Vec<String> } -> Merged;
     /// Asks the cloud, Talos and Kubernetes. It also succeeds if the cluster is not healthy.
     CheckHealth {} -> Health;
+    /// Reads the cloud's objects, and the state and the last lines of the logs of each node. It
+    /// needs no Kubernetes API, and also succeeds if nodes do not answer.
+    Inspect { lines: u32 } -> Inspection;
+}
+
+/// What the cloud and Talos say about a cluster. The logs are not redacted.
+#[derive(Default, Deserialize, Serialize)]
+pub struct Inspection {
+    /// Texts, by the name of their file.
+    pub files: BTreeMap<String, String>,
+    /// What could not be read, each with the reason.
+    pub missing: Vec<String>,
 }
 
 /// How the user of a kubeconfig logs in.

@@ -9,7 +9,7 @@ use tf_provider::{Diagnostic, Diagnostics};
 
 use super::invalid;
 use crate::cli::credentials::{self, Context};
-use crate::cluster::{ExistingCluster, check_health};
+use crate::cluster::{ExistingCluster, check_health, inspect};
 use crate::credentials::{check_role, parse_ttl};
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
@@ -41,6 +41,10 @@ pub(super) async fn answer(
             }
             let context = Context::talos(provider, id, ttl(it.ttl)?, &it.roles).await?;
             it.reply(context.merge_into(&it.file).await?)
+        }
+        ClusterRequest::Inspect(it) => {
+            let cluster = ExistingCluster::read(provider, member_id, "`CLUSTER_ID`").await?;
+            it.reply(Box::pin(inspect(&cluster, it.lines)).await)
         }
         ClusterRequest::CheckHealth(it) => {
             let cluster = ExistingCluster::read(provider, member_id, "`CLUSTER_ID`").await?;

@@ -11,8 +11,8 @@ use tf_provider::{Diagnostic, Diagnostics};
 pub(crate) fn lifecycle_error(error: lifecycle::Error) -> Diagnostics {
     let next_step = match &error {
         lifecycle::Error::Timeout { status, .. } if status.contains("unreachable") => {
-            " Check that the nodes run and that Terraform can reach them. If they only need more \
-             time, set `timeouts`."
+            " Check that the nodes run and that Terraform can reach them. Its address must be in \
+             `talos_api_allowed_cidrs`. If they only need more time, set `timeouts`."
         }
         lifecycle::Error::Timeout { .. } => " To allow more time, set `timeouts`.",
         lifecycle::Error::Drain { .. } => {

@@ -254,8 +254,8 @@ pub(crate) struct ClusterModel {
     /// Address of the Talos API, with the port if it is not 50000.
     #[attr(computed, stable)]
     pub(crate) talos_endpoint: Value<String>,
-    /// CIDR block from which the kubelet and etcd take their address. Null on clouds where nodes
-    /// have only one address on their interfaces.
+    /// CIDR block from which the kubelet, etcd and Flannel take their address. Null on clouds where
+    /// nodes have only one address on their interfaces.
     #[attr(computed, stable)]
     pub(crate) node_cidr: Value<String>,
     /// Memory of the Docker host in MiB. Each kubelet reserves what exceeds its machine type, so a

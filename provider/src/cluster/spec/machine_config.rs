@@ -179,12 +179,13 @@ impl ConfigInput {
             .is_some_and(|it| it.has_talosctl_defaults)
     }
 
-    /// Returns an address in the network that pods must use between listed machines, whose default
-    /// route can be on another link.
+    /// Returns an address in the network that pods must use between nodes whose default route can
+    /// be on another link.
     pub(crate) fn pod_network(&self) -> Option<Ipv4Addr> {
-        self.listed
-            .as_ref()
-            .filter(|it| !it.has_talosctl_defaults)?;
+        let cloud = self.cloud.filter(|_| !self.has_talosctl_defaults())?;
+        if !cloud.descriptor().has_several_addresses {
+            return None;
+        }
         Some(self.node_cidr.parse::<Ipv4Net>().ok()?.network())
     }
 

@@ -1,7 +1,8 @@
 //! Why a service or container has exited, according to its log.
 
 use container_errors::exit_reason;
-use proto::talos::{common::ContainerDriver, machine as wire};
+use proto::talos::common::{ContainerDriver, Data};
+use proto::talos::machine as wire;
 
 use super::{Client, Error, node::Retry};
 
@@ -33,7 +34,7 @@ impl Client {
             .await
     }
 
-    async fn log(
+    pub(super) async fn log(
         &self,
         namespace: &str,
         driver: ContainerDriver,
@@ -60,9 +61,30 @@ impl Client {
                 }
             })
             .await?;
+        self.join(CALL, chunks)
+    }
+
+    /// Returns the kernel's log, which includes that of Talos' controllers.
+    pub(super) async fn kernel_log(&self) -> Result<String, Error> {
+        const CALL: &str = "Dmesg";
+        let chunks = self
+            .machine(CALL, Retry::Yes, |mut api| async move {
+                let request = self.request(wire::DmesgRequest::default());
+                let mut stream = api.dmesg(request).await?.into_inner();
+                let mut chunks = Vec::new();
+                while let Some(chunk) = stream.message().await? {
+                    chunks.push(chunk);
+                }
+                Ok(chunks)
+            })
+            .await?;
+        self.join(CALL, chunks)
+    }
+
+    fn join(&self, call: &'static str, chunks: Vec<Data>) -> Result<String, Error> {
         let mut log = Vec::new();
         for chunk in chunks {
-            self.check_metadata(CALL, chunk.metadata.as_ref())?;
+            self.check_metadata(call, chunk.metadata.as_ref())?;
             log.extend_from_slice(&chunk.bytes);
         }
         Ok(String::from_utf8_lossy(&log).into_owned())

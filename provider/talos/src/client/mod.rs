@@ -14,6 +14,7 @@ mod etcd;
 mod hardware;
 mod identity;
 mod images;
+mod inspection;
 mod logs;
 mod machine;
 mod maintenance;

@@ -207,11 +207,9 @@ impl Client {
             != "1")
     }
 
-    /// Returns the containers of each component. Fails with [`ErrorKind::NotFound`] if the kubelet
-    /// deletes any container meanwhile.
-    pub(crate) async fn component_containers(
-        &self,
-    ) -> Result<BTreeMap<&'static str, Containers>, Error> {
+    /// Returns the containers of all pods. Fails with [`ErrorKind::NotFound`] if the kubelet deletes
+    /// any container meanwhile.
+    pub(super) async fn pod_containers(&self) -> Result<Vec<wire::ContainerInfo>, Error> {
         const CALL: &str = "Containers";
         let response = self
             .machine(CALL, Retry::Yes, |mut api| {
@@ -222,7 +220,14 @@ impl Client {
                 async move { Ok(api.containers(self.request(request)).await?.into_inner()) }
             })
             .await?;
-        let all = self.single_message(CALL, response.messages)?.containers;
+        Ok(self.single_message(CALL, response.messages)?.containers)
+    }
+
+    /// Returns the containers of each component. Fails like [`Client::pod_containers`].
+    pub(crate) async fn component_containers(
+        &self,
+    ) -> Result<BTreeMap<&'static str, Containers>, Error> {
+        let all = self.pod_containers().await?;
         let containers = |component: &str| {
             let prefix = format!("kube-system/{component}-");
             let own = all.iter().filter(|container| {

@@ -35,8 +35,8 @@ impl fmt::Debug for UserData {
 pub enum Platform {
     /// Instances have only their private address on an interface.
     Aws,
-    /// Instances have their public address on the first interface, and their private one on the
-    /// second.
+    /// Instances have an anchor address and their public address on the first interface, and their
+    /// private one on the second.
     DigitalOcean,
     /// Like on AWS, the public address is on no interface.
     Gcp,
@@ -95,7 +95,43 @@ pub struct Instance {
     pub tags: BTreeMap<String, String>,
 }
 
+/// An address on a link of an instance.
+pub(crate) struct LinkAddress {
+    pub(crate) link: &'static str,
+    pub(crate) address: Ipv4Addr,
+    pub(crate) scope: &'static str,
+}
+
 impl Instance {
+    /// Returns the addresses in the order of Linux, which lists those with link scope first. The
+    /// default route is on the first link.
+    pub(crate) fn addresses(&self) -> Vec<LinkAddress> {
+        let on = |link, address, scope| LinkAddress { link, address, scope };
+        match (self.platform, self.public_ip) {
+            // No other node reaches the anchor address (siderolabs/talos#6760).
+            (Platform::DigitalOcean, Some(public)) => vec![
+                on("eth0", Ipv4Addr::new(10, 10, 0, 5), "link"),
+                on("eth0", public, "global"),
+                on("eth1", self.private_ip, "global"),
+            ],
+            _ => vec![on("eth0", self.private_ip, "global")],
+        }
+    }
+
+    /// Returns the address that Flannel v0.28 takes (`pkg/ipmatch/match.go`): the first one of the
+    /// default route's link, whatever its scope, unless an argument selects another link.
+    pub(crate) fn flannel_address(&self, arguments: &[String]) -> Option<Ipv4Addr> {
+        let value = |name: &str| arguments.iter().find_map(|it| it.strip_prefix(name));
+        let towards = value("--iface-can-reach=").and_then(|it| it.parse::<Ipv4Addr>().ok());
+        // The sandbox's networks are within one /16.
+        if towards.is_some_and(|it| it.octets()[..2] == self.private_ip.octets()[..2]) {
+            return Some(self.private_ip);
+        }
+        let link = value("--iface=").unwrap_or("eth0");
+        let first = self.addresses().into_iter().find(|it| it.link == link);
+        first.map(|it| it.address)
+    }
+
     /// Returns the address that the kubelet or etcd chooses if its config has these subnets: the
     /// first one that fits.
     pub(crate) fn address_in(&self, subnets: &[ipnet::Ipv4Net]) -> Ipv4Addr {

@@ -66,12 +66,16 @@ impl Log {
     }
 }
 
-/// The file is outside the repository, so that nobody commits it.
-fn create_transcript(name: &str) -> Result<(PathBuf, File)> {
+/// The folder is outside the repository, so that nobody commits a transcript.
+pub(crate) fn transcript_folder() -> Result<PathBuf> {
     let state = inferadb_terminal::process::path_from_env("XDG_STATE_HOME")
         .or_else(|| Some(std::env::home_dir()?.join(".local/state")))
         .ok_or_else(|| Error::new("cannot find your home folder"))?;
-    let folder = state.join("flux-inferadb");
+    Ok(state.join("flux-inferadb"))
+}
+
+fn create_transcript(name: &str) -> Result<(PathBuf, File)> {
+    let folder = transcript_folder()?;
     let time = format_time(OffsetDateTime::now_utc()).replace(['-', ':'], "");
     let path = folder.join(format!("{time}-{name}-{}.log", std::process::id()));
     let file = DirBuilder::new()

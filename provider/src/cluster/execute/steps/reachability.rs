@@ -1,9 +1,10 @@
-//! Fails early if the nodes of a private region run, but Terraform cannot reach them.
+//! Fails early if the nodes of a private region run, but Terraform cannot reach them. In a public
+//! region, it can only warn, because no load balancer says whether they run.
 
 use std::time::Duration;
 
 use clouds::{Machine, MachineRole, TargetHealth, Topology};
-use talos::client::ErrorKind;
+use talos::client::{Client, ErrorKind};
 use talos::lifecycle::Operation;
 use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::{Instant, sleep};
@@ -17,6 +18,9 @@ const INTERVAL: Duration = Duration::from_secs(2);
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node may be healthy at the load balancer without responding to Terraform.
 const PATIENCE: Duration = Duration::from_secs(15);
+
+/// Most nodes have booted after this time.
+const BOOT_TIME: Duration = Duration::from_mins(3);
 
 /// Returns how long a new load balancer between Terraform and the nodes may refuse connections.
 pub(crate) fn balancer_delay(run: &Run<'_>) -> Duration {
@@ -39,6 +43,8 @@ pub(crate) async fn watch(
         return std::future::pending().await;
     };
     if run.region_context.region.topology == Topology::Public {
+        sleep(BOOT_TIME).await;
+        Box::pin(suspect_allow_list(run, operation, machines)).await;
         return std::future::pending().await;
     }
     let patience = PATIENCE + balancer_delay(run);
@@ -94,6 +100,28 @@ pub(crate) async fn watch(
             // Other errors mean that there is a connection.
             _ => return std::future::pending().await,
         }
+    }
+}
+
+/// Names the allow list if no node answers.
+async fn suspect_allow_list(run: &Run<'_>, operation: &Operation<'_>, machines: &[&Machine]) {
+    let allowed = &run.cluster.talos_api_allowed_cidrs;
+    if allowed.is_empty() || allowed.iter().any(|cidr| cidr.prefix_len() == 0) {
+        return;
+    }
+    let addresses: Vec<String> = machines.iter().filter_map(|it| talos_address(it)).collect();
+    let ask = |node: Client| async move { node.version().await };
+    let answers = operation.talos.each(&addresses, CALL_TIMEOUT, ask).await;
+    if answers.values().all(Result::is_err) {
+        let allowed: Vec<String> = allowed.iter().map(ToString::to_string).collect();
+        tracing::warn!(
+            target: provider_requests::BLOCKER_TARGET,
+            "no node has answered for {} minutes, and only {} may connect. Check that \
+             `talos_api_allowed_cidrs`, or `admin_cidrs` in an environment's file, includes the \
+             public IPv4 address of this computer.",
+            BOOT_TIME.as_secs() / 60,
+            clouds::list(&allowed)
+        );
     }
 }
 

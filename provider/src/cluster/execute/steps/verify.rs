@@ -14,6 +14,7 @@ use super::disruption::while_drained;
 use super::listed::check_address;
 use super::reachability;
 use super::volumes::check_volumes;
+use crate::cluster::access::inspection::with_facts;
 use crate::cluster::execute::controller_token::apply_token;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
@@ -76,10 +77,14 @@ pub(crate) async fn verify_nodes(
     if Box::pin(finds_stranded_learners(cx, &nodes)).await? {
         return Ok(());
     }
-    let names = cx
-        .run
-        .unless_crashed(&ids(&nodes), Box::pin(wait_until_healthy(cx, &nodes)))
-        .await?;
+    let (ids, wait) = (ids(&nodes), Box::pin(wait_until_healthy(cx, &nodes)));
+    let names = match cx.run.unless_crashed(&ids, wait).await {
+        Ok(names) => names,
+        Err(errors) => {
+            let machines = nodes.iter().map(|node| node.machine).collect();
+            return Err(Box::pin(with_facts(errors, &cx.operation.talos, machines)).await);
+        }
+    };
     // User data has secrets, which some clouds show to every viewer. Only a healthy node is known
     // to have its config on its disk, and can do without it.
     let hidden: Vec<_> = nodes

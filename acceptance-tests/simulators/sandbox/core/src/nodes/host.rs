@@ -163,6 +163,22 @@ impl NodeHost {
         self.read(instance_id, text).flatten()
     }
 
+    /// Returns the address that each program on a control-plane node offers to other nodes. Cilium
+    /// and the API server take the kubelet's.
+    pub fn chosen_addresses(&self, instance_id: &str) -> Vec<(&'static str, Option<Ipv4Addr>)> {
+        let choose = |node: &Node| {
+            let (config, instance) = (node.config.as_ref()?, &node.instance);
+            let mut chosen = vec![
+                ("kubelet", Some(instance.address_in(&config.kubelet_subnets()))),
+                ("etcd", Some(instance.address_in(&config.etcd_subnets()))),
+            ];
+            let flannel = config.flannel_arguments();
+            chosen.extend(flannel.map(|it| ("flannel", instance.flannel_address(&it))));
+            Some(chosen)
+        };
+        self.read(instance_id, choose).flatten().unwrap_or_default()
+    }
+
     /// Returns a token of a service account, as a control-plane node issues it for a pod.
     pub fn service_account_token(
         &self,
@@ -198,8 +214,8 @@ impl NodeHost {
 
     /// Makes nodes ignore connections from this computer's own address, as if Terraform had no
     /// route to a private network. Load balancers still reach them.
-    pub fn isolate(&self) {
-        self.runtime().state.update(|state| state.isolated = true);
+    pub fn set_isolated(&self, is_isolated: bool) {
+        self.runtime().state.update(|state| state.isolated = is_isolated);
     }
 
     /// Cuts the power of an instance without the cloud's knowledge. Open connections hang.

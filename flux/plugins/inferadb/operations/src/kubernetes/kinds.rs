@@ -50,6 +50,13 @@ pub const CRON_JOB: Kind = Kind::new("batch/v1", "CronJob", "cronjobs");
 pub const DISRUPTION_BUDGET: Kind =
     Kind::new("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 pub const JOB: Kind = Kind::new("batch/v1", "Job", "jobs");
+pub const SIGNING_REQUEST: Kind = Kind::new(
+    "certificates.k8s.io/v1",
+    "CertificateSigningRequest",
+    "certificatesigningrequests",
+);
+pub const VOLUME_ATTACHMENT: Kind =
+    Kind::new("storage.k8s.io/v1", "VolumeAttachment", "volumeattachments");
 
 pub const FLUX_INSTANCE: Kind =
     Kind::new("fluxcd.controlplane.io/v1", "FluxInstance", "fluxinstances");
@@ -85,6 +92,8 @@ pub const RESOURCE_SET_INPUT: Kind = Kind::new(
 
 pub const CANARY: Kind = Kind::new("flagger.app/v1beta1", "Canary", "canaries");
 pub const CERTIFICATE: Kind = Kind::new("cert-manager.io/v1", "Certificate", "certificates");
+pub const CHALLENGE: Kind = Kind::new("acme.cert-manager.io/v1", "Challenge", "challenges");
+pub const ORDER: Kind = Kind::new("acme.cert-manager.io/v1", "Order", "orders");
 pub const CILIUM_POLICY: Kind = Kind::new(
     "cilium.io/v2",
     "CiliumNetworkPolicy",

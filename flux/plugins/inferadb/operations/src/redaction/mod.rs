@@ -42,6 +42,10 @@ impl Redactor {
 
     /// Also finds the values of environment variables whose names promise a secret.
     pub(crate) fn for_process(secrets: &[Secret]) -> Result<Self> {
+        Self::for_process_and_cluster(secrets, &[])
+    }
+
+    pub(crate) fn for_process_and_cluster(secrets: &[Secret], objects: &[Object]) -> Result<Self> {
         let patterns = Patterns::new().map_err(|error| failed(&error))?;
         let variables = std::env::vars_os()
             .filter(|(name, _)| patterns.is_secret_name(&name.to_string_lossy()))
@@ -51,6 +55,7 @@ impl Redactor {
             .map(|secret| secret.expose().as_bytes().to_vec())
             .chain(variables)
             .map(Zeroizing::new)
+            .chain(values::of_secrets(objects))
             .collect();
         Self::with(&values, patterns)
     }

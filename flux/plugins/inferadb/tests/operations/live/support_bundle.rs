@@ -10,12 +10,13 @@ use inferadb_operations::kubernetes::kinds;
 use serde_json::json;
 
 use super::cluster::{Cluster, flux_ready};
+use crate::workspace::Workspace;
 
 /// Every planted secret contains it.
 const PLANTED: &str = "planted";
 
-fn unpack(cluster: &Cluster, file: &str) -> BTreeMap<String, String> {
-    let file = std::fs::File::open(cluster.workspace.path(file)).unwrap();
+fn unpack(workspace: &Workspace, file: &str) -> BTreeMap<String, String> {
+    let file = std::fs::File::open(workspace.path(file)).unwrap();
     assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(file));
     let read = |mut entry: tar::Entry<'_, _>| {
@@ -100,13 +101,16 @@ fn plant(cluster: &Cluster) {
 fn has_states_events_and_logs_but_no_secret() {
     let cluster = Cluster::start();
     plant(&cluster);
+    let files = json!({ "nodes/a/kernel.log": "saw planted-in-another-namespace" });
+    let inspection = json!({ "files": files, "missing": [] }).to_string();
+    cluster.workspace.write("provider/prod-nyc1.inspection", &inspection);
     let run = cluster
         .workspace
         .run("support-bundle prod nyc1 --file a.tar.gz")
         .exits(0)
         .hides(&[PLANTED]);
-    run.says("Wrote a.tar.gz, with ").says(" and 3 logs.");
-    let files = unpack(&cluster, "a.tar.gz");
+    run.says("Wrote a.tar.gz, with ").says(" and 4 logs.");
+    let files = unpack(&cluster.workspace, "a.tar.gz");
     for (name, text) in files.iter().chain([(
         &"arguments".to_owned(),
         &cluster.workspace.read("provider/calls"),
@@ -130,6 +134,7 @@ fn has_states_events_and_logs_but_no_secret() {
             "logs/inferadb/control-1/control.previous.log",
             "panic\n[redacted]",
         ),
+        ("nodes/a/kernel.log", "saw [redacted]"),
         ("objects/secrets.json", "\"tls.key\""),
         ("objects/configmaps.json", "\"DATABASE_ROLE\": \"active\""),
         ("objects/deployments.json", "\"SMTP_PASSWORD\""),
@@ -151,18 +156,27 @@ fn has_states_events_and_logs_but_no_secret() {
         .exits(1)
         .json();
     assert!(
-        unpack(&cluster, json["file"].as_str().unwrap())["missing.txt"]
+        unpack(&cluster.workspace, json["file"].as_str().unwrap())["missing.txt"]
             .starts_with("logs/inferadb/silent/a.log: ")
     );
 
-    // Without the Secrets, nothing is written.
-    let before = cluster.workspace.shell("ls -A");
-    cluster
-        .without_etcd(|| {
-            cluster
-                .workspace
-                .run("support-bundle prod nyc1 --timeout 2s --file b")
-        })
-        .exits(3);
-    assert_eq!(cluster.workspace.shell("ls -A"), before);
+    // Without the Secrets, nothing is read from Kubernetes.
+    let command = "support-bundle prod nyc1 --timeout 2s --file b";
+    cluster.without_etcd(|| cluster.workspace.run(command)).exits(1);
+    let files = unpack(&cluster.workspace, "b");
+    assert!(files.contains_key("nodes/a/kernel.log"));
+    assert!(!files.keys().any(|name| name.starts_with("logs/")));
+}
+
+#[test]
+fn is_written_without_a_cluster() {
+    let workspace = Workspace::new();
+    workspace.run("kubeconfig prod nyc1").exits(2);
+    workspace.write(".inferadb/prod/prod-nyc1.journal", "failed with token=planted-value\n");
+    workspace.run("support-bundle prod nyc1 --file a").exits(1);
+    let files = unpack(&workspace, "a");
+    assert!(files["missing.txt"].contains("does not exist"));
+    assert!(files["versions.txt"].starts_with("plugin "));
+    assert!(files.keys().any(|name| name.starts_with("transcripts/")));
+    assert_eq!(files["terraform/prod-nyc1.journal"], "failed with token=[redacted]\n");
 }

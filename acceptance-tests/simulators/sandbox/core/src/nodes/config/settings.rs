@@ -287,17 +287,20 @@ impl MachineConfig {
             .map(str::to_owned)
     }
 
+    /// The arguments of Flannel, if the config of a control-plane node installs it.
+    pub(crate) fn flannel_arguments(&self) -> Option<Vec<String>> {
+        if self.document("KubeClusterConfig").is_some() {
+            return Some(texts(self.document("KubeFlannelCNIConfig")?.get("extraArgs")));
+        }
+        let name = self.text_at(&["cluster", "network", "cni", "name"]);
+        let arguments = self.at(&["cluster", "network", "cni", "flannel", "extraArgs"]);
+        ["", "flannel"].contains(&name.as_str()).then(|| texts(arguments))
+    }
+
     /// Whether the config installs a CNI plugin.
     pub(crate) fn installs_cni(&self) -> bool {
-        let built_in = if self.document("KubeClusterConfig").is_some() {
-            self.document("KubeFlannelCNIConfig").is_some()
-        } else {
-            ["", "flannel", "custom"].contains(
-                &self
-                    .text_at(&["cluster", "network", "cni", "name"])
-                    .as_str(),
-            )
-        };
+        let built_in = self.flannel_arguments().is_some()
+            || self.text_at(&["cluster", "network", "cni", "name"]) == "custom";
         let inline = self
             .at(&["cluster", "inlineManifests"])
             .and_then(Value::as_array);

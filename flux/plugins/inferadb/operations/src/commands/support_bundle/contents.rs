@@ -1,5 +1,7 @@
 //! What a support bundle contains. Every file passes the redactor on its way into the archive.
 
+use std::path::Path;
+
 use futures_util::{StreamExt as _, stream};
 use inferadb_terminal::error::{Error, Result};
 use serde_json::{Value, json};
@@ -38,6 +40,10 @@ const KINDS: &[Kind] = &[
     kinds::EXTERNAL_SECRET,
     kinds::CLUSTER_ISSUER,
     kinds::CERTIFICATE,
+    kinds::ORDER,
+    kinds::CHALLENGE,
+    kinds::SIGNING_REQUEST,
+    kinds::VOLUME_ATTACHMENT,
     kinds::GATEWAY,
     kinds::HTTP_ROUTE,
     kinds::CANARY,
@@ -59,7 +65,6 @@ const CONCURRENT_REQUESTS: usize = 8;
 const MAX_LOG_BYTES: usize = 16 << 20;
 
 pub(super) struct Collector<'a> {
-    api: &'a Kubernetes,
     redactor: &'a Redactor,
     archive: Archive,
     deadline: Instant,
@@ -69,14 +74,8 @@ pub(super) struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
-    pub(super) fn new(
-        api: &'a Kubernetes,
-        redactor: &'a Redactor,
-        archive: Archive,
-        deadline: Instant,
-    ) -> Self {
+    pub(super) fn new(redactor: &'a Redactor, archive: Archive, deadline: Instant) -> Self {
         Self {
-            api,
             redactor,
             archive,
             deadline,
@@ -84,6 +83,11 @@ impl<'a> Collector<'a> {
             logs: 0,
             missing: Vec::new(),
         }
+    }
+
+    pub(super) async fn add_text(&mut self, name: String, text: &str) {
+        self.logs += usize::from(Path::new(&name).extension().is_some_and(|it| it == "log"));
+        self.archive.add(name, self.redactor.text(text)).await;
     }
 
     pub(super) async fn add_json(&self, name: &str, mut value: Value) -> Result<()> {
@@ -95,9 +99,8 @@ impl<'a> Collector<'a> {
     }
 
     /// Adds a file for each kind, and returns the pods.
-    pub(super) async fn add_objects(&mut self, secrets: &[Object]) -> Result<Vec<Object>> {
+    pub(super) async fn add_objects(&mut self, api: &Kubernetes, secrets: &[Object]) -> Result<Vec<Object>> {
         self.add_list(kinds::SECRET, secrets).await?;
-        let api = self.api;
         let deadline = self.deadline;
         let list = async |kind: &Kind| (*kind, before(deadline, api.list(*kind, None)).await);
         let mut lists = stream::iter(KINDS).map(list).buffered(CONCURRENT_REQUESTS);
@@ -163,8 +166,7 @@ impl<'a> Collector<'a> {
             .await;
     }
 
-    pub(super) async fn add_logs(&mut self, pods: &[Object], lines: u32) {
-        let api = self.api;
+    pub(super) async fn add_logs(&mut self, api: &Kubernetes, pods: &[Object], lines: u32) {
         let deadline = self.deadline;
         let read = async |(name, path): (String, String)| {
             // The log is read without timestamps. They would split a secret of several lines, and
@@ -191,8 +193,7 @@ impl<'a> Collector<'a> {
                     } else {
                         log.rsplit_once('\n').unwrap_or_default().0
                     };
-                    self.archive.add(name, self.redactor.text(whole)).await;
-                    self.logs += 1;
+                    self.add_text(name, whole).await;
                 }
                 // The pod has been deleted since it was listed.
                 Ok(None) => {}
@@ -201,9 +202,13 @@ impl<'a> Collector<'a> {
         }
     }
 
-    fn miss(&mut self, part: &str, error: &Error) {
-        self.missing
-            .push(format!("{part}: {}", self.redactor.text(error.problem())));
+    pub(super) fn miss(&mut self, part: &str, error: &Error) {
+        self.add_missing(&format!("{part}: {}", error.problem()));
+    }
+
+    pub(super) fn add_missing(&mut self, line: &str) {
+        let line = one_line(&self.redactor.text(line), usize::MAX);
+        self.missing.push(line);
     }
 
     /// Writes the archive. Returns the numbers of objects and logs, and what is missing.

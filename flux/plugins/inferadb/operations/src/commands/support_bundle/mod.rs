@@ -2,6 +2,7 @@
 
 mod archive;
 mod contents;
+mod outside;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,6 +10,7 @@ use std::time::Duration;
 use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
+use provider_requests::cluster::Inspection;
 use serde::Serialize;
 use time::OffsetDateTime;
 use tokio::time::Instant;
@@ -24,17 +26,19 @@ use crate::status::{Monitor, compare_copies};
 use archive::Archive;
 use contents::Collector;
 
+const CONNECT_TIMEOUT: Duration = Duration::from_mins(1);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Collect the state, events and logs of a cluster in one archive, without secrets.
+///
+/// The command always writes what it can get, also if the cluster is missing or does not answer.
 ///
 /// Of Secrets and ConfigMaps, the archive has only names and keys. Everywhere else, the command
 /// replaces the values of the cluster's Secrets, and text that looks like a password, key or token.
 /// Logs can still contain names and addresses of users. What cannot be read is listed in
 /// `missing.txt`. The command changes nothing in the cluster.
 ///
-/// Exit codes: 0 for success, 1 if the archive is incomplete, 2 if the command fails, 3 if it
-/// cannot reach the cluster.
+/// Exit codes: 0 for success, 1 if the archive is incomplete, 2 if the command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Write support-prod-nyc1-TIME.tar.gz
@@ -96,7 +100,6 @@ impl Report for Bundle {
 pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let cluster = args.cluster.find(&fleet)?;
-    let provider = Provider::locate()?;
     let name = format!(
         "support-{}-{}",
         cluster.name,
@@ -112,30 +115,45 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
     let deadline = Instant::now() + args.timeout;
     let connect = async {
         let api = Kubernetes::connect(cluster).await?;
-        // This must succeed, because the redactor needs the Secrets' values to remove them from
-        // logs.
+        // Nothing else is read from Kubernetes without them: the redactor needs their values.
         let secrets = read_secrets(&api).await?;
         Ok((api, secrets))
     };
-    let (api, secrets) = before(deadline, connect)
-        .await
-        .map_err(|error| error.context(format!("cannot read `{}`", cluster.name)))?;
-    let redactor = Redactor::new(&secrets)?;
-    let mut collector = Collector::new(&api, &redactor, archive, deadline);
-    let mut status = Monitor::new(&fleet.root, &provider, cluster)
-        .check(STATUS_TIMEOUT.min(args.timeout / 2))
-        .await;
-    compare_copies(std::slice::from_mut(&mut status));
-    collector
-        .add_json(
-            "status.json",
-            serde_json::to_value(status).unwrap_or_default(),
-        )
-        .await?;
-    step.update("objects and events");
-    let pods = collector.add_objects(&secrets).await?;
-    step.update(format!("logs of {}", count(pods.len(), "pod")));
-    collector.add_logs(&pods, args.lines).await;
+    let (kubernetes, inspection) = tokio::join!(
+        before(deadline.min(Instant::now() + CONNECT_TIMEOUT), Box::pin(connect)),
+        before(deadline, Box::pin(outside::inspect(cluster, args.lines))),
+    );
+    let secrets = kubernetes.as_ref().map_or(&[][..], |(_, secrets)| secrets);
+    let redactor = Redactor::for_process_and_cluster(&[], secrets)?;
+    let mut collector = Collector::new(&redactor, archive, deadline);
+    Box::pin(outside::add_local(&mut collector, &fleet.root, cluster)).await;
+    match inspection {
+        Ok(Inspection { files, missing }) => {
+            for (name, text) in files {
+                collector.add_text(name, &text).await;
+            }
+            for line in missing {
+                collector.add_missing(&line);
+            }
+        }
+        Err(error) => collector.miss("cloud and nodes", &error),
+    }
+    match &kubernetes {
+        Ok((api, secrets)) => {
+            if let Ok(provider) = Provider::locate() {
+                let mut monitor = Monitor::new(&fleet.root, &provider, cluster);
+                let mut status = monitor.check(STATUS_TIMEOUT.min(args.timeout / 2)).await;
+                compare_copies(std::slice::from_mut(&mut status));
+                let status = serde_json::to_value(status).unwrap_or_default();
+                collector.add_json("status.json", status).await?;
+            }
+            step.update("objects and events");
+            let pods = collector.add_objects(api, secrets).await?;
+            step.update(format!("logs of {}", count(pods.len(), "pod")));
+            collector.add_logs(api, &pods, args.lines).await;
+        }
+        Err(error) => collector.miss("Kubernetes", error),
+    }
     let (objects, logs, missing) = collector.finish().await?;
     drop(step);
 

@@ -14,6 +14,7 @@ use super::State;
 use super::node::Node;
 use super::resources::{Output, Spec};
 use super::status::Health;
+use crate::instance_host::LinkAddress;
 use crate::instance_host::Platform;
 
 /// Returns all resources of a node.
@@ -98,6 +99,18 @@ impl Outputs {
             );
         }
         let instance = &node.instance;
+        for LinkAddress { link, address, scope } in instance.addresses() {
+            self.add(
+                (
+                    "network",
+                    "AddressStatuses.net.talos.dev",
+                    "network.AddressStatusController",
+                ),
+                &format!("{link}/{address}/24"),
+                format!("address: {address}/24\nlinkName: {link}\nscope: {scope}\n"),
+                Spec::default(),
+            );
+        }
         self.add(
             (
                 "runtime",
