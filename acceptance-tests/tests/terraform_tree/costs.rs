@@ -30,7 +30,7 @@ struct Estimate {
 
 impl Estimate {
     fn total(&self) -> f64 {
-        self.costs.total()
+        self.costs.total().unwrap()
     }
 }
 
@@ -41,6 +41,7 @@ fn estimate(column: &str) -> Estimate {
         .unwrap();
     if words.next() == Some("small") {
         draft.set_size(Size::Small).unwrap();
+        draft.fit_budget().unwrap();
     }
     let environment = draft.environment().unwrap();
     let region = &environment.regions()[0];
@@ -183,7 +184,7 @@ fn clouds_table() -> String {
                 table,
                 "| {name} | `{}` | {instances} | {} |",
                 clouds.join("`, `"),
-                costs.total()
+                costs.total().unwrap()
             );
         }
     }

@@ -79,7 +79,7 @@ fn check(text: &str) {
         Err(error) => check_error(&error),
     }
     match environment.estimate() {
-        Ok(estimate) => assert!((0.0..f64::INFINITY).contains(&estimate.total())),
+        Ok(estimate) => assert!((0.0..f64::INFINITY).contains(&estimate.total().unwrap_or(0.0))),
         Err(error) => check_error(&error),
     }
 }

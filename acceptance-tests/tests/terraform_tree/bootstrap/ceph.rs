@@ -4,7 +4,7 @@ use sandbox::ledger::Matcher;
 use terraform_driver::Kind;
 use test_support::ceph::{self, Ceph};
 
-use super::digitalocean::{KEY_FILE, assert_fails};
+use super::digitalocean::KEY_FILE;
 use super::guide::section;
 use super::laptop::Laptop;
 
@@ -62,7 +62,10 @@ async fn states_are_locked_and_can_be_recovered() {
         is_reached.await.unwrap();
         let url = laptop.git_url();
         let script = format!("git clone -q {url} ~/second && cd ~/second && {bootstrap}");
-        assert_fails(&laptop, &script, "the state is locked by").await;
+        let output = laptop.run(&script).await.output;
+        for expected in ["is locked by", "costs up to $0.14 an hour", "inferadb destroy trial"] {
+            assert!(output.contains(expected), "{expected}: {output}");
+        }
         release.send(()).unwrap();
     };
     tokio::select! {

@@ -2,7 +2,7 @@ settings:
   components:
     [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits,
       tailscale, foundationdb, inferadb]
-  costs: { monthly_limit: 2450 } # for one region
+  costs: { monthly_limit: 2450 } # only if a price is missing
   image_tags: { engine: v1.2.3, control: v1.2.3, dashboard: v1.2.3 }
   replicas:
     engine: { min: 3, max: 15 }
@@ -55,6 +55,6 @@ with_inferadb:
 
 # For `init --size`. docs/reference/cost-estimation.md says what each survives.
 sizes:
-  standard: { nodes: 9, redundancy: three_data_hall, monthly_limit: 2450 }
+  standard: { nodes: 9, redundancy: three_data_hall }
   # Exactly one node in each zone: with more, `double` can keep both copies in the same zone.
-  small: { nodes: 3, redundancy: double, monthly_limit: 1700 }
+  small: { nodes: 3, redundancy: double }

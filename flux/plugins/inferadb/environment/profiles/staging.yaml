@@ -2,7 +2,7 @@ settings:
   components:
     [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits,
       tailscale, foundationdb, inferadb]
-  costs: { monthly_limit: 1100 } # for one region
+  costs: { monthly_limit: 1100 } # only if a price is missing
   image_tags: { engine: main-1768110286-a31e3c3, control: main-1768713631-1f3c7a2, dashboard: main-1768950422-42ef251 }
   replicas:
     engine: { min: 2, max: 2 }

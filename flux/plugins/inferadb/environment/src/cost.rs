@@ -112,9 +112,21 @@ impl Estimate {
         }
     }
 
-    /// Returns the cost of a month in whole US dollars.
-    pub fn total(&self) -> f64 {
-        self.items.iter().map(CostItem::monthly).sum()
+    /// Returns the cost of a month in whole US dollars, unless a price is missing.
+    pub fn total(&self) -> Option<f64> {
+        let costs = self.items.iter().map(CostItem::monthly);
+        self.unpriced.is_empty().then(|| costs.sum())
+    }
+
+    /// Returns the cost of an hour, rounded up to a cent.
+    pub fn hourly(&self) -> Option<f64> {
+        Some((self.total()? / HOURS_PER_MONTH * 100.0).ceil() / 100.0)
+    }
+
+    /// Says why there is no total.
+    pub fn gap(&self) -> String {
+        let types = clouds::list(&self.unpriced);
+        format!("no price is known for nodes of type {types}")
     }
 }
 

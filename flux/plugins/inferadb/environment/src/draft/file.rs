@@ -159,7 +159,7 @@ impl Draft {
         Ok(())
     }
 
-    /// Gives the database of each region a size of the profile, and adapts the budget.
+    /// Gives the database of each region a size of the profile.
     pub fn set_size(&mut self, size: Size) -> Result<()> {
         let profile = self.profile()?;
         if !Component::FoundationDb.is_in(&self.values) {
@@ -168,16 +168,12 @@ impl Draft {
             ));
         }
         let size = &profiles::read(profile)?["sizes"][size.as_str()];
-        let Some(limit) = size["monthly_limit"].as_u64() else {
+        if size.is_null() {
             return Err(EnvironmentError::Usage(format!(
                 "the profile `{profile}` has only one size. Remove `--size`."
             )));
-        };
+        }
         self.set("database.redundancy", size["redundancy"].clone())?;
-        self.set(
-            "costs.monthly_limit",
-            limit * self.permanent_regions().max(1),
-        )?;
         for region in self.region_names() {
             self.set(
                 &format!("regions.{region}.worker_pools.database.count"),
@@ -185,6 +181,17 @@ impl Draft {
             )?;
         }
         Ok(())
+    }
+
+    /// Sets a budget whose alert at 80% is just above the estimate. Without a total, it stays.
+    pub fn fit_budget(&mut self) -> Result<()> {
+        let total = self.environment()?.estimate()?.total();
+        let Some(total) = total.filter(|_| !self.get("costs").is_null()) else {
+            return Ok(());
+        };
+        #[expect(clippy::cast_possible_truncation, reason = "a whole number of dollars")]
+        let limit = (total * 1.3 / 10.0).ceil() as i64 * 10;
+        self.set("costs.monthly_limit", limit)
     }
 
     /// Returns the required keys that have no value. An answer can make another key required.

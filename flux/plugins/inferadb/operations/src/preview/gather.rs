@@ -123,10 +123,16 @@ async fn add_sizes(
     let is_new = before.list(&[environment.file()]).await?.is_empty();
     let deployed = before.read(move |tree| {
         let deployed = Environment::open(tree, &name)?.as_deployed()?;
-        Ok((deployed.estimate()?.total(), deployed.regions().to_vec()))
+        Ok((deployed.estimate()?, deployed.regions().to_vec()))
     });
     let (cost, deployed) = match deployed.await {
-        Ok((cost, regions)) => (Some(cost), Some(regions)),
+        Ok((estimate, regions)) => {
+            if estimate.total().is_none() {
+                let note = format!("The deployed cost is not known: {}.", estimate.gap());
+                preview.notes.push(note);
+            }
+            (estimate.total(), Some(regions))
+        }
         Err(_) if is_new => (None, Some(Vec::new())),
         Err(error) => {
             let note = format!("The deployed nodes and their cost are not known: {error}");
@@ -143,16 +149,15 @@ async fn add_sizes(
     }
     let desired = environment.clone();
     let estimate = blocking(move || Ok(desired.estimate()?)).await?;
-    let after = estimate.total();
+    let Some(after) = estimate.total() else {
+        let note = format!("The cost is not known: {}.", estimate.gap());
+        preview.notes.push(note);
+        return Ok(());
+    };
     let costs = environment.settings().costs.as_ref();
     let warning =
         costs.and_then(|it| budget_warning(environment.name(), after, it.monthly_limit.into()));
     preview.notes.extend(warning);
-    for name in &estimate.unpriced {
-        preview.notes.push(format!(
-            "The cost excludes the nodes of type {name}, which has no known price."
-        ));
-    }
     preview.monthly_cost = Some(Cost {
         before: cost,
         after,

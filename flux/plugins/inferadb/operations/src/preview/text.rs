@@ -186,7 +186,7 @@ fn cost(preview: &Preview) -> Option<String> {
     ))
 }
 
-/// A profile's budget only fits the profile's own regions and sizes.
+/// The budget only fits the sizes for which `init` has proposed it.
 pub(crate) fn budget_warning(environment: &str, total: f64, limit: f64) -> Option<String> {
     (total > limit * 0.8).then(|| {
         format!(

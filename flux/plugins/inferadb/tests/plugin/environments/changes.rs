@@ -159,6 +159,12 @@ fn the_report_needs_no_credentials_and_shows_keys_nodes_objects_access_and_cost(
     assert_eq!(report["regions"][0]["keys"].as_array().unwrap().len(), 3);
     let cost = |side: &str| report["monthlyCost"][side].as_f64().unwrap();
     assert!(cost("before") > cost("after") && report["flux"]["changed"] == true);
+
+    // These nodes cost more, but no price says how much.
+    user.init("qa --set regions.fra1.worker_pools.general.machine_type=m7i.48xlarge");
+    let report = user.succeeds("plan qa fra1 --offline --base HEAD");
+    assert!(report.contains("no price is known for nodes of type m7i.48xlarge"));
+    assert!(!report.contains("a month"), "{report}");
 }
 
 #[test]

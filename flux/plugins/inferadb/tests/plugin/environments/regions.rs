@@ -11,6 +11,7 @@ fn further_regions_on_any_cloud_are_standbys_of_the_same_size() {
     user.init("qa --set regions.fra1.worker_pools.general.count=7");
     let root = "terraform/environments/qa/fra1/main.tf";
     let before = user.read(root);
+    let first_budget = user.yaml("environments/qa.yaml")["costs"]["monthly_limit"].as_u64().unwrap();
     let output = user.init("qa --region eu-west-1");
     assert!(output.contains("`flux inferadb apply qa`"), "{output}");
     assert_eq!(user.read(root), before);
@@ -21,7 +22,7 @@ fn further_regions_on_any_cloud_are_standbys_of_the_same_size() {
     );
     user.deploy();
     let file = user.yaml("environments/qa.yaml");
-    assert_eq!(file["costs"]["monthly_limit"], 4 * 2450);
+    assert_eq!(file["costs"]["monthly_limit"], 4 * first_budget);
     let objects = user.objects("qa-fra1");
     for (name, machine_type) in [
         ("dub1", "t3a.xlarge"),

@@ -13,6 +13,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum as _};
+use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message, print_note};
@@ -164,9 +165,38 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         keys::confirm_viewers(&run).await?;
         approve(&summary, args.yes).await?;
     }
-    Box::pin(create(args, &run, checked, plans, summary))
-        .await
-        .map_err(resumable)
+    let ended = Box::pin(create(args, &run, checked, plans, summary)).await;
+    if deployment.is_on_docker() || matches!(ended, Ok(Status::Success)) {
+        return ended.map_err(resumable);
+    }
+    let ways_on = ways_on(&run).await;
+    match ended {
+        Ok(status) => {
+            print_message(&ways_on);
+            Ok(status)
+        }
+        Err(error) => {
+            let next = format!("{}\n{ways_on}", error.next_step().unwrap_or_default());
+            Err(error.next(next))
+        }
+    }
+}
+
+/// Says what a failed run leaves billed, and which commands continue.
+async fn ways_on(run: &Run<'_>) -> String {
+    let name = run.deployment.name();
+    let estimate = run.deployment.read(Environment::estimate).await;
+    let cost = match estimate.ok().and_then(|estimate| estimate.hourly()) {
+        Some(dollars) => format!("costs up to ${dollars:.2} an hour"),
+        None => "is billed".to_owned(),
+    };
+    let region = run.clusters.first().map_or("", |it| &it.region);
+    format!(
+        "What exists of {name} keeps running, and {cost}.\n  \
+         To resume it: flux inferadb bootstrap {name}\n  \
+         To remove it: flux inferadb destroy {name}\n  \
+         To report it: flux inferadb support-bundle {name} {region}"
+    )
 }
 
 /// Runs the phases of an approved plan.

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use inferadb_environment::Environment;
+use inferadb_environment::{Environment, Estimate};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
 use serde::Serialize;
@@ -34,6 +34,8 @@ pub(super) struct Summary {
     installs_flux: Vec<String>,
     /// The costs of the whole environment in US dollars, by item.
     monthly_costs: Vec<Cost>,
+    /// `None` if a price is missing.
+    monthly_total: Option<f64>,
     unpriced_machine_types: Vec<String>,
     #[serde(skip)]
     monthly_limit: Option<f64>,
@@ -104,6 +106,7 @@ impl Summary {
                     dollars: it.monthly(),
                 })
                 .collect(),
+            monthly_total: estimate.as_ref().and_then(Estimate::total),
             unpriced_machine_types: estimate
                 .map(|estimate| estimate.unpriced)
                 .unwrap_or_default(),
@@ -185,8 +188,7 @@ impl Report for Summary {
             ]);
         }
         let mut text = format!("Plan for {clusters} {place}:\n{}", table.text());
-        if !self.monthly_costs.is_empty() {
-            let total: f64 = self.monthly_costs.iter().map(|cost| cost.dollars).sum();
+        if let Some(total) = self.monthly_total {
             let _ = writeln!(
                 text,
                 "\nAt list prices, {} costs about ${total} a month:",
@@ -220,7 +222,7 @@ impl Report for Summary {
         for name in &self.unpriced_machine_types {
             let _ = writeln!(
                 text,
-                "This excludes the nodes of type {name}, which has no known price."
+                "The cost is not known: no price is known for nodes of type {name}."
             );
         }
         text

@@ -242,6 +242,12 @@ impl InitArgs {
         Ok(())
     }
 
+    /// Whether the budget follows the estimate. Otherwise, it is the user's.
+    pub(super) fn proposes_budget(&self, draft: &Draft) -> bool {
+        let is_budget = |it: &String| it.starts_with("costs") && it.contains("monthly_limit");
+        (draft.is_new() || self.size.is_some()) && !self.set.iter().any(is_budget)
+    }
+
     pub(super) fn has_option(&self, key: &str) -> bool {
         self.values().any(|(own, _)| own == key)
     }

@@ -35,7 +35,11 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     args.choose_ci(&mut draft).await?;
 
     start_over(&root, &mut draft, args.force).await?;
+    let fits_budget = args.proposes_budget(&draft);
     let (draft, environment, obsolete) = blocking(move || {
+        if fits_budget {
+            draft.fit_budget()?;
+        }
         let environment = draft.environment()?;
         environment.check_changes()?;
         let obsolete = environment.obsolete_files()?;
