@@ -5,7 +5,7 @@ use insta::assert_snapshot;
 use provider_requests::secrets::CreateSecret;
 use terraform_driver::ask_provider;
 
-use super::domain::Resolver;
+use super::resolver::Resolver;
 use super::hosting::WRITE_TOKEN;
 use super::laptop::Laptop;
 
@@ -140,7 +140,7 @@ async fn git_and_images() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs terraform, helm, aws, kustomize, gpg, unzip"]
-async fn delegation_and_secrets() {
+async fn secrets() {
     let laptop = Laptop::without_terraform().await;
     let resolver = Resolver::start();
     laptop
@@ -164,16 +164,4 @@ async fn delegation_and_secrets() {
             .unwrap()
     );
     assert_snapshot!(refusal(&laptop, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add it to the store. This command never changes an existing secret. [2]");
-
-    let python = sandbox::python::interpreter().await.unwrap();
-    let zone = "import boto3; \
-                boto3.client('route53').create_hosted_zone(Name='staging.example.com', \
-                CallerReference='1')";
-    laptop
-        .run(&format!("{} -c \"{zone}\"", python.display()))
-        .await
-        .succeeds();
-    assert_snapshot!(refusal(&laptop, &staging).await, @"staging.example.com is not delegated. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");
-    resolver.delegate(&["ns1.registrar.example"]);
-    assert_snapshot!(refusal(&laptop, &staging).await, @"staging.example.com is delegated to other name servers: ns1.registrar.example. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");
 }

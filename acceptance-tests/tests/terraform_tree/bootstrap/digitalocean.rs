@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, ask_provider};
 use test_support::program;
 
-use super::domain::Resolver;
+use super::resolver::Resolver;
 use super::guide::section;
 use super::hosting::TAG;
 use super::laptop::Laptop;

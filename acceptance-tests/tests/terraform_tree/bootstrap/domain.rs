@@ -1,62 +1,10 @@
 //! Staging: with a domain, a second region for secrets, and buckets with data.
 
-use std::net::{SocketAddr, UdpSocket};
-use std::sync::{Arc, Mutex};
-
 use serde_json::Value as Json;
-use simple_dns::rdata::{NS, RData};
-use simple_dns::{CLASS, Name, Packet, RCODE, ResourceRecord};
 use terraform_driver::Kind;
 
 use super::laptop::Laptop;
-
-/// A DNS server that gives the same name servers for every domain.
-pub(super) struct Resolver {
-    pub(super) address: SocketAddr,
-    servers: Arc<Mutex<Vec<String>>>,
-}
-
-impl Resolver {
-    pub(super) fn start() -> Self {
-        let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
-        let resolver = Self {
-            address: socket.local_addr().unwrap(),
-            servers: Arc::default(),
-        };
-        let servers = Arc::clone(&resolver.servers);
-        std::thread::spawn(move || {
-            let mut buffer = [0; 512];
-            while let Ok((length, client)) = socket.recv_from(&mut buffer) {
-                let servers = servers.lock().unwrap().clone();
-                let mut reply = Packet::parse(&buffer[..length]).unwrap().into_reply();
-                let domain = reply.questions[0].qname.clone();
-                let record = |server| {
-                    ResourceRecord::new(
-                        domain.clone(),
-                        CLASS::IN,
-                        60,
-                        RData::NS(NS(Name::new_unchecked(server))),
-                    )
-                };
-                reply.answers = servers
-                    .iter()
-                    .map(|server| record(server.as_str()))
-                    .collect();
-                if servers.is_empty() {
-                    *reply.rcode_mut() = RCODE::NameError;
-                }
-                socket
-                    .send_to(&reply.build_bytes_vec_compressed().unwrap(), client)
-                    .unwrap();
-            }
-        });
-        resolver
-    }
-
-    pub(super) fn delegate(&self, servers: &[&str]) {
-        *self.servers.lock().unwrap() = servers.iter().map(|server| (*server).to_owned()).collect();
-    }
-}
+use super::resolver::Resolver;
 
 /// Flux' part is the same as in the trial.
 async fn create_and_destroy_staging(kind: Kind, cloud: &str, region: &str) {
@@ -92,8 +40,8 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str, region: &str) {
         .wait_for("staging.example.com is not delegated")
         .await;
     assert!(
-        !laptop.sandbox.created().contains_key("CreateVpc"),
-        "something costs money while the user delegates the domain"
+        session.output().contains(" of staging-nyc1"),
+        "the cluster has waited for the delegation"
     );
     let output = session.output();
     let servers = output

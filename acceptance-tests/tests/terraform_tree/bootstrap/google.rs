@@ -11,7 +11,7 @@ use sandbox::ledger::{Fault, Injection, Matcher, Plane};
 use serde_json::{Value as Json, json};
 use terraform_driver::Kind;
 
-use super::domain::Resolver;
+use super::resolver::Resolver;
 use super::guide::section;
 use super::hosting::TAG;
 use super::laptop::Laptop;

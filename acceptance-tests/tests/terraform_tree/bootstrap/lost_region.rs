@@ -7,7 +7,7 @@ use sandbox::ledger::Plane;
 use terraform_driver::Kind;
 use test_support::program;
 
-use super::domain::Resolver;
+use super::resolver::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
 use super::outage::{NAME_SERVERS, WITHOUT_GATEWAY, add_region};

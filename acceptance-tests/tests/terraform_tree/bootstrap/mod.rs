@@ -24,6 +24,8 @@ mod ordered_changes;
 mod outage;
 mod own_app;
 mod product;
+mod real_dns;
+mod resolver;
 mod runbooks;
 mod running;
 mod session;

@@ -9,7 +9,7 @@ use stand_in::Services;
 use terraform_driver::Kind;
 
 use super::digitalocean::{KEY_FILE, assert_fails, staging};
-use super::domain::Resolver;
+use super::resolver::Resolver;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
 use super::running::start_services;

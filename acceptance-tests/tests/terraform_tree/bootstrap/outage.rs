@@ -4,7 +4,7 @@
 use serde_json::Value as Json;
 use terraform_driver::Kind;
 
-use super::domain::Resolver;
+use super::resolver::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
 

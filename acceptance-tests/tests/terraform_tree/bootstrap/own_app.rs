@@ -8,7 +8,7 @@ use terraform_driver::Kind;
 use test_server::{Response, TlsServer};
 
 use super::digitalocean::{KEY_FILE, assert_fails};
-use super::domain::Resolver;
+use super::resolver::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;

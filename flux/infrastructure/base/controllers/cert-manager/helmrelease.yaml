@@ -29,7 +29,6 @@ spec:
       priorityClassName: infrastructure
       leaderElection:
         namespace: cert-manager
-    dns01RecursiveNameserversOnly: true # network policies block the zone's name servers
     resources:
       requests:
         cpu: 10m

@@ -1,4 +1,5 @@
-# Certificate authorities and the cloud's DNS API.
+# Certificate authorities, the cloud's DNS API, and the zone's name servers. A resolver would remember for 30 minutes that the record
+# of a challenge was missing.
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy
 metadata:
@@ -13,6 +14,8 @@ spec:
       toPorts:
         - ports:
             - { port: "443", protocol: TCP }
+            - { port: "53", protocol: TCP }
+            - { port: "53", protocol: UDP }
 ---
 # The API server's calls come from an address of its node, which Cilium may not attribute to `kube-apiserver`.
 apiVersion: cilium.io/v2

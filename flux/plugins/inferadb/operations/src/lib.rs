@@ -13,6 +13,7 @@ mod cli;
 mod commands;
 mod database;
 mod deployment;
+mod dns;
 mod dns_record;
 mod doctor;
 pub mod duration;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_message;
 
+use crate::certificates::issuance_problem;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::one_line;
@@ -165,7 +166,7 @@ async fn state(kubernetes: &Kubernetes, name: &str) -> Result<Poll<()>> {
     // While its health checks run, a Kustomization does not say what they wait for.
     if object
         .condition("Ready")
-        .is_some_and(|ready| ready.status.is_none())
+        .is_some_and(|ready| ready.status.is_none() || ready.reason == "HealthCheckFailed")
     {
         for kind in [
             kinds::EXTERNAL_SECRET,
@@ -178,9 +179,13 @@ async fn state(kubernetes: &Kubernetes, name: &str) -> Result<Poll<()>> {
             let mut own = objects
                 .iter()
                 .filter(|member| member.label("kustomize.toolkit.fluxcd.io/name") == Some(name));
-            if let Some((member, why)) =
+            if let Some((member, mut why)) =
                 own.find_map(|member| Some((member, waits_for(kind, member)?)))
             {
+                if kind == kinds::CERTIFICATE {
+                    let challenges = kubernetes.list(kinds::CHALLENGE, member.namespace()).await?;
+                    why = issuance_problem(member, &challenges).unwrap_or(why);
+                }
                 return Ok(Poll::Pending(format!(
                     "{} {}: {why}",
                     kind.name,

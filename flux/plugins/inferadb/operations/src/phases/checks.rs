@@ -26,6 +26,8 @@ pub(crate) struct Checked {
     pub(crate) secrets: Secrets,
     /// The clusters in which Flux is not installed yet.
     pub(crate) without_flux: Vec<String>,
+    /// What the changes in DNS would break.
+    pub(crate) dns_warnings: Vec<String>,
 }
 
 impl Checked {
@@ -89,11 +91,9 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         None => "Docker is running".to_owned(),
     });
 
-    if let Some(domain) = deployment.domain()
-        && run.includes(Phase::Infrastructure)
-        && let Some(zone) = deployment.zone().await?
-    {
-        delegation::check(run, domain, &zone).await?;
+    let mut dns_warnings = Vec::new();
+    if run.includes(Phase::Infrastructure) {
+        dns_warnings = Box::pin(delegation::warnings(run)).await?;
     }
     let git = git::check(run, !without_flux.is_empty()).await;
     let git = git.inspect_err(|_| note_questions(run))?;
@@ -108,6 +108,7 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         has_images,
         secrets,
         without_flux,
+        dns_warnings,
     })
 }
 

@@ -1,45 +1,105 @@
-//! Checks that the internet finds the environment's DNS zone. Until it does, no certificate is
-//! issued.
+//! The delegation of the environment's DNS zone. Until it exists, no certificate is issued.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::time::Duration;
 
-use inferadb_terminal::error::{Error, Result};
+use futures_util::future::try_join_all;
+use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_message;
 use provider_requests::account::Zone;
-use simple_dns::rdata::RData;
-use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, TYPE};
-use tokio::net::UdpSocket;
+use simple_dns::TYPE;
 
 use super::run::Run;
+use crate::dns::{self, Dns, normalize};
 use crate::progress::{Poll, Step, wait_until};
 
-const ATTEMPTS: usize = 3;
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
+/// The records that most domains have. Name servers do not list a zone.
+const COMMON_RECORDS: [(&str, &[TYPE]); 6] = [
+    ("", &[TYPE::A, TYPE::AAAA, TYPE::MX, TYPE::TXT]),
+    ("www.", &[TYPE::A, TYPE::CNAME]),
+    ("mail.", &[TYPE::A, TYPE::CNAME]),
+    ("autodiscover.", &[TYPE::CNAME]),
+    ("_dmarc.", &[TYPE::TXT, TYPE::CNAME]),
+    ("*.", &[TYPE::A, TYPE::CNAME]),
+];
 
-/// Fails unless the domain is delegated to the zone.
-pub(super) async fn check(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()> {
-    let step = Step::start(format!("Checking the delegation of {domain}"));
-    if let Poll::Pending(problem) = compare(run, domain, zone).await? {
-        return Err(Error::new(problem).next(instruction(domain, zone)));
+/// Says what the delegation would break, unless the domain is delegated already.
+pub(super) async fn warnings(run: &Run<'_>) -> Result<Vec<String>> {
+    let (Some(domain), Some(dns)) = (run.deployment.domain(), run.options.dns.open().await?) else {
+        return Ok(Vec::new());
+    };
+    let zone = run.deployment.zone().await?;
+    let _step = Step::start(format!("Looking up {domain}"));
+    let look = async {
+        match zone {
+            Some(zone) if matches!(compare(&dns, domain, &zone).await?, Poll::Done(())) => {
+                Ok(Vec::new())
+            }
+            _ => losses(&dns, domain).await,
+        }
+    };
+    Ok(Box::pin(look).await.unwrap_or_else(|error| {
+        vec![format!(
+            "It is not known what the delegation of {domain} would break: {}.",
+            error.problem()
+        )]
+    }))
+}
+
+async fn losses(dns: &Dns, domain: &str) -> Result<Vec<String>> {
+    let mut found = Vec::new();
+    for (prefix, kinds) in COMMON_RECORDS {
+        let name = format!("{prefix}{domain}");
+        let values = try_join_all(kinds.iter().map(|kind| dns.values(&name, *kind))).await?;
+        let kinds = kinds.iter().zip(values).filter(|(_, it)| !it.is_empty());
+        let kinds: Vec<String> = kinds.map(|(kind, _)| format!("{kind:?}")).collect();
+        if !kinds.is_empty() {
+            found.push(format!("{name} ({})", kinds.join(", ")));
+        }
     }
-    step.finish(format!("{domain} is delegated"));
+    let mut warnings = Vec::new();
+    if !found.is_empty() {
+        warnings.push(format!(
+            "{domain} is in use. Its delegation ends these records, and all others below it: {}. \
+             Mail and sites would stop. Copy the records to the new zone first, or choose an unused \
+             subdomain as `domain`.",
+            found.join(", ")
+        ));
+    }
+    if !dns.values(domain, TYPE::DS).await?.is_empty() {
+        warnings.push(format!(
+            "{domain} uses DNSSEC, and the new zone does not. Delete its DS record a day before the \
+             delegation, or none of its names will resolve."
+        ));
+    }
+    Ok(warnings)
+}
+
+/// Tells the user to delegate the domain, so that this can happen while the clusters are created.
+pub(super) async fn announce(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()> {
+    if let Some(dns) = run.options.dns.open().await?
+        && let Ok(Poll::Done(())) = compare(&dns, domain, zone).await
+    {
+        return Ok(());
+    }
+    print_message(&instruction(domain, zone));
     Ok(())
 }
 
-/// Waits until the user has delegated the domain to a new zone.
+/// Waits until the user has delegated the domain. cert-manager must not start before that, because
+/// its resolver would keep the earlier name servers.
 pub(super) async fn wait(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()> {
+    let Some(dns) = run.options.dns.open().await? else {
+        return Ok(());
+    };
     let step = Step::start(format!("Waiting for the delegation of {domain}"));
-    print_message(&instruction(domain, zone));
-    let waited = wait_until(&step, run.options.timeout, async || {
-        compare(run, domain, zone).await
-    })
-    .await;
-    waited.map_err(|error| {
-        error
-            .next("No cluster was created yet. Run the command again once the domain is delegated.")
-    })?;
+    let check = async || {
+        Ok(match compare(&dns, domain, zone).await? {
+            Poll::Pending(it) => Poll::Pending(format!("{it}. {}", instruction(domain, zone))),
+            done @ Poll::Done(()) => done,
+        })
+    };
+    let waited = wait_until(&step, run.options.timeout, check).await;
+    waited.map_err(dns::not_seen)?;
     step.finish(format!("{domain} is delegated"));
     Ok(())
 }
@@ -51,89 +111,17 @@ fn instruction(domain: &str, zone: &Zone) -> String {
     )
 }
 
-async fn compare(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<Poll<()>> {
-    let actual = name_servers(resolver(run).await?, domain).await?;
-    let expected: BTreeSet<String> = zone
-        .name_servers
-        .iter()
-        .map(|server| normalize(server))
-        .collect();
-    Ok(if actual.is_empty() {
-        Poll::Pending(format!("{domain} is not delegated"))
-    } else if actual.is_subset(&expected) {
-        Poll::Done(())
-    } else {
-        Poll::Pending(format!(
+async fn compare(dns: &Dns, domain: &str, zone: &Zone) -> Result<Poll<()>> {
+    let answers = dns.values_by_server(domain, TYPE::NS).await?;
+    let expected: BTreeSet<String> = zone.name_servers.iter().map(|it| normalize(it)).collect();
+    let mut answers = answers.iter();
+    let other = answers.find(|it| it.is_empty() || !it.is_subset(&expected));
+    Ok(match other {
+        None => Poll::Done(()),
+        Some(servers) if servers.is_empty() => Poll::Pending(format!("{domain} is not delegated")),
+        Some(servers) => Poll::Pending(format!(
             "{domain} is delegated to other name servers: {}",
-            Vec::from_iter(actual).join(" ")
-        ))
+            Vec::from_iter(servers.iter().map(String::as_str)).join(" ")
+        )),
     })
-}
-
-fn normalize(name: &str) -> String {
-    name.trim_end_matches('.').to_lowercase()
-}
-
-async fn resolver(run: &Run<'_>) -> Result<SocketAddr> {
-    let settings = tokio::fs::read_to_string("/etc/resolv.conf")
-        .await
-        .unwrap_or_default();
-    let configured = settings.lines().find_map(|line| {
-        line.strip_prefix("nameserver")?
-            .trim()
-            .parse::<IpAddr>()
-            .ok()
-    });
-    let resolver = run
-        .options
-        .resolver
-        .or(configured.map(|address| SocketAddr::new(address, 53)));
-    resolver.ok_or_else(|| Error::new("this machine has no DNS server").next("Pass `--resolver`."))
-}
-
-/// Looks up the NS records of a domain. The standard library can only look up addresses.
-async fn name_servers(resolver: SocketAddr, domain: &str) -> Result<BTreeSet<String>> {
-    let invalid = |error| Error::new(format!("cannot look up `{domain}`: {error}"));
-    let mut query = Packet::new_query(rand::random());
-    query.set_flags(PacketFlag::RECURSION_DESIRED);
-    query.questions.push(Question::new(
-        Name::new(domain).map_err(invalid)?,
-        TYPE::NS.into(),
-        CLASS::IN.into(),
-        false,
-    ));
-    let request = query.build_bytes_vec().map_err(invalid)?;
-    let exchange = async || {
-        let any = if resolver.is_ipv4() {
-            IpAddr::from(Ipv4Addr::UNSPECIFIED)
-        } else {
-            Ipv6Addr::UNSPECIFIED.into()
-        };
-        let socket = UdpSocket::bind((any, 0)).await.ok()?;
-        socket.connect(resolver).await.ok()?;
-        socket.send(&request).await.ok()?;
-        let mut buffer = vec![0; 4096];
-        let length = socket.recv(&mut buffer).await.ok()?;
-        let answer = Packet::parse(buffer.get(..length)?)
-            .ok()
-            .filter(|answer| answer.id() == query.id())?;
-        let records = answer
-            .answers
-            .iter()
-            .filter(|record| normalize(&record.name.to_string()) == domain);
-        let servers = records.filter_map(|record| match &record.rdata {
-            RData::NS(server) => Some(normalize(&server.0.to_string())),
-            _ => None,
-        });
-        Some(servers.collect())
-    };
-    for _ in 0..ATTEMPTS {
-        if let Ok(Some(servers)) = tokio::time::timeout(ANSWER_TIMEOUT, exchange()).await {
-            return Ok(servers);
-        }
-    }
-    Err(
-        Error::unreachable(format!("the DNS server {resolver} does not answer"))
-            .next("Pass another one with `--resolver`."),
-    )
 }

@@ -67,12 +67,14 @@ pub(crate) async fn apply_account(
 
 pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -> Result<()> {
     let deployment = run.deployment;
-    if let (Some((_, RegionPlan::NeedsZone)), Some(domain)) = (regions.first(), deployment.domain())
-    {
+    let mut delegated = None;
+    if let Some(domain) = deployment.domain() {
         let zone = deployment.zone().await?.ok_or_else(|| {
-            Error::new(format!("the zone {domain} does not exist")).next("Run the command again.")
+            Error::new(format!("the zone {domain} does not exist"))
+                .next("Run the command without `--only`.")
         })?;
-        delegation::wait(run, domain, &zone).await?;
+        Box::pin(delegation::announce(run, domain, &zone)).await?;
+        delegated = Some((domain, zone));
     }
     for (cluster, plan) in regions {
         let planned = match plan {
@@ -85,7 +87,11 @@ pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -
             .apply(&cluster.name, run.options.max_disruption)
             .await?;
     }
-    Box::pin(deployment.complete_regions()).await
+    Box::pin(deployment.complete_regions()).await?;
+    match delegated {
+        Some((domain, zone)) => Box::pin(delegation::wait(run, domain, &zone)).await,
+        None => Ok(()),
+    }
 }
 
 /// Plans a new region. Fails if the plan does more than create, because the user has approved

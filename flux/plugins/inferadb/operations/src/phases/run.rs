@@ -1,12 +1,12 @@
 //! The phases of one command, and what they work on.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ValueEnum;
 
 use crate::deployment::Deployment;
+use crate::dns::DnsArgs;
 use crate::inventory::Cluster;
 use crate::terraform::Disruption;
 
@@ -38,9 +38,9 @@ pub(crate) struct Options {
     pub(crate) push: bool,
     pub(crate) dry_run: bool,
     pub(crate) max_disruption: Option<Disruption>,
-    /// For the DNS delegation, and for each Kustomization.
+    /// For each change in DNS, and for each Kustomization.
     pub(crate) timeout: Duration,
-    pub(crate) resolver: Option<SocketAddr>,
+    pub(crate) dns: DnsArgs,
     pub(crate) age_key_file: Option<PathBuf>,
 }
 

@@ -94,7 +94,7 @@ fn overview(preview: &Preview) -> String {
             None if preview.is_offline => {}
             None => {
                 lines
-                    .push("create everything, once you have delegated the new DNS zone".to_owned());
+                    .push("create everything, after the new DNS zone".to_owned());
             }
         }
         if region.has_commit {

@@ -33,6 +33,7 @@ const LISTED: &[Kind] = &[
     kinds::EXTERNAL_SECRET,
     kinds::CLUSTER_ISSUER,
     kinds::CERTIFICATE,
+    kinds::CHALLENGE,
     kinds::CANARY,
     kinds::GATEWAY,
     kinds::HTTP_ROUTE,

@@ -1,11 +1,11 @@
 //! The options of `apply`.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
 
+use crate::dns::DnsArgs;
 use crate::duration;
 use crate::inventory::RepositoryArgs;
 use crate::output::OutputArgs;
@@ -60,10 +60,8 @@ pub struct ApplyArgs {
     /// How long to wait for each Kustomization, and for a region to recover
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::parse)]
     pub(super) timeout: Duration,
-    /// DNS server with which a new region checks the delegation [default: the first in
-    /// /etc/resolv.conf]
-    #[arg(long, value_name = "ADDRESS:PORT")]
-    pub(super) resolver: Option<SocketAddr>,
+    #[command(flatten)]
+    pub(super) dns: DnsArgs,
     #[command(flatten)]
     pub(super) output: OutputArgs,
     #[command(flatten)]

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{print_error, print_message, print_note};
+use inferadb_terminal::output::{print_error, print_message, print_note, print_warning};
 use serde::Serialize;
 
 use crate::deployment::{Deployment, Plans, Purpose, RegionPlan};
@@ -102,7 +102,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
             yes: args.yes || args.plan.is_some(),
             max_disruption: args.chosen_limit(),
             timeout: args.timeout,
-            resolver: args.resolver,
+            dns: args.dns,
             ..Options::default()
         },
         deployment,
@@ -117,6 +117,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     preconditions::check_kept(&plans.regions, &steps)?;
     let base = format!("origin/{}", branch.name);
     let preview = Box::pin(plan(args, deployment, &plans, Some(&base))).await?;
+    checked.dns_warnings.iter().for_each(|it| print_warning(it));
     let health = Health::new(deployment, &args.target, args.timeout);
     let unfinished = Box::pin(preconditions::unfinished(
         &health, &running, &preview, &branch,

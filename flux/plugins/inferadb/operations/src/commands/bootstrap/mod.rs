@@ -8,7 +8,6 @@ mod pending;
 mod stand_in;
 mod summary;
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -19,6 +18,7 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message, print_note};
 
 use crate::deployment::{Deployment, Plans};
+use crate::dns::DnsArgs;
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
@@ -33,9 +33,9 @@ use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
 use summary::{Outcome, Summary};
 
-/// Create an environment, from an empty account to a cluster that serves InferaDB.
+/// Create an environment, from an empty account to a cluster that serves its apps.
 ///
-/// First checks the tools, credentials, quotas, Git token, images and DNS delegation. Then shows
+/// First checks the tools, credentials, quotas, Git token, images and DNS. Then shows
 /// the plan with its monthly cost, and asks. If the command is interrupted, run it again: it
 /// resumes. It never overwrites a secret. To change a running environment, use `apply`.
 ///
@@ -83,12 +83,11 @@ pub struct BootstrapArgs {
     /// Run only this phase
     #[arg(long, value_enum, value_name = "PHASE", conflicts_with = "until")]
     only: Option<Phase>,
-    /// How long to wait for the DNS delegation, and for each Kustomization
+    /// How long to wait for each change in DNS, and for each Kustomization
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::parse)]
     timeout: Duration,
-    /// DNS server with which to check the delegation [default: the first in /etc/resolv.conf]
-    #[arg(long, value_name = "ADDRESS:PORT")]
-    resolver: Option<SocketAddr>,
+    #[command(flatten)]
+    dns: DnsArgs,
     /// Age key with which Flux decrypts files. With `--only flux`, it replaces the key that the
     /// cluster has
     #[arg(long, value_name = "FILE")]
@@ -118,7 +117,7 @@ impl BootstrapArgs {
                 .max_disruption
                 .or(self.yes.then_some(Disruption::Reboot)),
             timeout: self.timeout,
-            resolver: self.resolver,
+            dns: self.dns,
             age_key_file: self.age_key_file.clone(),
         }
     }

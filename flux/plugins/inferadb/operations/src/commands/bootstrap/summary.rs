@@ -30,6 +30,7 @@ pub(super) struct Summary {
     changes: Vec<Root>,
     /// Whether the infrastructure can only be planned later, when the DNS zone exists.
     awaits_zone: bool,
+    dns_warnings: Vec<String>,
     new_secrets: Vec<&'static str>,
     installs_flux: Vec<String>,
     /// The costs of the whole environment in US dollars, by item.
@@ -97,6 +98,7 @@ impl Summary {
             pushes: checked.git.unpushed.clone(),
             changes: roots,
             awaits_zone: plans.regions.iter().any(|(_, plan)| plan.plan().is_none()),
+            dns_warnings: checked.dns_warnings.clone(),
             new_secrets: checked.secrets.new_keys(),
             installs_flux: checked.without_flux.clone(),
             monthly_costs: items
@@ -178,7 +180,7 @@ impl Report for Summary {
         if self.awaits_zone {
             table.row(&[
                 "  infrastructure",
-                "create everything, once you have delegated the new DNS zone",
+                "create everything, after the new DNS zone",
             ]);
         }
         if !self.installs_flux.is_empty() {
@@ -225,6 +227,7 @@ impl Report for Summary {
                 "The cost is not known: no price is known for nodes of type {name}."
             );
         }
+        text.extend(self.dns_warnings.iter().map(|it| format!("\n! {it}\n")));
         text
     }
 }

@@ -1,4 +1,4 @@
-//! The expiry of certificates.
+//! The issuance and the expiry of certificates.
 
 use time::{Duration, OffsetDateTime};
 
@@ -24,6 +24,12 @@ struct Expiry {
 }
 
 pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
+    for certificate in snapshot.objects(kinds::CERTIFICATE) {
+        let challenges = snapshot.objects(kinds::CHALLENGE);
+        if let Some(problem) = certificates::issuance_problem(certificate, challenges) {
+            status.warning(subject(kinds::CERTIFICATE, certificate), problem);
+        }
+    }
     let managed = snapshot
         .objects(kinds::CERTIFICATE)
         .iter()
