@@ -12,7 +12,10 @@ use super::resolver::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
+use super::session::Session;
 use crate::tree::read;
+
+const HOST: &str = "hello.example.com";
 
 struct Trial {
     laptop: Laptop,
@@ -35,9 +38,25 @@ fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
     (server, options)
 }
 
+/// Adds the record that a command asks for.
+async fn add_record(session: &mut Session, resolver: &Resolver, host: &str) {
+    session.wait_for("You can stop this command").await;
+    let output = session.output();
+    let (_, records) = output.split_once("At your DNS host").unwrap();
+    let record = records.lines().nth(1).unwrap().split_whitespace();
+    let [name, "A", address] = Vec::from_iter(record)[..] else {
+        panic!("{records}")
+    };
+    assert_eq!(name, host);
+    resolver.point(name, address);
+}
+
 impl Trial {
     async fn bootstrap() -> Self {
         let mut laptop = Laptop::on_digitalocean(Kind::Terraform).await;
+        laptop.variables.remove("INFERADB_SECRET_DNS_TOKEN");
+        let cloud = laptop.sandbox.digitalocean();
+        cloud.configure(sandbox::digitalocean::Config::limit_to_new_account);
         let commands = section("deploy/your-app.md", "Run it on DigitalOcean");
         let [init, create, bootstrap, _curl] = &commands[..] else {
             panic!("the guide has other commands: {commands:?}")
@@ -52,43 +71,42 @@ impl Trial {
             .await
             .succeeds();
         let resolver = Resolver::start();
-        resolver.delegate(&["ns1.digitalocean.com", "ns2.digitalocean.com"]);
-        let (_gateway, smoke) = start_gateway(&laptop, "example.com");
+        resolver.point(HOST, "192.0.2.1");
+        let (_gateway, smoke) = start_gateway(&laptop, HOST);
         let bootstrap = format!("{bootstrap} --yes --resolver {} {smoke}", resolver.address);
-        let both = "Set `INFERADB_SECRET_DNS_TOKEN`, `INFERADB_SECRET_WEBHOOK_URL`";
-        assert_fails(
-            &laptop,
-            &format!("INFERADB_SECRET_DNS_TOKEN= {bootstrap}"),
-            both,
-        )
-        .await;
+        assert_fails(&laptop, &bootstrap, "Set `INFERADB_SECRET_WEBHOOK_URL`").await;
 
         let url = "https://pager.example.com".to_owned();
         laptop
             .variables
             .insert("INFERADB_SECRET_WEBHOOK_URL".to_owned(), url);
         let cluster = LiveCluster::start(&laptop, "trial-nyc1").await;
-        let output = laptop.run(&bootstrap).await.succeeds();
+        let mut session = laptop.spawn(&bootstrap);
         for expected in [
-            "operations is ready",
+            "its HTTPS fails until",
+            "Applying the account",
             "app-hello is ready",
-            "serves your apps",
+            "hello.example.com points to 192.0.2.1",
         ] {
-            assert!(output.contains(expected), "{expected}: {output}");
+            session.wait_for(expected).await;
         }
+        // The user stops the command here. cert-manager has not asked any resolver.
+        drop(session);
+        let certificates = "get certificates -n envoy-gateway-system -o name";
+        assert!(!cluster.kubectl(certificates).await.contains(HOST));
+        let status = laptop.run("flux inferadb status trial").await.output;
+        assert!(status.contains("waits for its DNS record"), "{status}");
+
+        let mut session = laptop.spawn(&bootstrap);
+        add_record(&mut session, &resolver, HOST).await;
+        let output = session.finish().await.succeeds();
+        assert!(output.contains("serves your apps"), "{output}");
+        assert!(cluster.kubectl(certificates).await.contains(HOST));
         Self {
             laptop,
             cluster,
             resolver,
         }
-    }
-
-    fn records(&self) -> Vec<String> {
-        let records = self.laptop.documents_of("domain_record").into_iter();
-        let names = records.filter(|record| record["type"] == "A");
-        names
-            .map(|record| record["name"].as_str().unwrap().to_owned())
-            .collect()
     }
 
     /// Merges a change of the file, and approves its plan.
@@ -102,7 +120,11 @@ impl Trial {
              flux inferadb apply trial --plan ~/plan.json --resolver {} {smoke}",
             self.resolver.address
         );
-        self.laptop.run(&script).await.succeeds()
+        let mut session = self.laptop.spawn(&script);
+        if options.contains(host) {
+            add_record(&mut session, &self.resolver, host).await;
+        }
+        session.finish().await.succeeds()
     }
 
     async fn releases(&self) -> String {
@@ -197,12 +219,12 @@ impl Trial {
 #[ignore = "needs terraform, aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip, age, sops"]
 async fn an_app_gets_its_name_and_components_come_and_go() {
     let trial = Trial::bootstrap().await;
-    assert_eq!(trial.records(), ["@"]);
+    assert!(trial.laptop.documents_of("domain_record").is_empty());
     assert!(trial.releases().await.contains("kube-prometheus-stack"));
     trial.assert_is_confined().await;
 
     trial.store_a_secret().await;
-    let output = trial.apply("--components", "example.com").await;
+    let output = trial.apply("--components", HOST).await;
     assert!(output.contains("operations is ready"), "{output}");
     let releases = trial.releases().await;
     assert!(
@@ -215,19 +237,17 @@ async fn an_app_gets_its_name_and_components_come_and_go() {
         .await;
 
     // The old name fails until the change is complete.
-    let moved = "--with policies --set apps.hello.hosts=[www.example.com] \
+    let moved = "--with policies --set apps.hello.hosts=[www.example.org] \
                  --set apps.hello.registries=[ghcr.io/stefanprodan]";
-    let output = trial.apply(moved, "www.example.com").await;
-    assert!(output.contains("DNS record example.com"), "{output}");
-    assert_eq!(trial.records(), ["www"]);
+    trial.apply(moved, "www.example.org").await;
     assert!(trial.releases().await.contains("kyverno"));
 
     let without = "--components --set apps.hello.registries=null";
-    let output = trial.apply(without, "www.example.com").await;
+    let output = trial.apply(without, "www.example.org").await;
     assert!(output.contains("app-hello is ready"), "{output}");
     assert_eq!(trial.releases().await, releases);
 
     let destroy = "git pull -q && flux inferadb destroy trial --confirm trial";
     trial.laptop.run(destroy).await.succeeds();
-    assert_eq!(trial.records(), [""; 0]);
+    assert!(trial.laptop.names_of("droplet").is_empty());
 }

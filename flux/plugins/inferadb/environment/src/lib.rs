@@ -45,7 +45,7 @@ pub use flux::{ROLE_SETTINGS, Role};
 pub use generated_file::GeneratedFile;
 pub use homes::{Backend, Dns, HomeFacts, SecretCopies};
 pub use images::{Image, SERVICES};
-pub use names::{ABSENT_IN, DATABASE_CLIENT_LABEL, GATEWAY_NAMESPACE};
+pub use names::{ABSENT_IN, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, GATEWAY_NAMESPACE};
 pub use pending::merged_changes;
 pub use prices::Prices;
 pub use rules::{GUARDED_SETTINGS, RULES};

@@ -10,3 +10,9 @@ pub const ABSENT_IN: &str = "inferadb.com/absent-in=";
 pub(crate) const DATABASE_LAYER: &str = "database";
 /// The Flux Kustomization of InferaDB's services.
 pub(crate) const INFERADB_LAYER: &str = "apps";
+/// The issuer for hosts whose DNS records the user keeps, and its folder in `flux/optional`.
+pub(crate) const HTTP_ISSUER: &str = "http-challenge";
+/// The annotation with such a host, on the Kustomization of its certificate.
+pub const EXTERNAL_HOST: &str = "inferadb.com/external-host";
+/// The annotation that lets that Kustomization start. The plugin sets it in the cluster.
+pub const DNS_CHECKED: &str = "inferadb.com/dns-checked";

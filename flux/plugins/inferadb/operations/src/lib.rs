@@ -17,6 +17,7 @@ mod dns;
 mod dns_record;
 mod doctor;
 pub mod duration;
+mod external_hosts;
 mod git;
 pub mod inventory;
 pub mod kubernetes;

@@ -7,6 +7,7 @@ use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_message;
 
 use crate::certificates::issuance_problem;
+use crate::external_hosts::{Records, awaited_by};
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::one_line;
@@ -27,6 +28,7 @@ pub(crate) struct Expected<'a> {
     pub(crate) excused: BTreeMap<String, String>,
     /// For each Kustomization.
     pub(crate) timeout: Duration,
+    pub(crate) records: Records<'a>,
 }
 
 /// Returns what to do if Flux does not become ready.
@@ -109,18 +111,27 @@ pub(crate) async fn wait(
                 .await
                 .map(Poll::Done)
         };
-        next = first_in_order(&wait_until(&step, expected.timeout, list).await?, &done);
+        let layers = wait_until(&step, expected.timeout, list).await?;
         if let Some(excuse) = excuse {
+            drop(step);
             print_message(&format!("! {name} {excuse}"));
         } else {
             step.finish(format!("{name} is ready"));
+        }
+        let first = first_in_order(&layers, &done);
+        next = first.map(|layer| layer.name().to_owned());
+        if first.and_then(awaited_by).is_some() {
+            let mut held: Vec<&Object> = layers.iter().collect();
+            held.retain(|it| awaited_by(it).is_some() && !expected.excused.contains_key(it.name()));
+            Box::pin(expected.records.wait(cluster, kubernetes, held, expected.timeout)).await?;
         }
     }
     Ok(())
 }
 
-/// Returns a Kustomization that is not done, if possible one whose dependencies are.
-fn first_in_order(kustomizations: &[Object], done: &[String]) -> Option<String> {
+/// Returns a Kustomization that is not done, if possible one whose dependencies are. Those that wait
+/// for a DNS record come last, so that no client moves before the apps are ready.
+fn first_in_order<'a>(kustomizations: &'a [Object], done: &[String]) -> Option<&'a Object> {
     let is_done = |name: &str| done.iter().any(|other| other == name);
     let waiting = kustomizations
         .iter()
@@ -131,9 +142,7 @@ fn first_in_order(kustomizations: &[Object], done: &[String]) -> Option<String> 
             .iter()
             .any(|it| !is_done(it["name"].as_str().unwrap_or_default()))
     };
-    waiting
-        .min_by_key(is_blocked)
-        .map(|object| object.name().to_owned())
+    waiting.min_by_key(|object| (awaited_by(object).is_some(), is_blocked(object)))
 }
 
 async fn state(kubernetes: &Kubernetes, name: &str) -> Result<Poll<()>> {

@@ -31,7 +31,7 @@ pub struct NewApp {
     /// Port on which the image serves HTTP
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     pub port: u16,
-    /// Host name within the environment's domain, or below `localhost` on Docker; can be repeated
+    /// Host name in any domain of yours, or below `localhost` on Docker; can be repeated
     #[arg(
         long = "host",
         value_name = "HOST",

@@ -9,7 +9,7 @@ use super::kustomization::{Kustomization, Patches, TEMPLATES};
 use super::layers::Layers;
 use super::role::Role;
 use crate::error::Result;
-use crate::names::{ABSENT_IN, DATABASE_CLIENT_LABEL};
+use crate::names::{ABSENT_IN, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, HTTP_ISSUER};
 use crate::settings::{App, listener_of, name_for};
 use crate::yaml_edit;
 
@@ -57,15 +57,35 @@ pub(super) fn text(
     for host in &app.hosts {
         let mut certificate = layers.of_release("host", "flux/infrastructure/host".into(), vec![]);
         certificate.name = layer_of_host(name, host);
+        let settings = layers.environment.settings();
+        let mut issuer = settings.issuer_of_apps();
+        if settings.is_external(host) {
+            issuer = HTTP_ISSUER;
+            certificate.values.extend(wait_for_record(host));
+        }
         let variables = json!({
             "LISTENER": listener_of(host),
             "DNS_NAMES": json!([host]).to_string(),
-            "ISSUER": layers.environment.settings().issuer_of_apps(),
+            "ISSUER": issuer,
         });
         certificate.values.push((VARIABLES, variables));
         documents.push(certificate.text(release)?);
     }
     Ok(documents.join("---\n"))
+}
+
+/// Holds back a certificate until the plugin has seen the host's record. cert-manager's resolver
+/// would keep an earlier answer (ADR 0048).
+fn wait_for_record(host: &str) -> [(&'static [&'static str], Json); 2] {
+    let is_checked = format!("'{DNS_CHECKED}' in self.metadata.annotations");
+    let dependencies = json!([
+        { "name": "configs" },
+        { "name": "flux-system", "readyExpr": is_checked },
+    ]);
+    [
+        (&["metadata", "annotations"], json!({ EXTERNAL_HOST: host })),
+        (&["spec", "dependsOn"], dependencies),
+    ]
 }
 
 /// Returns the patches that remove an app from a standby, and that give its pods what InferaDB's

@@ -6,6 +6,7 @@
 use inferadb_fleet::repository::tree::Tree;
 
 use crate::environment::Environment;
+use crate::names::HTTP_ISSUER;
 use crate::settings::{Alerts, App, Component, Region};
 
 /// The conditions that hold in a cluster.
@@ -35,7 +36,8 @@ impl Parts {
             ("unencrypted", !region.pod_encryption),
             ("domain", settings.domain.is_some()),
             (settings.issuer_of_inferadb(), has_inferadb),
-            (settings.issuer_of_apps(), has_hosts),
+            (settings.issuer_of_apps(), settings.hosts().any(|it| !settings.is_external(it))),
+            (HTTP_ISSUER, settings.hosts().any(|it| settings.is_external(it))),
             ("apps", !settings.apps.is_empty()),
             ("alerts", !receivers.is_empty()),
             (

@@ -40,8 +40,8 @@ pub(crate) const PLATFORM_NAMESPACES: &[&str] = &[
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct App {
-    /// Its host names within `domain`, or below `localhost` on Docker. Each gets a listener, a DNS
-    /// record and a certificate. Defaults to none.
+    /// Its host names, which are below `localhost` on Docker. Each gets a listener and a certificate,
+    /// and within `domain` also a DNS record. Defaults to none.
     #[serde(default)]
     #[schemars(inner(pattern(formats::HOST), length(max = 253)))]
     #[schemars(example = ["example.com", "*.example.com"])]

@@ -91,7 +91,8 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
     #[change(Upwards(Way::Keep))]
     pub state_encryption: bool,
-    /// Domain that you delegate to this environment. A trial needs it only for apps with `hosts`.
+    /// Domain that you delegate to this environment, such as an unused subdomain. Apps need it only
+    /// for wildcards, for several regions, and for a bare domain on AWS.
     #[schemars(pattern(formats::DOMAIN), example = &"staging.example.com")]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
     #[change(Never(Way::NewEnvironment))]
@@ -367,7 +368,7 @@ impl Settings {
         })
     }
 
-    /// Returns the domain in which all hosts are. A trial may have none.
+    /// Returns the domain whose records the environment manages, if it has one.
     pub fn zone(&self) -> Option<&str> {
         let on_docker = (!self.profile.is_on_cloud()).then_some("localhost");
         self.domain.as_deref().or(on_docker)
@@ -376,6 +377,16 @@ impl Settings {
     /// Returns the apps that clients can reach.
     pub fn apps_with_hosts(&self) -> impl Iterator<Item = (&String, &App)> {
         self.apps.iter().filter(|(_, app)| !app.hosts.is_empty())
+    }
+
+    /// Returns whether the user keeps the DNS record of a host, because it is outside of the zone.
+    pub fn is_external(&self, host: &str) -> bool {
+        self.zone().is_none_or(|zone| record_name(host, zone).is_none())
+    }
+
+    /// Returns the hosts of all apps.
+    pub fn hosts(&self) -> impl Iterator<Item = &String> {
+        self.apps.values().flat_map(|app| &app.hosts)
     }
 
     /// Returns the name of each record of the apps in `domain`, with the path of its health check.
@@ -410,7 +421,7 @@ impl Settings {
         }
     }
 
-    /// Returns the issuer of the apps' certificates.
+    /// Returns the issuer of the certificates for hosts in the zone.
     pub(crate) const fn issuer_of_apps(&self) -> &'static str {
         match self.domain {
             Some(_) => "letsencrypt-production",

@@ -20,15 +20,16 @@ pub(super) fn region(environment: &Environment, region: &Region) -> Body {
         "zones": region.zones,
         "cidr_block": region.cidr_block,
     });
+    let has_name = settings.domain.is_some() || settings.hosts().next().is_some();
     // The gateway admits and limits clients by their address, so it needs the PROXY protocol.
     let access = match environment.profile() {
         Profile::Dev => json!({}),
-        // Without a domain, no probe has to reach the ingress, so its security group can be as
-        // strict as the gateway.
+        // Without a public name, no probe or challenge has to reach the ingress, so its security
+        // group can be as strict as the gateway.
         Profile::Trial => json!({
             "topology": "public",
             "ingress_proxy_protocol": true,
-            "ingress_allowed_cidrs": settings.domain.is_none().then_some(&settings.allowed_client_cidrs),
+            "ingress_allowed_cidrs": (!has_name).then_some(&settings.allowed_client_cidrs),
             "dns": dns(environment, region),
         }),
         Profile::Staging | Profile::Production => {

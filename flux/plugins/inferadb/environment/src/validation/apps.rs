@@ -1,5 +1,7 @@
 //! The names of the user's apps. No app may get the namespace or the requests of another.
 
+use clouds::ProviderType;
+
 use crate::settings::{
     Checked, PLATFORM_NAMESPACES, Problem, Settings, hosts_overlap, record_name, require,
 };
@@ -81,16 +83,8 @@ pub(super) fn check(settings: &Settings) -> Checked {
 }
 
 fn check_zone(settings: &Settings, host: &str) -> Result<(), String> {
-    let Some(zone) = settings.zone() else {
-        return Err(format!(
-            "`{host}` needs a DNS zone. Set `domain` before `bootstrap`."
-        ));
-    };
-    if record_name(host, zone).is_none() {
-        return Err(format!(
-            "`{host}` is not within `{zone}`, so it can get no record and no certificate. Use a \
-             name such as `www.{zone}`."
-        ));
+    if settings.is_external(host) {
+        return check_external(settings, host);
     }
     let mut delegations = settings.delegations.keys();
     match delegations.find(|subdomain| record_name(host, subdomain).is_some()) {
@@ -99,4 +93,33 @@ fn check_zone(settings: &Settings, host: &str) -> Result<(), String> {
         )),
         None => Ok(()),
     }
+}
+
+/// The user points such a host to one load balancer, and its certificate has an HTTP challenge.
+fn check_external(settings: &Settings, host: &str) -> Result<(), String> {
+    if !settings.profile.is_on_cloud() {
+        return Err(format!(
+            "`{host}` is not within `localhost`, so nothing resolves it to this machine. Use a name \
+             such as `www.localhost`."
+        ));
+    }
+    let is_on_aws = settings.regions.iter().any(|it| it.cloud == ProviderType::Aws);
+    let (reason, domain) = if let Some(parent) = host.strip_prefix("*.") {
+        ("a wildcard's certificate needs a DNS challenge", parent)
+    } else if settings.regions.len() > 1 {
+        ("its record must move between the regions", host)
+    } else if is_on_aws && host.split('.').count() == 2 {
+        ("a load balancer on AWS needs a CNAME record, which a bare domain cannot have", host)
+    } else {
+        return Ok(());
+    };
+    let next_step = match &settings.domain {
+        Some(zone) => format!("Use a name within `{zone}`."),
+        None if domain.split('.').count() > 2 => format!("Set `domain` to `{domain}`."),
+        None => format!(
+            "Set `domain` to an unused subdomain such as `app.{domain}`, and use a name within it. To \
+             keep this name, set it to `{domain}`, which moves all its records."
+        ),
+    };
+    Err(format!("`{host}` needs a DNS zone of the environment, because {reason}. {next_step}"))
 }

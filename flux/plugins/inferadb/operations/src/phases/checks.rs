@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
-use std::time::Duration;
 
 use clouds::ProviderType;
 use inferadb_terminal::error::Result;
@@ -13,6 +12,7 @@ use super::git::{self, Git};
 use super::run::{Phase, Run};
 use super::secrets::{self, Secrets};
 use super::{agent_image, delegation, docker_host, flux, images, prerequisites, quotas};
+use crate::external_hosts::{self, Records};
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::progress::Step;
@@ -32,7 +32,7 @@ pub(crate) struct Checked {
 
 impl Checked {
     /// Returns what to wait for. Dev can run without InferaDB's images.
-    pub(crate) fn expected(&self, timeout: Duration) -> Expected<'_> {
+    pub(crate) fn expected<'a>(&'a self, run: &Run<'a>) -> Expected<'a> {
         let mut excused = BTreeMap::new();
         if !self.has_images {
             let reason = "cannot become ready without the images";
@@ -41,7 +41,11 @@ impl Checked {
         Expected {
             commit: self.git.commit.as_deref(),
             excused,
-            timeout,
+            timeout: run.options.timeout,
+            records: Records {
+                deployment: run.deployment,
+                dns: run.options.dns,
+            },
         }
     }
 }
@@ -94,6 +98,15 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
     let mut dns_warnings = Vec::new();
     if run.includes(Phase::Infrastructure) {
         dns_warnings = Box::pin(delegation::warnings(run)).await?;
+    }
+    let settings = deployment.settings();
+    let hosts = settings.hosts().map(String::as_str);
+    let hosts: Vec<&str> = hosts.filter(|host| settings.is_external(host)).collect();
+    if !hosts.is_empty()
+        && !without_flux.is_empty()
+        && let Some(dns) = run.options.dns.open().await?
+    {
+        dns_warnings.extend(Box::pin(external_hosts::warnings(&dns, hosts.into_iter())).await);
     }
     let git = git::check(run, !without_flux.is_empty()).await;
     let git = git.inspect_err(|_| note_questions(run))?;

@@ -135,7 +135,7 @@ impl Target {
         let apps = cluster.apps.iter();
         for (app, entry) in apps.filter(|(_, it)| it.database == with_database) {
             for host in &entry.hosts {
-                // Only Docker has no domain for Let's Encrypt.
+                // Let's Encrypt cannot reach Docker.
                 let secret = cluster.is_on_docker().then(|| secret_of(host));
                 let url = Some(Origin::of(cluster, name_for(host)));
                 let endpoint = Endpoint::find(cluster, args, url, secret.as_deref()).await?;

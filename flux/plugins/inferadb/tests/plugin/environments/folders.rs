@@ -102,7 +102,7 @@ fn some_environment_selects_each_folder() {
         let options = format!(
             "--components {IN_EVERY_PROFILE},{ONLY_IN_FULL} --image-repository ghcr.io/acme \
              --image-signer https://github.com/acme/sign --set private_registry=true {ALERTS} {}",
-            app_with_host("shop.example.com")
+            app_with_host(r#"shop.example.com","shop.example.org"#)
         );
         user.init_for_apps("production", home, &options);
         selected.extend(selected_in(user.repo.path()));

@@ -230,8 +230,8 @@ fn no_app_can_take_a_name_that_is_not_its_own() {
             "api.example.com",
             "overlaps with `api.example.com` of `inferadb`",
         ),
-        ("example.org", "is not within `example.com`"),
-        ("myexample.com", "is not within `example.com`"),
+        ("example.org", "Use a name within `example.com`"),
+        ("*.myexample.com", "needs a DNS challenge"),
         (
             "*.blog.example.com,a.blog.example.com",
             "includes `a.blog.example.com`",
@@ -243,7 +243,26 @@ fn no_app_can_take_a_name_that_is_not_its_own() {
     }
     user.refuses("qa --set apps.monitoring.port=1", "belongs to the platform");
     let trial = User::with("trial");
-    trial.refuses("qa --set apps.blog.hosts=[example.com]", "Set `domain`");
+    let bare = "qa --set apps.blog.hosts=[example.com]";
+    trial.refuses(bare, "subdomain such as `app.example.com`");
+}
+
+#[test]
+#[ignore = "needs kustomize, charts, schemas"]
+fn a_host_outside_of_the_domain_gets_an_http_challenge() {
+    let user = User::with("production");
+    user.init("qa --set apps.shop.hosts=[shop.example.com,shop.example.org]");
+    user.repo.write("apps/qa/shop/kustomization.yaml", "resources: []\n");
+    user.deploy();
+    let objects = user.objects("qa-fra1");
+    let issuer = |host| &objects.get("Certificate", host)["spec"]["issuerRef"]["name"];
+    assert_eq!(issuer("shop.example.com"), "letsencrypt-production");
+    assert_eq!(issuer("shop.example.org"), "http-challenge");
+    let solver = &objects.get("ClusterIssuer", "http-challenge")["spec"]["acme"]["solvers"][0];
+    assert!(solver["http01"].is_object() && solver["dns01"].is_null());
+    let root = user.read("terraform/environments/qa/fra1/main.tf");
+    assert!(!root.contains("example.org"), "{root}");
+    user.refuses("qa --region eu-west-1", "must move between the regions");
 }
 
 #[test]

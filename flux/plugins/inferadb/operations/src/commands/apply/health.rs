@@ -11,7 +11,10 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_warning};
 use serde_json::json;
 
+use super::args::ApplyArgs;
 use super::baseline::{self, Baseline};
+use crate::dns::DnsArgs;
+use crate::external_hosts::Records;
 use crate::database::Sample;
 use crate::deployment::Deployment;
 use crate::git::Branch;
@@ -32,6 +35,7 @@ pub(super) struct Health<'a> {
     pub(super) deployment: &'a Deployment,
     target: &'a TargetArgs,
     timeout: Duration,
+    dns: DnsArgs,
     /// Whether the last smoke test has passed.
     has_passed: Cell<bool>,
 }
@@ -79,15 +83,12 @@ pub(super) async fn check_replicates(standby: &Cluster) -> Result<()> {
 }
 
 impl<'a> Health<'a> {
-    pub(super) fn new(
-        deployment: &'a Deployment,
-        target: &'a TargetArgs,
-        timeout: Duration,
-    ) -> Self {
+    pub(super) fn new(deployment: &'a Deployment, args: &'a ApplyArgs) -> Self {
         Self {
             deployment,
-            target,
-            timeout,
+            target: &args.target,
+            timeout: args.timeout,
+            dns: args.dns,
             has_passed: Cell::new(false),
         }
     }
@@ -156,6 +157,10 @@ impl<'a> Health<'a> {
                 commit: Some(&branch.commit),
                 excused: baseline.stuck.iter().map(excuse).collect(),
                 timeout: self.timeout,
+                records: Records {
+                    deployment: self.deployment,
+                    dns: self.dns,
+                },
             };
             Box::pin(readiness::wait(cluster, &api, &expected)).await?;
         }

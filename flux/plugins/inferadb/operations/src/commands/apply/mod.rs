@@ -118,7 +118,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     let base = format!("origin/{}", branch.name);
     let preview = Box::pin(plan(args, deployment, &plans, Some(&base))).await?;
     checked.dns_warnings.iter().for_each(|it| print_warning(it));
-    let health = Health::new(deployment, &args.target, args.timeout);
+    let health = Health::new(deployment, args);
     let unfinished = Box::pin(preconditions::unfinished(
         &health, &running, &preview, &branch,
     ))

@@ -124,7 +124,7 @@ impl<'a> Progression<'a> {
         let api = self.install_flux(cluster, &branch).await?;
         let expected = Expected {
             commit: Some(&branch.commit),
-            ..self.checked.expected(self.args.timeout)
+            ..self.checked.expected(self.run)
         };
         Box::pin(readiness::wait(cluster, &api, &expected)).await?;
         if cluster.has_database() {

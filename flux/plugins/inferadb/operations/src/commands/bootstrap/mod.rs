@@ -237,7 +237,7 @@ async fn create<'a>(
                 Box::pin(flux::install(run, cluster, &kubernetes, &checked.git)).await?;
             }
             if run.includes(Phase::Ready) {
-                let expected = checked.expected(args.timeout);
+                let expected = checked.expected(run);
                 Box::pin(readiness::wait(cluster, &kubernetes, &expected)).await?;
             }
         }

@@ -35,7 +35,7 @@ use crate::terraform::Tool;
     --image-repository ghcr.io/example --image-tag v1.0.0
 
   # Create the smallest environment for your own apps
-  flux inferadb init trial --cloud digitalocean --domain example.com --components monitoring
+  flux inferadb init trial --cloud digitalocean --components monitoring
 
   # Add a standby in Ireland
   flux inferadb init qa --region eu-west-1
@@ -101,7 +101,8 @@ pub struct InitArgs {
     /// Email address for budget alerts
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
-    /// Domain that you delegate to the environment. A trial needs it only for your own apps
+    /// Domain that you delegate to the environment. Apps need it only for wildcards, for several
+    /// regions, and for a bare domain on AWS
     #[arg(long)]
     domain: Option<String>,
     /// Size of production's database. Choose it before `bootstrap`

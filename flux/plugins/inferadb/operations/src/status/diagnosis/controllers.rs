@@ -2,6 +2,7 @@
 
 use super::pods::pod_problems;
 use super::subject;
+use crate::external_hosts::awaited_by;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object, kinds};
 use crate::status::model::ClusterStatus;
@@ -71,14 +72,22 @@ pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus)
             );
         }
     }
+    for host in snapshot.objects(kinds::KUSTOMIZATION).iter().filter_map(awaited_by) {
+        let advice = format!(
+            "its certificate waits for its DNS record. Run `flux inferadb bootstrap {}`",
+            status.environment
+        );
+        status.warning(format!("Host {host}"), advice);
+    }
     for kind in [kinds::HELM_RELEASE, kinds::KUSTOMIZATION] {
         let waits = |object: &&Object| {
             object
                 .condition("Ready")
                 .is_some_and(|ready| ready.reason == "DependencyNotReady")
         };
-        let (waiting, others): (Vec<&Object>, Vec<&Object>) =
-            snapshot.objects(kind).iter().partition(waits);
+        let objects = snapshot.objects(kind).iter();
+        let objects = objects.filter(|it| awaited_by(it).is_none());
+        let (waiting, others): (Vec<&Object>, Vec<&Object>) = objects.partition(waits);
         for object in others {
             diagnose(kind, object, status);
         }
