@@ -3,6 +3,8 @@
 //! An encrypted file has [`HEADER`], a random salt, and the content in AES-256-GCM. Each file has
 //! its own key, which HKDF-SHA256 derives from the user's key and the salt.
 
+use std::path::PathBuf;
+
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, Salt};
 use zeroize::Zeroizing;
@@ -17,23 +19,34 @@ const SALT_LENGTH: usize = 32;
 /// The key is not stretched, so it must not be a password.
 const MIN_KEY_LENGTH: usize = 32;
 
+/// Returns the file in which `flux inferadb init` puts a new key.
+pub fn key_file() -> Option<PathBuf> {
+    Some(std::env::home_dir()?.join(".config/inferadb/encryption-key"))
+}
+
 /// The user's key. Has no `Debug`, because it is secret.
 pub struct EncryptionKey(Zeroizing<String>);
 
 impl EncryptionKey {
-    /// Returns the key in [`VARIABLE`], or `None` if that is unset or empty.
+    /// Returns the key in [`VARIABLE`], or else that in [`key_file`], if there is one.
     ///
     /// # Errors
     ///
-    /// If it is too short, or not text.
+    /// If it is too short, not text, or not readable.
     pub fn from_environment() -> Result<Option<Self>> {
-        let Some(value) = std::env::var_os(VARIABLE).filter(|value| !value.is_empty()) else {
+        if let Some(value) = std::env::var_os(VARIABLE).filter(|value| !value.is_empty()) {
+            return Self::new(&Zeroizing::new(value.into_string().unwrap_or_default())).map(Some);
+        }
+        let Some(file) = key_file().filter(|file| file.exists()) else {
             return Ok(None);
         };
-        Self::new(&Zeroizing::new(value.into_string().unwrap_or_default())).map(Some)
+        let text = std::fs::read_to_string(&file).map_err(|error| {
+            invalid(&format!("It is not set, and `{}` cannot be read: {error}", file.display()))
+        })?;
+        Self::new(&Zeroizing::new(text)).map(Some)
     }
 
-    /// Returns the key in [`VARIABLE`].
+    /// Like [`EncryptionKey::from_environment`], if a key is needed.
     ///
     /// # Errors
     ///

@@ -274,3 +274,39 @@ async fn enter_keeps_each_tag_and_opens_nothing() {
         read_yaml("environments/trial.yaml")["image_tags"]
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, kustomize, helm, gpg, unzip, age, sops"]
+async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
+    let mut laptop = Laptop::on_digitalocean(terraform_driver::Kind::Terraform).await;
+    laptop.variables.remove("INFERADB_ENCRYPTION_KEY");
+    std::fs::remove_file(laptop.home().join("bin/age-keygen")).unwrap();
+    let init = "flux inferadb init production --cloud digitalocean --components";
+    let mut session = laptop.spawn_on_terminal(init).await;
+    for (question, answer) in [
+        ("deploy.git]:", ""),
+        ("allowed to reach the apps", "0.0.0.0/0"),
+        ("team", ""),
+        ("Kubernetes and Talos APIs", "me"),
+        ("Kubernetes and Talos APIs from the internet", "203.0.113.7"),
+        ("sops/age/keys.txt", "n"),
+        ("[y/N] n", "y"),
+        ("inferadb/encryption-key", "y"),
+        ("to the internet? [y/N]", "n"),
+        ("allowed to reach the apps", "198.51.100.0/24"),
+    ] {
+        session.answer(question, answer).await;
+    }
+    let output = session.finish().await.succeeds();
+    assert!(!output.contains("InferaDB"), "{output}");
+    let file: Json = serde_saphyr::from_str(&laptop.read("environments/production.yaml")).unwrap();
+    assert_eq!(file["admin_cidrs"][0], "203.0.113.7/32");
+    assert_eq!(file["allowed_client_cidrs"][0], "198.51.100.0/24");
+    let age = test_support::program("age-keygen").display().to_string();
+    let public = laptop.run(&format!("{age} -y ~/.config/sops/age/keys.txt")).await;
+    assert_eq!(file["secret_recipients"][0], public.succeeds().trim());
+    // It finds both keys without a variable, and the real `sops` accepts the generated ones.
+    let bootstrap = "flux inferadb bootstrap production --push --yes --until secrets && \
+                     flux inferadb plan production";
+    laptop.run(bootstrap).await.succeeds();
+}

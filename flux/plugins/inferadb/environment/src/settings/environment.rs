@@ -129,7 +129,7 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Cloud, Scope::HomeAws]))]
     #[change(Free)]
     pub activate_cost_tag: bool,
-    /// CIDR blocks allowed to reach InferaDB and your apps.
+    /// CIDR blocks allowed to reach the apps.
     #[serde(default)]
     #[schemars(with = "Vec<String>")]
     #[schemars(inner(pattern(formats::CIDR)))]

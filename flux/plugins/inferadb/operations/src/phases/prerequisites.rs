@@ -15,7 +15,7 @@ use crate::provider::Provider;
 use crate::terraform::Tool;
 use crate::variables;
 
-const HELM: &str = "Install Helm 4: https://helm.sh/docs/intro/install/";
+const HELM: &str = "Run `brew install helm`, or see https://helm.sh/docs/intro/install/";
 
 /// Fails with everything that is missing, except Terraform and the provider. Terraform manages the
 /// regions on `clouds`.
@@ -69,10 +69,9 @@ pub(crate) fn missing_programs(
     let has_secrets_in_git = environment
         .home()
         .is_some_and(|home| home.facts().secret_copies == SecretCopies::Git);
-    // A new cluster gets its own key, for which the secrets are encrypted.
     let encrypts = installs_flux && phases.contains(&Phase::Secrets) && has_secrets_in_git;
     [
-        ("git", true, "Install Git: https://git-scm.com/downloads"),
+        ("git", true, "Run `brew install git`, or see https://git-scm.com/downloads"),
         ("helm", installs_flux, HELM),
         (
             "docker",
@@ -82,14 +81,9 @@ pub(crate) fn missing_programs(
         (
             "flux",
             is_on_docker && installs_flux,
-            "Install the Flux CLI: https://fluxcd.io/flux/installation/",
+            "Run `brew install fluxcd/tap/flux`, or see https://fluxcd.io/flux/installation/",
         ),
-        ("sops", encrypts, "Install SOPS: https://getsops.io"),
-        (
-            "age-keygen",
-            encrypts,
-            "Install age: https://age-encryption.org",
-        ),
+        ("sops", encrypts, "Run `brew install sops`, or see https://getsops.io"),
     ]
     .into_iter()
     .filter(|(name, is_needed, _)| *is_needed && find_on_path(name).is_none())
@@ -109,7 +103,7 @@ pub(super) async fn helm_version() -> Result<String> {
     if major.parse::<u32>().is_ok_and(|major| major >= 4) {
         Ok(version.to_owned())
     } else {
-        Err(Error::new(format!("Helm {version} is too old")).next(HELM))
+        Err(Error::new(format!("Helm {version} is older than 4")).next(HELM))
     }
 }
 

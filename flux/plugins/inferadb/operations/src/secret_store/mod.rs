@@ -1,6 +1,7 @@
 //! The secrets of an environment, from which external-secrets copies them into the clusters. They
 //! are in the home's own store (`cloud`), or in files that `sops` has encrypted (`git`).
 
+pub(crate) mod age;
 pub mod catalog;
 mod cloud;
 pub(crate) mod export_marker;

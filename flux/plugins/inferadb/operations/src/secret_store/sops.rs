@@ -1,7 +1,7 @@
 //! Kubernetes Secrets whose values `sops` has encrypted for age keys. Values only pass through
 //! pipes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -118,30 +118,10 @@ impl Encrypted {
     }
 }
 
-/// Returns the public key and the private key.
-pub(super) async fn new_age_key() -> Result<(String, Secret)> {
-    let file = installed("age-keygen", "https://age-encryption.org")?
-        .output()
-        .await?;
-    let words: BTreeMap<&str, &str> = file
-        .expose()
-        .split_whitespace()
-        .filter_map(|word| Some((word.get(..4)?, word)))
-        .collect();
-    let (Some(public), Some(private)) = (words.get("age1"), words.get("AGE-")) else {
-        return Err(Error::new("`age-keygen` has printed no key").next("Install age 1.1 or later."));
-    };
-    let private = Secret::from((*private).to_owned()).conceal();
-    Ok(((*public).to_owned(), private))
-}
-
 /// The user's own `.sops.yaml` is for other files.
 fn sops() -> Result<Program> {
-    Ok(installed("sops", "https://getsops.io")?.args(["--config", "/dev/null"]))
-}
-
-fn installed(name: &str, site: &str) -> Result<Program> {
-    find_on_path(name).map(Program::new).ok_or_else(|| {
-        Error::new(format!("cannot find `{name}`")).next(format!("Install it from {site}"))
-    })
+    let path = find_on_path("sops").ok_or_else(|| {
+        Error::new("cannot find `sops`").next("Install it from https://getsops.io")
+    })?;
+    Ok(Program::new(path).args(["--config", "/dev/null"]))
 }

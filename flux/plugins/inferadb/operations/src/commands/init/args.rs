@@ -95,7 +95,7 @@ pub struct InitArgs {
     /// Whether clusters refuse unsigned images [default: true in the profile production]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     require_signatures: Option<bool>,
-    /// CIDR blocks allowed to reach InferaDB and your apps
+    /// CIDR blocks allowed to reach the apps
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     allowed_client_cidrs: Vec<String>,
     /// Email address for budget alerts
@@ -295,9 +295,14 @@ fn with_scheme(url: &str) -> String {
     }
 }
 
-/// Also accepts a list in YAML, because errors show one as their example.
+/// Also accepts a list in YAML, because errors show one as their example. An IP address stands for
+/// its CIDR block.
 pub(super) fn split_list(text: &str) -> Json {
     text.split([',', ' ', '[', ']', '"'])
         .filter(|item| !item.is_empty())
+        .map(|item| match item.parse::<std::net::Ipv4Addr>() {
+            Ok(address) => format!("{address}/32"),
+            Err(_) => item.to_owned(),
+        })
         .collect()
 }

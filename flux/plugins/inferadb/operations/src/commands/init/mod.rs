@@ -1,6 +1,7 @@
 //! `flux inferadb init`. `args` and `questions` fill in the environment's file.
 
 mod args;
+mod keys;
 mod questions;
 mod report;
 
@@ -31,10 +32,11 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     }
     let added = add_region(&mut draft, &args.region)?;
     args.apply_to(&mut draft)?;
-    questions::complete(&root, args, &mut draft).await?;
+    let asked = questions::complete(&root, args, &mut draft).await?;
     args.choose_ci(&mut draft).await?;
 
     start_over(&root, &mut draft, args.force).await?;
+    confirm_exposure(&previous, &mut draft, &asked, args.yes).await?;
     let fits_budget = args.proposes_budget(&draft);
     let (draft, environment, obsolete) = blocking(move || {
         if fits_budget {
@@ -46,7 +48,6 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
         Ok((draft, environment, obsolete))
     })
     .await?;
-    confirm_exposure(&environment, &previous, &draft, args.yes).await?;
     confirm_deletions(&environment, &obsolete, args.yes).await?;
 
     let ci = draft.get("ci").clone();
@@ -147,21 +148,29 @@ fn add_region(draft: &mut Draft, region: &NewRegion) -> Result<Option<String>> {
     Ok(added)
 }
 
+/// A refusal repeats the question, if the value is an answer.
 async fn confirm_exposure(
-    environment: &Environment,
     previous: &Draft,
-    draft: &Draft,
+    draft: &mut Draft,
+    asked: &[&str],
     is_approved: bool,
 ) -> Result<()> {
-    let settings = environment.settings();
-    for key in settings.open_to_the_internet() {
-        print_warning(&preview::exposure(environment, key));
-        if previous.get(key) != draft.get(key) {
-            let question = format!("Open {} to the internet?", environment.name());
-            prompt::confirm(&question, is_approved).await?;
+    let mut confirmed = Vec::new();
+    loop {
+        let copy = draft.clone();
+        let environment = blocking(move || Ok(copy.environment()?)).await?;
+        let mut open = environment.settings().open_to_the_internet().into_iter();
+        let Some(key) = open.find(|key| !confirmed.contains(key)) else {
+            return Ok(());
+        };
+        print_warning(&preview::exposure(&environment, key));
+        let question = format!("Open {} to the internet?", environment.name());
+        match prompt::confirm(&question, is_approved || previous.get(key) == draft.get(key)).await {
+            Ok(()) => confirmed.push(key),
+            Err(_) if asked.contains(&key) => questions::ask_for(draft, key, None).await?,
+            Err(error) => return Err(error),
         }
     }
-    Ok(())
 }
 
 /// Without its Terraform root, nothing can destroy a region, and it is still billed.

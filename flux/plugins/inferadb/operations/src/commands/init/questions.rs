@@ -4,12 +4,13 @@ use std::io::IsTerminal as _;
 use std::path::Path;
 
 use inferadb_environment::settings::schema;
-use inferadb_environment::{Draft, SERVICES};
+use inferadb_environment::{Component, Draft, SERVICES};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use inferadb_terminal::output::{print_message, print_note};
 use serde_json::json;
 
 use super::args::{InitArgs, split_list};
+use super::keys;
 use crate::deployment::account;
 use crate::git::origin_url;
 use crate::output::joined;
@@ -17,16 +18,18 @@ use crate::process::blocking;
 use crate::provider::{Project, Provider};
 use crate::{prompt, remote};
 
-/// How often a question is repeated after an invalid answer.
-const ATTEMPTS: usize = 3;
-
-/// Sets the missing values. Without a terminal, only what follows from the credentials and the
-/// checkout is filled in.
-pub(super) async fn complete(root: &Path, args: &InitArgs, draft: &mut Draft) -> Result<()> {
+/// Sets the missing values, and returns the keys that it has asked for. Without a terminal, only
+/// what follows from the credentials and the checkout is filled in.
+pub(super) async fn complete(
+    root: &Path,
+    args: &InitArgs,
+    draft: &mut Draft,
+) -> Result<Vec<&'static str>> {
+    let mut asked = Vec::new();
     // In a file that only the user has changed, a missing key may be misspelled. The error for
     // that has its line.
     if draft.is_saved() {
-        return Ok(());
+        return Ok(asked);
     }
     let has_terminal = std::io::stdin().is_terminal();
     let mut unset: Vec<(&str, String)> = Vec::new();
@@ -35,12 +38,15 @@ pub(super) async fn complete(root: &Path, args: &InitArgs, draft: &mut Draft) ->
         .into_iter()
         .find(|key| args.has_option(key) && unset.iter().all(|(it, _)| it != key))
     {
-        let option = format!("--{}", key.replace('_', "-"));
-        let schema = &schema()["properties"][key];
-        let description = schema["description"]
-            .as_str()
-            .unwrap_or(key)
-            .trim_end_matches('.');
+        // Staging and production with InferaDB need the key of a second person too.
+        let is_full = draft.get("profile") != "trial";
+        if key == "secret_recipients"
+            && has_terminal
+            && !(is_full && draft.components()?.contains(&Component::InferaDb))
+        {
+            draft.set(key, json!([keys::own_recipient().await?]))?;
+            continue;
+        }
         if key == "image_signer" {
             print_note(
                 "clusters will refuse unsigned images. To allow them, pass `--require-signatures=false`.",
@@ -48,17 +54,10 @@ pub(super) async fn complete(root: &Path, args: &InitArgs, draft: &mut Draft) ->
         }
         let default = find_default(root, draft, key, has_terminal).await;
         if has_terminal {
-            let example = schema["examples"][0].to_string();
-            let question = match &default {
-                Some(default) => format!("{description} [{default}]:"),
-                None => format!(
-                    "{description}, such as {}:",
-                    example.trim_matches(['"', '[', ']'])
-                ),
-            };
-            ask(draft, key, &question, &default.unwrap_or_default(), &option).await?;
+            ask_for(draft, key, default).await?;
+            asked.push(key);
         } else if default.is_none_or(|default| set(draft, key, &default).is_err()) {
-            unset.push((key, format!("{description}. Pass `{option}`.")));
+            unset.push((key, format!("{}. Pass `{}`.", description(key), option(key))));
         }
     }
     let errors = unset.into_iter();
@@ -67,7 +66,29 @@ pub(super) async fn complete(root: &Path, args: &InitArgs, draft: &mut Draft) ->
     if has_terminal && draft.is_new() && args.image_tag.is_empty() {
         ask_for_tags(draft).await?;
     }
-    Ok(())
+    if has_terminal && draft.is_new() && !draft.get("digitalocean_team").is_null() {
+        keys::ensure_encryption_key().await?;
+    }
+    Ok(asked)
+}
+
+fn option(key: &str) -> String {
+    format!("--{}", key.replace('_', "-"))
+}
+
+fn description(key: &str) -> &str {
+    let text = schema()["properties"][key]["description"].as_str();
+    text.unwrap_or(key).trim_end_matches('.')
+}
+
+pub(super) async fn ask_for(draft: &mut Draft, key: &str, default: Option<String>) -> Result<()> {
+    let description = description(key);
+    let example = schema()["properties"][key]["examples"][0].to_string();
+    let question = match &default {
+        Some(default) => format!("{description} [{default}]:"),
+        None => format!("{description}, such as {}:", example.trim_matches(['"', '[', ']'])),
+    };
+    ask(draft, key, &question, &default.unwrap_or_default(), &option(key)).await
 }
 
 async fn find_default(root: &Path, draft: &Draft, key: &str, has_terminal: bool) -> Option<String> {
@@ -118,7 +139,8 @@ async fn ask(
     default: &str,
     option: &str,
 ) -> Result<()> {
-    for _ in 0..ATTEMPTS {
+    // Ctrl-C and the end of the input still cancel.
+    loop {
         let answer = prompt::ask(question, option).await?;
         match set(
             draft,
@@ -129,7 +151,6 @@ async fn ask(
             Err(problem) => print_message(&problem.to_string()),
         }
     }
-    Err(Error::new(format!("`{key}` is not set")).next("Nothing was written."))
 }
 
 fn set(draft: &mut Draft, key: &str, text: &str) -> Result<()> {

@@ -20,7 +20,8 @@ use serde_json::{Value as Json, json};
 
 use crate::git::{BRANCH, Draft};
 use crate::secret::Secret;
-use crate::secret_store::sops::{Encrypted, new_age_key};
+use crate::secret_store::age;
+use crate::secret_store::sops::Encrypted;
 use crate::secret_store::values::Properties;
 
 const PRIVATE_KEY: &str = "key";
@@ -189,7 +190,7 @@ impl Files {
                     .next("Restore it from Git's history.")
             })?
         } else {
-            let (public, private) = new_age_key().await?;
+            let (public, private) = age::new_key()?;
             let properties = Properties::from([(PRIVATE_KEY.to_owned(), private)]);
             let file = Encrypted::new("cluster", &properties, Some(&public), &self.people).await?;
             self.cluster_key = Some(file);

@@ -12,7 +12,8 @@ use time::OffsetDateTime;
 use tokio::sync::Mutex;
 
 use self::files::Files;
-use super::sops::{Encrypted, new_age_key};
+use super::age;
+use super::sops::Encrypted;
 use super::values::{Properties, StoredKey, VersionId, changed_meanwhile};
 use crate::git::{BRANCH, Branch, Checkout, Draft, check_origin};
 use crate::process::{Program, blocking};
@@ -43,7 +44,7 @@ impl GitStore {
     /// Fails unless the programs are installed, and the user has the key of one of these people.
     /// Otherwise, nobody might be able to read what is stored.
     pub(crate) async fn check_access(people: &[String]) -> Result<()> {
-        let (_, value) = new_age_key().await?;
+        let (_, value) = age::new_key()?;
         let properties = Properties::from([("probe".to_owned(), value)]);
         let people: BTreeSet<String> = people.iter().cloned().collect();
         let probe = Encrypted::new("probe", &properties, None, &people).await?;
