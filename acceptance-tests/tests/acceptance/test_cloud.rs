@@ -1,10 +1,12 @@
 //! `make test-cloud`, with the sandbox in place of a real account.
 
+use std::path::Path;
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
+use rustix::process::{Pid, Signal, kill_process_group};
 use sandbox::ledger::{Fault, Injection, Matcher};
-use terraform_driver::{Kind, Outcome, Run, Workspace, process};
+use terraform_driver::{Kind, Outcome, Run, Workspace};
 
 use crate::harness::world::World;
 
@@ -66,9 +68,22 @@ async fn passes_and_leaves_nothing(kind: Kind) {
 }
 
 #[acceptance(digitalocean, slow)]
-async fn cleans_up_after_ctrl_c_and_after_a_failed_destroy(kind: Kind) {
+async fn fits_a_new_team(kind: Kind) {
+    let world = World::start().await;
+    world.limit_to_new_account();
+    let (workspace, account) = ask(&world, kind).await;
+    finish(start(&world, &workspace, &account), 0, "All steps passed").await;
+    world.assert_empty().await;
+}
+
+#[acceptance(digitalocean, slow)]
+async fn cleans_up_after_a_hangup_and_after_a_failed_destroy(kind: Kind) {
     let world = World::start().await;
     let (workspace, account) = ask(&world, kind).await;
+    world.digitalocean().configure(|it| it.droplet_limit = Some(2));
+    finish(start(&world, &workspace, &account), 1, "is 2, but must be 3").await;
+    world.assert_unchanged_since(0);
+    world.limit_to_new_account();
     let action = "DELETE /v2/vpcs/{vpc_id}";
     let denied = Fault::Refuse {
         code: "forbidden".to_owned(),
@@ -83,8 +98,14 @@ async fn cleans_up_after_ctrl_c_and_after_a_failed_destroy(kind: Kind) {
         .wait_answered(&Matcher::talos("Bootstrap"), 1, LIMIT)
         .await
         .unwrap();
-    process::interrupt_group(run.process()).unwrap();
-    finish(run, 1, "may still exist and cost money").await;
+    let group = Pid::from_raw(run.process().try_into().unwrap()).unwrap();
+    kill_process_group(group, Signal::HUP).unwrap();
+    let outcome = finish(run, 1, "may still exist and cost money").await;
+    let (_, folder) = outcome.stdout.split_once("logs of the nodes are in `").unwrap();
+    let folder = Path::new(folder.split('`').next().unwrap());
+    assert!(folder.join("nodes/control-plane-0/state.txt").exists());
+    let log = std::fs::read_to_string(folder.with_file_name("output.log")).unwrap();
+    assert!(log.contains("inferadb_cluster.test"), "{log}");
     assert!(world.inventory().await.machines().is_empty());
 
     world.ledger().clear();

@@ -1,28 +1,26 @@
 //! `make test-cloud`: runs the life cycle of a region in a real account, with the credentials of
 //! the shell.
 
-#![allow(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    reason = "the output of the program"
-)]
+mod output;
 
 use std::error::Error;
 use std::fs;
 use std::hash::{BuildHasher as _, RandomState};
+use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{ExitCode, Stdio};
 
 use clap::Parser;
 use clouds::CloudRegion;
-use provider_requests::account::{Account, DescribeAccount};
+use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes};
+use provider_requests::cluster::Inspect;
 use sandbox_core::cli_config;
 use serde_json::{Value as Json, json};
 use terraform_driver::{Tool, ask_provider};
 use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES, PREVIOUS_TALOS, TALOS};
 use tokio::process::Command;
-use tokio::signal::unix::{SignalKind, signal};
-use tokio::task::JoinHandle;
+
+use output::Output;
 
 type Result<T = ()> = std::result::Result<T, Box<dyn Error>>;
 
@@ -60,7 +58,7 @@ async fn main() -> ExitCode {
     match run(Options::parse()).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("error: {error}");
+            let _ = writeln!(std::io::stderr(), "error: {error}");
             ExitCode::FAILURE
         }
     }
@@ -75,11 +73,12 @@ async fn run(
     }: Options,
 ) -> Result {
     let region = CloudRegion::named(cloud.parse()?, "nyc1")?;
-    let id = describe_account(&region, None).await?.id;
-    println!(
+    let id = describe_account(&region, DescribeAccount::default()).await?.id;
+    writeln!(
+        std::io::stdout(),
         "This test costs money. It runs up to 5 instances and 2 load balancers in `{id}` on \
          {cloud}, possibly for hours."
-    );
+    )?;
     if id != account {
         return Err(format!(
             "nothing was created. To accept the costs, run `make test-cloud CLOUD={cloud} \
@@ -98,56 +97,44 @@ async fn run(
         )
     })?;
     fs::write(folder.join("main.tf"), include_str!("main.tf"))?;
-    // The terminal sends Ctrl-C to Terraform too, which then saves its state.
-    let mut interrupts = signal(SignalKind::interrupt())?;
-    let interrupt = tokio::spawn(async move { interrupts.recv().await });
     let test = Test {
         tool: Tool::any().await?,
         cli_config: cli_config::linked_dev_overrides(&folder)?,
+        output: Output::new(&folder.join("output.log"))?,
         folder,
         region,
-        interrupt,
     };
     if test.folder.join(VARIABLES).exists() {
-        println!("An earlier run did not clean up. This run only does that.");
+        test.output.line("An earlier run did not clean up. This run only does that.");
         return test.clean_up().await;
     }
     let variables = json!({
         "environment": format!("test-{:06x}", RandomState::new().hash_one(0) >> 40),
+        "control_plane": test.control_plane_size().await?.to_string(),
         "cloud": cloud, "account": account, "cidr_block": cidr_block,
         "talos": PREVIOUS_TALOS, "kubernetes": PREVIOUS_KUBERNETES, "workers": "1", "worker_type": "small",
     });
+    let environment = variables["environment"].as_str().unwrap_or_default().to_owned();
     let result = test.steps(variables).await;
-    test.clean_up().await?;
-    result.inspect(|()| println!("All steps passed."))
-}
-
-async fn describe_account(region: &CloudRegion, environment: Option<&str>) -> Result<Account> {
-    let request = DescribeAccount {
-        environment: environment.map(str::to_owned),
-        ..DescribeAccount::default()
-    };
-    let provider = Command::new(cli_config::provider()?);
-    Ok(ask_provider(provider, region.clone(), request).await?)
-}
-
-/// The provider's timeouts limit the time. Killing Terraform would lose what it has created.
-async fn execute(command: &mut Command, arguments: &[&str]) -> Result<Vec<u8>> {
-    let output = command
-        .args(arguments)
-        .stdin(Stdio::null())
-        .spawn()?
-        .wait_with_output()
-        .await?;
-    if !output.status.success() {
-        return Err(format!(
-            "`{}` ended with {}. Its output is above.",
-            arguments.join(" "),
-            output.status
-        )
-        .into());
+    if let Err(error) = &result {
+        test.output.line(&format!("The test has failed: {error}"));
+        if let Err(error) = test.save_bundle(&environment).await {
+            test.output.line(&format!("Cannot save the logs of the nodes: {error}"));
+        }
     }
-    Ok(output.stdout)
+    test.clean_up().await?;
+    result.inspect(|()| test.output.line("All steps passed."))
+}
+
+/// A closed terminal must not end it.
+fn provider() -> Result<Command> {
+    let mut command = Command::new(cli_config::provider()?);
+    command.process_group(0);
+    Ok(command)
+}
+
+async fn describe_account(region: &CloudRegion, request: DescribeAccount) -> Result<Account> {
+    Ok(ask_provider(provider()?, region.clone(), request).await?)
 }
 
 struct Test {
@@ -155,10 +142,54 @@ struct Test {
     cli_config: PathBuf,
     folder: PathBuf,
     region: CloudRegion,
-    interrupt: JoinHandle<Option<()>>,
+    output: Output,
 }
 
 impl Test {
+    /// Returns the largest control plane that the quotas allow, beside two workers or beside one
+    /// and its replacement.
+    async fn control_plane_size(&self) -> Result<u32> {
+        let mut problems = Vec::new();
+        for size in [3, 1] {
+            let nodes = |machine_type: &str, count| Nodes {
+                machine_type: machine_type.to_owned(),
+                count,
+                disk_gib: 50,
+            };
+            // The quotas include a spare node.
+            let footprint = Footprint {
+                nodes: vec![nodes("medium", size), nodes("small", 1)],
+                ..Footprint::default()
+            };
+            let request = DescribeAccount { footprint, ..DescribeAccount::default() };
+            let account = describe_account(&self.region, request).await?;
+            let low = account.quotas.iter().filter(|quota| quota.is_too_low());
+            let missing = account.missing_machine_types.iter();
+            let missing = missing.map(|name| format!("no machine type `{name}`"));
+            problems = low.map(ToString::to_string).chain(missing).collect();
+            if problems.is_empty() {
+                self.output.line(&format!("The size of the control plane is {size}."));
+                return Ok(size);
+            }
+        }
+        Err(format!("nothing was created. Raise these limits: {}.", problems.join("; ")).into())
+    }
+
+    /// Saves what the cloud and Talos say, before the clean-up deletes it.
+    async fn save_bundle(&self, environment: &str) -> Result {
+        let id = format!("{environment}/{}/nyc1/test", self.region);
+        let inspection = ask_provider(provider()?, id, Inspect { lines: 1000 }).await?;
+        let missing = ("missing.txt".to_owned(), inspection.missing.join("\n"));
+        let folder = self.folder.join(environment);
+        for (name, text) in inspection.files.into_iter().chain([missing]) {
+            let file = folder.join(name.replace("..", "_"));
+            fs::create_dir_all(file.parent().unwrap_or(&folder))?;
+            fs::write(file, text)?;
+        }
+        self.output.line(&format!("The logs of the nodes are in `{}`.", folder.display()));
+        Ok(())
+    }
+
     fn command(&self) -> Command {
         let mut command = Command::new(&self.tool.program);
         command
@@ -170,14 +201,14 @@ impl Test {
     }
 
     async fn terraform(&self, arguments: &[&str]) -> Result {
-        if self.interrupt.is_finished() {
+        if self.output.is_stopped() {
             return Err("the test was interrupted.".into());
         }
-        execute(&mut self.command(), arguments).await.map(drop)
+        self.output.run(self.command().args(arguments), true).await
     }
 
     async fn apply(&self, title: &str, variables: &Json) -> Result {
-        println!("\n── {title}");
+        self.output.line(&format!("\n── {title}"));
         fs::write(
             self.folder.join(VARIABLES),
             json!({ "test": variables }).to_string(),
@@ -194,22 +225,19 @@ impl Test {
             self.apply(title, &variables).await?;
         }
 
-        println!("\n── Get credentials without the state");
-        let ids = execute(
-            self.command().stdout(Stdio::piped()),
-            &["output", "-json", "ids"],
-        )
-        .await?;
-        let ids: [(String, String); 3] = serde_json::from_slice(&ids)?;
+        self.output.line("\n── Get credentials without the state");
+        let ids = self.command().args(["output", "-json", "ids"]).output().await?;
+        let ids: [(String, String); 3] = serde_json::from_slice(&ids.stdout)?;
         for command in ["kubeconfig", "talosconfig"] {
-            execute(
-                Command::new(cli_config::provider()?).stdout(Stdio::null()),
-                &[command, &ids[1].1],
-            )
-            .await?;
+            // Its standard output has the credentials.
+            let mut provider = provider()?;
+            let ended = provider.args([command, &ids[1].1]).stdin(Stdio::null()).output().await?;
+            if !ended.status.success() {
+                return Err(String::from_utf8_lossy(&ended.stderr).into_owned().into());
+            }
         }
 
-        println!("\n── Import everything into another state");
+        self.output.line("\n── Import everything into another state");
         let other = tempfile::tempdir_in(&self.folder)?;
         let state = format!(
             "-state={}",
@@ -223,7 +251,7 @@ impl Test {
     }
 
     async fn clean_up(&self) -> Result {
-        println!("\n── Destroy everything");
+        self.output.line("\n── Destroy everything");
         let variables: Json = serde_json::from_slice(&fs::read(self.folder.join(VARIABLES))?)?;
         let environment = variables["test"]["environment"]
             .as_str()
@@ -239,13 +267,18 @@ impl Test {
             )
             .into());
         }
-        println!("The region, the cluster and the bucket of `{environment}` are deleted.");
+        self.output.line(&format!("The region, the cluster and the bucket of `{environment}` are deleted."));
         Ok(fs::remove_file(self.folder.join(VARIABLES))?)
     }
 
     async fn destroy(&self, environment: &str) -> Result {
-        execute(&mut self.command(), &["destroy", "-auto-approve"]).await?;
-        let account = describe_account(&self.region, Some(environment)).await?;
+        let mut terraform = self.command();
+        self.output.run(terraform.args(["destroy", "-auto-approve"]), false).await?;
+        let request = DescribeAccount {
+            environment: Some(environment.to_owned()),
+            ..DescribeAccount::default()
+        };
+        let account = describe_account(&self.region, request).await?;
         if account.resources.is_empty() {
             Ok(())
         } else {

@@ -30,7 +30,7 @@ resource "inferadb_cluster" "test" {
   ingress            = true
 
   control_plane {
-    count        = 3
+    count        = var.test.control_plane
     machine_type = "medium"
   }
 
