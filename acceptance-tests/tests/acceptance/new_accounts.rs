@@ -125,7 +125,11 @@ async fn the_ingress_has_a_size_and_an_idle_timeout(kind: Kind) {
 #[acceptance(digitalocean, slow)]
 async fn a_setting_that_the_load_balancer_ignores_is_named(kind: Kind) {
     let world = World::start().await;
-    let ignore = |field| world.digitalocean().configure(|it| it.ignored_field = Some(field));
+    let ignore = |field| {
+        world
+            .digitalocean()
+            .configure(|it| it.ignored_field = Some(field))
+    };
     let extra = "ingress_proxy_protocol = true\ningress_idle_timeout_seconds = ";
     let configuration = |seconds: u32| {
         let cluster = world.two_nodes("");
@@ -135,12 +139,16 @@ async fn a_setting_that_the_load_balancer_ignores_is_named(kind: Kind) {
     ignore("http_idle_timeout_seconds");
     let outcome = workspace.apply().await.unwrap().succeeds();
     outcome.warns(&["sent 600 as `http_idle_timeout_seconds`, and got 60"]);
-    workspace.write("main.tf", &configuration(60).hcl()).unwrap();
+    workspace
+        .write("main.tf", &configuration(60).hcl())
+        .unwrap();
     workspace.plan().await.unwrap().is_empty_plan();
 
     // Without this one, the gateway would not see the addresses of clients.
     ignore("enable_proxy_protocol");
-    workspace.write("main.tf", &configuration(90).hcl()).unwrap();
+    workspace
+        .write("main.tf", &configuration(90).hcl())
+        .unwrap();
     let outcome = workspace.apply().await.unwrap().fails();
     outcome.says(&["`enable_proxy_protocol`: sent true, got false"]);
 }

@@ -80,8 +80,15 @@ async fn fits_a_new_team(kind: Kind) {
 async fn cleans_up_after_a_hangup_and_after_a_failed_destroy(kind: Kind) {
     let world = World::start().await;
     let (workspace, account) = ask(&world, kind).await;
-    world.digitalocean().configure(|it| it.droplet_limit = Some(2));
-    finish(start(&world, &workspace, &account), 1, "is 2, but must be 3").await;
+    world
+        .digitalocean()
+        .configure(|it| it.droplet_limit = Some(2));
+    finish(
+        start(&world, &workspace, &account),
+        1,
+        "is 2, but must be 3",
+    )
+    .await;
     world.assert_unchanged_since(0);
     world.limit_to_new_account();
     let action = "DELETE /v2/vpcs/{vpc_id}";
@@ -101,7 +108,10 @@ async fn cleans_up_after_a_hangup_and_after_a_failed_destroy(kind: Kind) {
     let group = Pid::from_raw(run.process().try_into().unwrap()).unwrap();
     kill_process_group(group, Signal::HUP).unwrap();
     let outcome = finish(run, 1, "may still exist and cost money").await;
-    let (_, folder) = outcome.stdout.split_once("logs of the nodes are in `").unwrap();
+    let (_, folder) = outcome
+        .stdout
+        .split_once("logs of the nodes are in `")
+        .unwrap();
     let folder = Path::new(folder.split('`').next().unwrap());
     assert!(folder.join("nodes/control-plane-0/state.txt").exists());
     let log = std::fs::read_to_string(folder.with_file_name("output.log")).unwrap();

@@ -41,7 +41,10 @@ impl EncryptionKey {
             return Ok(None);
         };
         let text = std::fs::read_to_string(&file).map_err(|error| {
-            invalid(&format!("It is not set, and `{}` cannot be read: {error}", file.display()))
+            invalid(&format!(
+                "It is not set, and `{}` cannot be read: {error}",
+                file.display()
+            ))
         })?;
         Self::new(&Zeroizing::new(text)).map(Some)
     }

@@ -1,6 +1,8 @@
 //! Creates a region, or resumes an interrupted creation.
 
-use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, RegionSpec, RegionState, ResourceKind};
+use clouds::{
+    AnchorResource, AnchorTag, Cloud, OwnershipId, RegionSpec, RegionState, ResourceKind,
+};
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::RegionResource;

@@ -73,7 +73,9 @@ async fn run(
     }: Options,
 ) -> Result {
     let region = CloudRegion::named(cloud.parse()?, "nyc1")?;
-    let id = describe_account(&region, DescribeAccount::default()).await?.id;
+    let id = describe_account(&region, DescribeAccount::default())
+        .await?
+        .id;
     writeln!(
         std::io::stdout(),
         "This test costs money. It runs up to 5 instances and 2 load balancers in `{id}` on \
@@ -105,7 +107,8 @@ async fn run(
         region,
     };
     if test.folder.join(VARIABLES).exists() {
-        test.output.line("An earlier run did not clean up. This run only does that.");
+        test.output
+            .line("An earlier run did not clean up. This run only does that.");
         return test.clean_up().await;
     }
     let variables = json!({
@@ -114,12 +117,16 @@ async fn run(
         "cloud": cloud, "account": account, "cidr_block": cidr_block,
         "talos": PREVIOUS_TALOS, "kubernetes": PREVIOUS_KUBERNETES, "workers": "1", "worker_type": "small",
     });
-    let environment = variables["environment"].as_str().unwrap_or_default().to_owned();
+    let environment = variables["environment"]
+        .as_str()
+        .unwrap_or_default()
+        .to_owned();
     let result = test.steps(variables).await;
     if let Err(error) = &result {
         test.output.line(&format!("The test has failed: {error}"));
         if let Err(error) = test.save_bundle(&environment).await {
-            test.output.line(&format!("Cannot save the logs of the nodes: {error}"));
+            test.output
+                .line(&format!("Cannot save the logs of the nodes: {error}"));
         }
     }
     test.clean_up().await?;
@@ -161,18 +168,26 @@ impl Test {
                 nodes: vec![nodes("medium", size), nodes("small", 1)],
                 ..Footprint::default()
             };
-            let request = DescribeAccount { footprint, ..DescribeAccount::default() };
+            let request = DescribeAccount {
+                footprint,
+                ..DescribeAccount::default()
+            };
             let account = describe_account(&self.region, request).await?;
             let low = account.quotas.iter().filter(|quota| quota.is_too_low());
             let missing = account.missing_machine_types.iter();
             let missing = missing.map(|name| format!("no machine type `{name}`"));
             problems = low.map(ToString::to_string).chain(missing).collect();
             if problems.is_empty() {
-                self.output.line(&format!("The size of the control plane is {size}."));
+                self.output
+                    .line(&format!("The size of the control plane is {size}."));
                 return Ok(size);
             }
         }
-        Err(format!("nothing was created. Raise these limits: {}.", problems.join("; ")).into())
+        Err(format!(
+            "nothing was created. Raise these limits: {}.",
+            problems.join("; ")
+        )
+        .into())
     }
 
     /// Saves what the cloud and Talos say, before the clean-up deletes it.
@@ -186,7 +201,10 @@ impl Test {
             fs::create_dir_all(file.parent().unwrap_or(&folder))?;
             fs::write(file, text)?;
         }
-        self.output.line(&format!("The logs of the nodes are in `{}`.", folder.display()));
+        self.output.line(&format!(
+            "The logs of the nodes are in `{}`.",
+            folder.display()
+        ));
         Ok(())
     }
 
@@ -226,18 +244,27 @@ impl Test {
         }
 
         self.output.line("\n── Get credentials without the state");
-        let ids = self.command().args(["output", "-json", "ids"]).output().await?;
+        let ids = self
+            .command()
+            .args(["output", "-json", "ids"])
+            .output()
+            .await?;
         let ids: [(String, String); 3] = serde_json::from_slice(&ids.stdout)?;
         for command in ["kubeconfig", "talosconfig"] {
             // Its standard output has the credentials.
             let mut provider = provider()?;
-            let ended = provider.args([command, &ids[1].1]).stdin(Stdio::null()).output().await?;
+            let ended = provider
+                .args([command, &ids[1].1])
+                .stdin(Stdio::null())
+                .output()
+                .await?;
             if !ended.status.success() {
                 return Err(String::from_utf8_lossy(&ended.stderr).into_owned().into());
             }
         }
 
-        self.output.line("\n── Import everything into another state");
+        self.output
+            .line("\n── Import everything into another state");
         let other = tempfile::tempdir_in(&self.folder)?;
         let state = format!(
             "-state={}",
@@ -267,13 +294,17 @@ impl Test {
             )
             .into());
         }
-        self.output.line(&format!("The region, the cluster and the bucket of `{environment}` are deleted."));
+        self.output.line(&format!(
+            "The region, the cluster and the bucket of `{environment}` are deleted."
+        ));
         Ok(fs::remove_file(self.folder.join(VARIABLES))?)
     }
 
     async fn destroy(&self, environment: &str) -> Result {
         let mut terraform = self.command();
-        self.output.run(terraform.args(["destroy", "-auto-approve"]), false).await?;
+        self.output
+            .run(terraform.args(["destroy", "-auto-approve"]), false)
+            .await?;
         let request = DescribeAccount {
             environment: Some(environment.to_owned()),
             ..DescribeAccount::default()

@@ -22,7 +22,11 @@ pub(crate) struct Output {
 impl Output {
     pub(crate) fn new(log: &Path) -> Result<Self> {
         let (sender, stop) = watch::channel(false);
-        for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
+        for kind in [
+            SignalKind::interrupt(),
+            SignalKind::terminate(),
+            SignalKind::hangup(),
+        ] {
             let (mut signals, sender) = (signal(kind)?, sender.clone());
             tokio::spawn(async move {
                 while signals.recv().await.is_some() {
@@ -48,7 +52,10 @@ impl Output {
     /// state at a hangup. If `is_stoppable`, a signal lets it end as at Ctrl-C. The provider's
     /// timeouts limit the time.
     pub(crate) async fn run(&self, command: &mut Command, is_stoppable: bool) -> Result {
-        let pipes = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let pipes = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
         let mut child = pipes.process_group(0).spawn()?;
         let pid = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
         let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
@@ -57,7 +64,7 @@ impl Output {
             if let Some(pid) = pid.filter(|_| is_stoppable) {
                 let _ = kill_process(pid, Signal::INT);
             }
-            std::future::pending().await
+            std::future::pending::<()>().await;
         };
         tokio::select! {
             _ = async { tokio::join!(self.copy(stdout), self.copy(stderr)) } => {}
@@ -67,8 +74,13 @@ impl Output {
         if status.success() {
             return Ok(());
         }
-        let arguments = Vec::from_iter(command.as_std().get_args()).join(" ".as_ref());
-        Err(format!("`{}` ended with {status}. Its output is above.", arguments.display()).into())
+        let arguments: Vec<_> = command.as_std().get_args().collect();
+        let arguments = arguments.join(" ".as_ref());
+        Err(format!(
+            "`{}` ended with {status}. Its output is above.",
+            arguments.display()
+        )
+        .into())
     }
 
     async fn copy(&self, pipe: Option<impl AsyncRead + Unpin>) {

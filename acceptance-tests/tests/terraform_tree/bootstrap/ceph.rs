@@ -63,7 +63,11 @@ async fn states_are_locked_and_can_be_recovered() {
         let url = laptop.git_url();
         let script = format!("git clone -q {url} ~/second && cd ~/second && {bootstrap}");
         let output = laptop.run(&script).await.output;
-        for expected in ["is locked by", "costs up to $0.14 an hour", "inferadb destroy trial"] {
+        for expected in [
+            "is locked by",
+            "costs up to $0.14 an hour",
+            "inferadb destroy trial",
+        ] {
             assert!(output.contains(expected), "{expected}: {output}");
         }
         release.send(()).unwrap();

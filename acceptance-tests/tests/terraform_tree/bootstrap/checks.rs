@@ -5,9 +5,9 @@ use insta::assert_snapshot;
 use provider_requests::secrets::CreateSecret;
 use terraform_driver::ask_provider;
 
-use super::resolver::Resolver;
 use super::hosting::WRITE_TOKEN;
 use super::laptop::Laptop;
+use super::resolver::Resolver;
 
 const TRIAL: &str = "flux inferadb bootstrap trial --yes";
 

@@ -12,11 +12,11 @@ use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, ask_provider};
 use test_support::program;
 
-use super::resolver::Resolver;
 use super::guide::section;
 use super::hosting::TAG;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
+use super::resolver::Resolver;
 use super::running::start_services;
 
 const GUIDE: &str = "deploy/inferadb-on-digitalocean.md";

@@ -11,11 +11,11 @@ use sandbox::ledger::{Fault, Injection, Matcher, Plane};
 use serde_json::{Value as Json, json};
 use terraform_driver::Kind;
 
-use super::resolver::Resolver;
 use super::guide::section;
 use super::hosting::TAG;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
+use super::resolver::Resolver;
 use super::running::start_services;
 
 const GUIDE: &str = "deploy/inferadb-on-gcp.md";

@@ -303,7 +303,9 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
     assert_eq!(file["admin_cidrs"][0], "203.0.113.7/32");
     assert_eq!(file["allowed_client_cidrs"][0], "198.51.100.0/24");
     let age = test_support::program("age-keygen").display().to_string();
-    let public = laptop.run(&format!("{age} -y ~/.config/sops/age/keys.txt")).await;
+    let public = laptop
+        .run(&format!("{age} -y ~/.config/sops/age/keys.txt"))
+        .await;
     assert_eq!(file["secret_recipients"][0], public.succeeds().trim());
     // It finds both keys without a variable, and the real `sops` accepts the generated ones.
     let bootstrap = "flux inferadb bootstrap production --push --yes --until secrets && \

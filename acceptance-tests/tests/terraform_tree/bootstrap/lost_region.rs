@@ -7,10 +7,10 @@ use sandbox::ledger::Plane;
 use terraform_driver::Kind;
 use test_support::program;
 
-use super::resolver::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
 use super::outage::{NAME_SERVERS, WITHOUT_GATEWAY, add_region};
+use super::resolver::Resolver;
 
 const RUNBOOK: &str = "runbooks/lost-region.md";
 /// Instead of the runbook's us-east-1, whose loss in the sandbox also ends IAM and Route 53.

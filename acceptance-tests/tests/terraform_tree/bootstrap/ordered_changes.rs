@@ -9,9 +9,9 @@ use stand_in::Services;
 use terraform_driver::Kind;
 
 use super::digitalocean::{KEY_FILE, assert_fails, staging};
-use super::resolver::Resolver;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
+use super::resolver::Resolver;
 use super::running::start_services;
 use super::session::{Ended, Session};
 

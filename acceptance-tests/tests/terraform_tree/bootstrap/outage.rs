@@ -4,9 +4,9 @@
 use serde_json::Value as Json;
 use terraform_driver::Kind;
 
-use super::resolver::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
+use super::resolver::Resolver;
 
 const RUNBOOK: &str = "runbooks/node-replacement.md";
 /// Those of every zone in the sandbox.

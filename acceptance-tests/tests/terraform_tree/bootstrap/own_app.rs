@@ -8,10 +8,10 @@ use terraform_driver::Kind;
 use test_server::{Response, TlsServer};
 
 use super::digitalocean::{KEY_FILE, assert_fails};
-use super::resolver::Resolver;
 use super::guide::section;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
+use super::resolver::Resolver;
 use super::session::Session;
 use crate::tree::read;
 
@@ -24,7 +24,7 @@ struct Trial {
 }
 
 /// Plays the gateway with a healthy app. Returns the options that send the smoke test there.
-fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
+pub(super) fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
     let server = TlsServer::start(host, |request| {
         Response::empty(if request.path == "/healthz/hello" {
             200
@@ -38,17 +38,14 @@ fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
     (server, options)
 }
 
-/// Adds the record that a command asks for.
-async fn add_record(session: &mut Session, resolver: &Resolver, host: &str) {
+/// Waits until a command asks for the record of a host, and returns its address.
+pub(super) async fn requested_address(session: &mut Session, host: &str) -> String {
     session.wait_for("You can stop this command").await;
     let output = session.output();
     let (_, records) = output.split_once("At your DNS host").unwrap();
-    let record = records.lines().nth(1).unwrap().split_whitespace();
-    let [name, "A", address] = Vec::from_iter(record)[..] else {
-        panic!("{records}")
-    };
-    assert_eq!(name, host);
-    resolver.point(name, address);
+    let record: Vec<_> = records.lines().nth(1).unwrap().split_whitespace().collect();
+    assert_eq!(record[..2], [host, "A"]);
+    record[2].to_owned()
 }
 
 impl Trial {
@@ -98,7 +95,7 @@ impl Trial {
         assert!(status.contains("waits for its DNS record"), "{status}");
 
         let mut session = laptop.spawn(&bootstrap);
-        add_record(&mut session, &resolver, HOST).await;
+        resolver.point(HOST, &requested_address(&mut session, HOST).await);
         let output = session.finish().await.succeeds();
         assert!(output.contains("serves your apps"), "{output}");
         assert!(cluster.kubectl(certificates).await.contains(HOST));
@@ -122,7 +119,8 @@ impl Trial {
         );
         let mut session = self.laptop.spawn(&script);
         if options.contains(host) {
-            add_record(&mut session, &self.resolver, host).await;
+            self.resolver
+                .point(host, &requested_address(&mut session, host).await);
         }
         session.finish().await.succeeds()
     }

@@ -14,13 +14,15 @@ use test_support::process::Process;
 
 use super::digitalocean::KEY_FILE;
 use super::laptop::Laptop;
+use super::live_cluster::LiveCluster;
+use super::own_app::{requested_address, start_gateway};
 
 const DOMAIN: &str = "shop.example";
 const REGISTRY: u8 = 2;
 const DNS_HOST: u8 = 3;
 const RESOLVER: u8 = 4;
 
-pub(super) struct Internet {
+struct Internet {
     network: [u8; 2],
     servers: [Option<Process>; 5],
     folder: TempDir,
@@ -28,7 +30,7 @@ pub(super) struct Internet {
 
 impl Internet {
     /// `records` are those of `shop.example` at the user's DNS host.
-    pub(super) fn start(records: &str) -> Self {
+    fn start(records: &str) -> Self {
         let [high, low] = std::process::id().to_le_bytes()[..2].try_into().unwrap();
         let mut internet = Self {
             network: [200 + high % 50, low],
@@ -38,7 +40,10 @@ impl Internet {
         internet.delegate("ns.host.example.");
         internet.set_records(records);
         let folder = internet.folder.path().display().to_string();
-        let root = format!(". 3600 NS root.example.\nroot.example. 3600 A {}\n", internet.ip(REGISTRY));
+        let root = format!(
+            ". 3600 NS root.example.\nroot.example. 3600 A {}\n",
+            internet.ip(REGISTRY)
+        );
         fs::write(format!("{folder}/hints"), root).unwrap();
         let config = format!(
             "server:\n interface: {}\n access-control: 127.0.0.0/8 allow\n username: \"\"\n \
@@ -54,13 +59,14 @@ impl Internet {
         Ipv4Addr::new(127, self.network[0], self.network[1], server)
     }
 
-    pub(super) fn resolver(&self) -> SocketAddr {
+    fn resolver(&self) -> SocketAddr {
         (self.ip(RESOLVER), 53).into()
     }
 
     fn delegate(&mut self, server: &str) {
         let [registry, host] = [REGISTRY, DNS_HOST].map(|it| self.ip(it));
-        let root = format!("@ NS root.example.\nexample. NS root.example.\nroot.example. A {registry}");
+        let root =
+            format!("@ NS root.example.\nexample. NS root.example.\nroot.example. A {registry}");
         let top = format!(
             "@ NS root\nroot A {registry}\nns.host A {host}\nshop NS {server}\n\
              shop DS 1 13 2 {}",
@@ -69,7 +75,7 @@ impl Internet {
         self.serve(REGISTRY, &[(".", &root), ("example.", &top)]);
     }
 
-    pub(super) fn set_records(&mut self, records: &str) {
+    fn set_records(&mut self, records: &str) {
         let zone = format!("@ NS ns.host.example.\n{records}");
         self.serve(DNS_HOST, &[("shop.example.", &zone)]);
     }
@@ -107,24 +113,38 @@ impl Internet {
         fs::write(&file, config).unwrap();
         // NSD forks, and its children outlive it unless their namespace ends.
         let mut command = Command::new("unshare");
-        command.args(["--pid", "--kill-child", program, "-d", "-c"]).arg(file);
+        command
+            .args(["--pid", "--kill-child", program, "-d", "-c"])
+            .arg(file);
         self.servers[usize::from(server)] = Some(Process::spawn(&command, &log));
         wait_until_listens(true);
     }
 
     /// Asks the resolver, which then keeps the answer.
-    pub(super) fn cached(&self, name: &str, kind: TYPE) -> String {
+    fn cached(&self, name: &str, kind: TYPE) -> String {
         let mut query = Packet::new_query(1);
         query.set_flags(PacketFlag::RECURSION_DESIRED);
-        let question = Question::new(Name::new_unchecked(name), kind.into(), CLASS::IN.into(), false);
+        let question = Question::new(
+            Name::new_unchecked(name),
+            kind.into(),
+            CLASS::IN.into(),
+            false,
+        );
         query.questions.push(question);
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
-        socket.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
-        socket.send_to(&query.build_bytes_vec().unwrap(), self.resolver()).unwrap();
+        socket
+            .set_read_timeout(Some(Duration::from_mins(1)))
+            .unwrap();
+        socket
+            .send_to(&query.build_bytes_vec().unwrap(), self.resolver())
+            .unwrap();
         let mut buffer = [0; 512];
         let length = socket.recv(&mut buffer).unwrap();
         let answers = Packet::parse(&buffer[..length]).unwrap().answers;
-        format!("{:?}", Vec::from_iter(answers.iter().map(|it| &it.rdata)))
+        format!(
+            "{:?}",
+            answers.iter().map(|it| &it.rdata).collect::<Vec<_>>()
+        )
     }
 }
 
@@ -132,7 +152,9 @@ impl Internet {
 #[ignore = "needs dns, terraform, aws, kustomize, helm, machinery, gpg, unzip, age, sops"]
 async fn a_late_delegation_is_seen_and_what_it_breaks_is_listed() {
     // The TXT records do not fit into one datagram.
-    let long = ["a", "b", "c"].map(|it| format!("@ TXT {}\n", it.repeat(250))).concat();
+    let long = ["a", "b", "c"]
+        .map(|it| format!("@ TXT {}\n", it.repeat(250)))
+        .concat();
     let mut internet = Internet::start(&format!("{long}@ MX 10 mail\nwww CNAME site.example."));
     let before = internet.cached(DOMAIN, TYPE::NS);
     assert!(before.contains("ns.host.example"), "{before}");
@@ -161,4 +183,38 @@ async fn a_late_delegation_is_seen_and_what_it_breaks_is_listed() {
     internet.delegate("ns1.digitalocean.com.");
     session.finish().await.succeeds();
     assert_eq!(internet.cached(DOMAIN, TYPE::NS), before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs dns, terraform, aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip, age, sops"]
+async fn a_late_record_is_seen_although_the_resolver_has_cached_its_absence() {
+    const HOST: &str = "www.shop.example";
+    let mut internet = Internet::start("");
+    assert_eq!(internet.cached(HOST, TYPE::A), "[]");
+    let laptop = Laptop::on_digitalocean(Kind::Terraform).await;
+    let init = format!(
+        "flux inferadb init trial --cloud digitalocean --components --secret-recipients {} \
+         --allowed-client-cidrs 127.0.0.0/8 --admin-cidrs 127.0.0.0/8 {} && \
+         flux inferadb create app hello --image ghcr.io/acme/hello:1 --port 80 --host {HOST}",
+        laptop.new_age_key(KEY_FILE).await,
+        laptop.network("nyc1", 0)
+    );
+    laptop.run(&init).await.succeeds();
+    let (_gateway, smoke) = start_gateway(&laptop, HOST);
+    let _cluster = LiveCluster::start(&laptop, "trial-nyc1").await;
+    let mut session = laptop.spawn(&format!(
+        "flux inferadb bootstrap trial --push --yes --resolver {} {smoke}",
+        internet.resolver()
+    ));
+    let address = requested_address(&mut session, HOST).await;
+    session.wait_for("www.shop.example has no record").await;
+    let records = format!("www CNAME lb\nlb A {address}");
+    internet.set_records(&format!("{records}\nlb AAAA 2001:db8::1"));
+    session
+        .wait_for("still has the AAAA record 2001:db8::1")
+        .await;
+    internet.set_records(&records);
+    session.wait_for("The DNS records point to").await;
+    assert_eq!(internet.cached(HOST, TYPE::A), "[]");
+    session.finish().await.succeeds();
 }

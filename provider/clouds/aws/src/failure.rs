@@ -102,7 +102,11 @@ impl Failure {
             .map(str::to_owned);
         let request_id = error.raw_response().and_then(|response| {
             let mut names = ["x-amzn-requestid", "x-amz-request-id"].into_iter();
-            Some(names.find_map(|name| response.headers().get(name))?.to_owned())
+            Some(
+                names
+                    .find_map(|name| response.headers().get(name))?
+                    .to_owned(),
+            )
         });
         let object = object.to_owned();
         Self {

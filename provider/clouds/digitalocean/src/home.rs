@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use clouds::{
-    BucketKey, BucketSpec, Error, Grants, HomeApi, ResourceKind, Result, Scope,
+    Bucket as _, BucketKey, BucketSpec, Error, Grants, HomeApi, ResourceKind, Result, Scope,
 };
 use clouds_macros::async_trait;
 use http::Method;

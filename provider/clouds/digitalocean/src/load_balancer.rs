@@ -149,7 +149,11 @@ impl<'a> Balancer<'a> {
     }
 
     fn differences(&self, existing: &LoadBalancer, lists: &AccessLists) -> Vec<Difference> {
-        let rules = Difference::of("forwarding_rules", &self.rules()[..], &existing.forwarding_rules);
+        let rules = Difference::of(
+            "forwarding_rules",
+            &self.rules()[..],
+            &existing.forwarding_rules,
+        );
         let proxy_protocol = &existing.enable_proxy_protocol;
         let size = self.sizing.map_or(existing.size_unit, |it| it.size_unit);
         let timeout = existing.http_idle_timeout_seconds;
@@ -160,7 +164,11 @@ impl<'a> Balancer<'a> {
             Difference::of("tag", &self.target_tag(), &existing.tag),
             rules.filter(|_| !self.has_rules(existing)),
             Difference::of("health_check", &self.health_check(), &existing.health_check),
-            Difference::of("enable_proxy_protocol", &self.proxy_protocol, proxy_protocol),
+            Difference::of(
+                "enable_proxy_protocol",
+                &self.proxy_protocol,
+                proxy_protocol,
+            ),
             Difference::of("size_unit", &size, &existing.size_unit),
             Difference::of(IDLE_TIMEOUT, &self.idle_timeout(), &timeout).filter(|_| !is_tolerated),
             Difference::of("firewall", lists, &existing.firewall),

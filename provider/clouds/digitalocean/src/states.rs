@@ -56,6 +56,9 @@ pub(crate) async fn copy(bucket: &S3Bucket, key: &str) -> Result<()> {
     let serial = serde_json::from_slice::<State>(&state).map_or(0, |it| it.serial);
     let hash = digest(&SHA256, &state);
     let start = hash.as_ref().first_chunk().copied().unwrap_or_default();
-    let name = format!("history/{key}.{serial:06}-{:08x}", u32::from_be_bytes(start));
+    let name = format!(
+        "history/{key}.{serial:06}-{:08x}",
+        u32::from_be_bytes(start)
+    );
     bucket.put(&name, &state, None).await
 }

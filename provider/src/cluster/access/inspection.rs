@@ -41,12 +41,12 @@ pub(crate) async fn inspect(cluster: &ExistingCluster, lines: u32) -> Inspection
 
 async fn connect(cluster: &ExistingCluster) -> Result<Clients, Diagnostics> {
     let identity = credentials::talos_identity(&cluster.secrets().await?)?;
-    Ok(Clients::new(&identity).map_err(|error| credentials::invalid(&error.to_string()))?)
+    Clients::new(&identity).map_err(|error| credentials::invalid(&error.to_string()))
 }
 
 async fn describe(talos: &Clients, machine: &Machine) -> Result<Vec<String>, String> {
     let address = talos_address(machine).ok_or("it has no address")?;
-    match timeout(CALL_TIMEOUT, talos.node(&address).describe()).await {
+    match timeout(CALL_TIMEOUT, Box::pin(talos.node(&address).describe())).await {
         Ok(facts) => facts.map_err(|error| error.to_string()),
         Err(_) => Err(format!("`{address}` does not answer")),
     }
@@ -88,7 +88,9 @@ pub(crate) async fn with_facts(
     let all = join_all(machines.iter().map(|it| describe(talos, it))).await;
     // The errors already say which nodes do not answer.
     let nodes = machines.iter().zip(all);
-    let mut nodes: Vec<_> = nodes.filter_map(|(it, facts)| Some((it, facts.ok()?))).collect();
+    let mut nodes: Vec<_> = nodes
+        .filter_map(|(it, facts)| Some((it, facts.ok()?)))
+        .collect();
     nodes.sort_by_key(|(_, facts)| !facts.iter().any(|line| line.starts_with("failing")));
     for (machine, facts) in nodes.into_iter().take(NODES_IN_ERROR) {
         let summary = format!("What Talos reports on node `{}`", machine.name());

@@ -3,8 +3,8 @@
 pub(crate) mod credentials;
 pub(crate) mod existing;
 pub(crate) mod groups;
-pub(crate) mod inspection;
 pub(crate) mod hostname;
+pub(crate) mod inspection;
 pub(crate) mod keyring;
 pub(crate) mod listed;
 pub(crate) mod machines;

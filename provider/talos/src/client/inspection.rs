@@ -26,13 +26,16 @@ impl Client {
         let unmet = status.unmet.iter();
         lines.extend(unmet.map(|it| format!("failing check {}: {}", it.name, it.reason)));
         let services = services.iter();
-        lines.extend(services.map(|it| format!("service {}: {} ({})", it.id, it.state, it.message)));
+        lines
+            .extend(services.map(|it| format!("service {}: {} ({})", it.id, it.state, it.message)));
         // The loopback link, and the link of each pod, only have addresses of other scopes or IPv6.
         let addresses = addresses.iter();
-        let addresses = addresses.filter(|it| it.scope != "host" && !it.address.starts_with("fe80:"));
-        lines.extend(addresses.map(|it| {
-            format!("address on {}: {} ({})", it.link_name, it.address, it.scope)
-        }));
+        let addresses =
+            addresses.filter(|it| it.scope != "host" && !it.address.starts_with("fe80:"));
+        lines.extend(
+            addresses
+                .map(|it| format!("address on {}: {} ({})", it.link_name, it.address, it.scope)),
+        );
         Ok(lines)
     }
 

@@ -106,7 +106,11 @@ impl Instance {
     /// Returns the addresses in the order of Linux, which lists those with link scope first. The
     /// default route is on the first link.
     pub(crate) fn addresses(&self) -> Vec<LinkAddress> {
-        let on = |link, address, scope| LinkAddress { link, address, scope };
+        let on = |link, address, scope| LinkAddress {
+            link,
+            address,
+            scope,
+        };
         match (self.platform, self.public_ip) {
             // No other node reaches the anchor address (siderolabs/talos#6760).
             (Platform::DigitalOcean, Some(public)) => vec![

@@ -124,7 +124,10 @@ impl Server {
              }| {
                 ticket.failed(&code);
                 let id = sandbox_core::random::uuid();
-                (status, json!({ "id": code, "message": message, "request_id": id }))
+                (
+                    status,
+                    json!({ "id": code, "message": message, "request_id": id }),
+                )
             },
         );
         if let Some(contract) = &state.contract {

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 pub use self::kubectl::Kubectl;
-use crate::process::Process;
 use crate::folders::entries;
+use crate::process::Process;
 use crate::program;
 
 /// Names of the log files.

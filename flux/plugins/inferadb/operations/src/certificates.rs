@@ -28,13 +28,17 @@ pub(crate) fn issuance_problem(certificate: &Object, challenges: &[Object]) -> O
     };
     let of_challenge = challenges.iter().find_map(|challenge| {
         let name = challenge.text("/spec/dnsName").filter(|it| is_for(it))?;
-        let reason = challenge.text("/status/reason").filter(|it| !it.is_empty())?;
+        let reason = challenge
+            .text("/status/reason")
+            .filter(|it| !it.is_empty())?;
         let is_open = challenge.namespace() == certificate.namespace()
             && challenge.text("/status/state") != Some("valid");
         is_open.then(|| format!("the Challenge for {name}: {reason}"))
     });
     // An Order can fail without a Challenge, such as at a rate limit.
-    let failure = certificate.condition("Issuing").filter(|it| it.status == Some(false));
+    let failure = certificate
+        .condition("Issuing")
+        .filter(|it| it.status == Some(false));
     of_challenge.or_else(|| failure.map(|it| it.message.to_owned()))
 }
 
@@ -48,13 +52,20 @@ mod tests {
     fn only_an_open_challenge_of_its_names_explains_a_certificate() {
         let certificate = Object(json!({ "spec": { "dnsNames": ["*.example.com"] } }));
         for (name, state, expected) in [
-            ("example.com", "pending", Some("the Challenge for example.com: not yet propagated")),
+            (
+                "example.com",
+                "pending",
+                Some("the Challenge for example.com: not yet propagated"),
+            ),
             ("example.com", "valid", None),
             ("example.org", "pending", None),
         ] {
             let status = json!({ "state": state, "reason": "not yet propagated" });
             let challenge = Object(json!({ "spec": { "dnsName": name }, "status": status }));
-            assert_eq!(issuance_problem(&certificate, &[challenge]).as_deref(), expected);
+            assert_eq!(
+                issuance_problem(&certificate, &[challenge]).as_deref(),
+                expected
+            );
         }
     }
 }

@@ -100,9 +100,15 @@ impl Records<'_> {
                     Err(error) => problems.push(error.problem().to_owned()),
                 }
             }
-            Ok(if problems.is_empty() { Poll::Done(()) } else { Poll::Pending(problems.join("; ")) })
+            Ok(if problems.is_empty() {
+                Poll::Done(())
+            } else {
+                Poll::Pending(problems.join("; "))
+            })
         };
-        wait_until(&step, timeout, check).await.map_err(dns::not_seen)?;
+        wait_until(&step, timeout, check)
+            .await
+            .map_err(dns::not_seen)?;
         step.finish(format!("The DNS records point to {ingress}"));
         Ok(())
     }
@@ -112,21 +118,33 @@ impl Records<'_> {
         let terraform = self.deployment.region_root(cluster)?;
         terraform.init(true).await?;
         let region = terraform.output("region").await?;
-        region["ingress_address"].as_str().map(normalize).ok_or_else(|| {
-            Error::new(format!("Terraform has no address for {}", cluster.name))
-                .next("Run the command without `--only`.")
-        })
+        region["ingress_address"]
+            .as_str()
+            .map(normalize)
+            .ok_or_else(|| {
+                Error::new(format!("Terraform has no address for {}", cluster.name))
+                    .next("Run the command without `--only`.")
+            })
     }
 }
 
 async fn release(api: &Kubernetes, layer: &Object) -> Result<()> {
     let patch = json!({ "metadata": { "annotations": { DNS_CHECKED: "true" } } });
-    let patched = api.patch(kinds::KUSTOMIZATION, layer.namespace(), layer.name(), &patch);
+    let patched = api.patch(
+        kinds::KUSTOMIZATION,
+        layer.namespace(),
+        layer.name(),
+        &patch,
+    );
     patched.await.map(drop)
 }
 
 fn instruction<'a>(hosts: impl Iterator<Item = &'a str>, ingress: &str) -> String {
-    let kind = if ingress.parse::<Ipv4Addr>().is_ok() { "A" } else { "CNAME" };
+    let kind = if ingress.parse::<Ipv4Addr>().is_ok() {
+        "A"
+    } else {
+        "CNAME"
+    };
     let mut table = Table::default();
     for host in hosts {
         table.row(&[&format!("  {host}"), kind, ingress]);

@@ -123,7 +123,12 @@ pub(crate) async fn wait(
         if first.and_then(awaited_by).is_some() {
             let mut held: Vec<&Object> = layers.iter().collect();
             held.retain(|it| awaited_by(it).is_some() && !expected.excused.contains_key(it.name()));
-            Box::pin(expected.records.wait(cluster, kubernetes, held, expected.timeout)).await?;
+            Box::pin(
+                expected
+                    .records
+                    .wait(cluster, kubernetes, held, expected.timeout),
+            )
+            .await?;
         }
     }
     Ok(())
@@ -192,7 +197,9 @@ async fn state(kubernetes: &Kubernetes, name: &str) -> Result<Poll<()>> {
                 own.find_map(|member| Some((member, waits_for(kind, member)?)))
             {
                 if kind == kinds::CERTIFICATE {
-                    let challenges = kubernetes.list(kinds::CHALLENGE, member.namespace()).await?;
+                    let challenges = kubernetes
+                        .list(kinds::CHALLENGE, member.namespace())
+                        .await?;
                     why = issuance_problem(member, &challenges).unwrap_or(why);
                 }
                 return Ok(Poll::Pending(format!(

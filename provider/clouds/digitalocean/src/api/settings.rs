@@ -74,8 +74,10 @@ impl Api {
         }
         let path = object.path();
         let is_changed = |one: &T| one.path() == path && differences(one).is_empty();
-        self.watch(PATIENCE, |all: &[T]| all.iter().any(is_changed).then_some(()))
-            .await?;
+        self.watch(PATIENCE, |all: &[T]| {
+            all.iter().any(is_changed).then_some(())
+        })
+        .await?;
         self.wait(object, awaited, is_idle).await
     }
 }

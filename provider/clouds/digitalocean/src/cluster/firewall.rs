@@ -222,7 +222,11 @@ impl NodeFirewall {
         let differences = [
             Difference::of("name", &self.name, &firewall.name),
             Difference::of("tags", std::slice::from_ref(&self.tag), &firewall.tags),
-            rules("inbound_rules", self.inbound(access), &firewall.inbound_rules),
+            rules(
+                "inbound_rules",
+                self.inbound(access),
+                &firewall.inbound_rules,
+            ),
             rules("outbound_rules", outbound(), &firewall.outbound_rules),
         ];
         differences.into_iter().flatten().collect()
@@ -287,7 +291,9 @@ pub(super) async fn apply(
     };
     let differences = |firewall: &Firewall| current.differences(firewall, &access);
     let is_idle = |firewall: &Firewall| firewall.status != "waiting";
-    let firewall = api.settle(&firewall, "applied", is_idle, differences).await?;
+    let firewall = api
+        .settle(&firewall, "applied", is_idle, differences)
+        .await?;
     if firewall.status == "failed" {
         let message = "its status is `failed`. Apply again".to_owned();
         return Err(Error::Failed {

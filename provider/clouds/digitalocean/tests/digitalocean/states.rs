@@ -10,7 +10,11 @@ use crate::fixture::{settings, start};
 
 const BUCKET: &str = "states";
 
-async fn assert_locks_only_without_versioning(settings: DigitalOceanSettings, url: &str, key: &str) {
+async fn assert_locks_only_without_versioning(
+    settings: DigitalOceanSettings,
+    url: &str,
+    key: &str,
+) {
     let cloud = clouds_digitalocean::connect("nyc3", settings).unwrap();
     let home = cloud.home().unwrap();
     let spec = BucketSpec {

@@ -169,7 +169,10 @@ impl NodeHost {
         let choose = |node: &Node| {
             let (config, instance) = (node.config.as_ref()?, &node.instance);
             let mut chosen = vec![
-                ("kubelet", Some(instance.address_in(&config.kubelet_subnets()))),
+                (
+                    "kubelet",
+                    Some(instance.address_in(&config.kubelet_subnets())),
+                ),
                 ("etcd", Some(instance.address_in(&config.etcd_subnets()))),
             ];
             let flannel = config.flannel_arguments();
@@ -215,7 +218,9 @@ impl NodeHost {
     /// Makes nodes ignore connections from this computer's own address, as if Terraform had no
     /// route to a private network. Load balancers still reach them.
     pub fn set_isolated(&self, is_isolated: bool) {
-        self.runtime().state.update(|state| state.isolated = is_isolated);
+        self.runtime()
+            .state
+            .update(|state| state.isolated = is_isolated);
     }
 
     /// Cuts the power of an instance without the cloud's knowledge. Open connections hang.

@@ -36,8 +36,14 @@ impl Parts {
             ("unencrypted", !region.pod_encryption),
             ("domain", settings.domain.is_some()),
             (settings.issuer_of_inferadb(), has_inferadb),
-            (settings.issuer_of_apps(), settings.hosts().any(|it| !settings.is_external(it))),
-            (HTTP_ISSUER, settings.hosts().any(|it| settings.is_external(it))),
+            (
+                settings.issuer_of_apps(),
+                settings.hosts().any(|it| !settings.is_external(it)),
+            ),
+            (
+                HTTP_ISSUER,
+                settings.hosts().any(|it| settings.is_external(it)),
+            ),
             ("apps", !settings.apps.is_empty()),
             ("alerts", !receivers.is_empty()),
             (

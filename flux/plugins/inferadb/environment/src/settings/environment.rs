@@ -381,7 +381,8 @@ impl Settings {
 
     /// Returns whether the user keeps the DNS record of a host, because it is outside of the zone.
     pub fn is_external(&self, host: &str) -> bool {
-        self.zone().is_none_or(|zone| record_name(host, zone).is_none())
+        self.zone()
+            .is_none_or(|zone| record_name(host, zone).is_none())
     }
 
     /// Returns the hosts of all apps.

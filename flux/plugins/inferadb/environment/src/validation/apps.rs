@@ -103,13 +103,19 @@ fn check_external(settings: &Settings, host: &str) -> Result<(), String> {
              such as `www.localhost`."
         ));
     }
-    let is_on_aws = settings.regions.iter().any(|it| it.cloud == ProviderType::Aws);
+    let is_on_aws = settings
+        .regions
+        .iter()
+        .any(|it| it.cloud == ProviderType::Aws);
     let (reason, domain) = if let Some(parent) = host.strip_prefix("*.") {
         ("a wildcard's certificate needs a DNS challenge", parent)
     } else if settings.regions.len() > 1 {
         ("its record must move between the regions", host)
     } else if is_on_aws && host.split('.').count() == 2 {
-        ("a load balancer on AWS needs a CNAME record, which a bare domain cannot have", host)
+        (
+            "a load balancer on AWS needs a CNAME record, which a bare domain cannot have",
+            host,
+        )
     } else {
         return Ok(());
     };
@@ -121,5 +127,7 @@ fn check_external(settings: &Settings, host: &str) -> Result<(), String> {
              keep this name, set it to `{domain}`, which moves all its records."
         ),
     };
-    Err(format!("`{host}` needs a DNS zone of the environment, because {reason}. {next_step}"))
+    Err(format!(
+        "`{host}` needs a DNS zone of the environment, because {reason}. {next_step}"
+    ))
 }

@@ -62,7 +62,10 @@ pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
         ("image_signer_issuer", has_other_issuer),
         ("allowed_client_cidrs", true),
         ("email", true),
-        ("domain", file["profile"] != "trial" && Component::InferaDb.is_in(file)),
+        (
+            "domain",
+            file["profile"] != "trial" && Component::InferaDb.is_in(file),
+        ),
         ("gcp_project", uses(ProviderType::Gcp)),
         ("gcp_project_number", true),
         ("digitalocean_team", uses(ProviderType::DigitalOcean)),

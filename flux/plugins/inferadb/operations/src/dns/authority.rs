@@ -35,9 +35,9 @@ impl Dns {
         name: &str,
         kind: TYPE,
     ) -> Result<Vec<BTreeSet<String>>> {
-        let answers = Box::pin(self.walk(name, kind)).await.map_err(|problem| {
-            Error::unreachable(format!("cannot look up {name}: {problem}"))
-        })?;
+        let answers = Box::pin(self.walk(name, kind))
+            .await
+            .map_err(|problem| Error::unreachable(format!("cannot look up {name}: {problem}")))?;
         let values = |answer: &Answer| answer.values(name, kind).map(str::to_owned).collect();
         Ok(answers.iter().map(values).collect())
     }
@@ -78,14 +78,22 @@ impl Dns {
         name: &str,
         kind: TYPE,
     ) -> std::result::Result<Answer, String> {
-        let mut address = referral.values(server, TYPE::A).find_map(|it| it.parse().ok());
+        let mut address = referral
+            .values(server, TYPE::A)
+            .find_map(|it| it.parse().ok());
         if address.is_none() {
             let answer = ask(self.resolver, Role::Resolver, server, TYPE::A).await?;
-            address = answer.values(server, TYPE::A).find_map(|it| it.parse().ok());
+            address = answer
+                .values(server, TYPE::A)
+                .find_map(|it| it.parse().ok());
         }
         let address = address.ok_or_else(|| format!("`{server}` has no IPv4 address"))?;
         // The resolver can be a name server too.
-        let port = if address == self.resolver.ip() { self.resolver.port() } else { 53 };
+        let port = if address == self.resolver.ip() {
+            self.resolver.port()
+        } else {
+            53
+        };
         ask(SocketAddr::new(address, port), Role::NameServer, name, kind).await
     }
 }

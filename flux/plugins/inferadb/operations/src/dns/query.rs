@@ -56,7 +56,12 @@ pub(super) async fn ask(
         query.set_flags(PacketFlag::RECURSION_DESIRED);
     }
     // `Name::new` refuses wildcards.
-    let question = Question::new(Name::new_unchecked(name), kind.into(), CLASS::IN.into(), false);
+    let question = Question::new(
+        Name::new_unchecked(name),
+        kind.into(),
+        CLASS::IN.into(),
+        false,
+    );
     query.questions.push(question);
     let request = query.build_bytes_vec().map_err(|error| error.to_string())?;
     for _ in 0..ATTEMPTS {
@@ -89,7 +94,9 @@ async fn exchange(server: SocketAddr, request: &[u8]) -> io::Result<Vec<u8>> {
     }
     let mut stream = TcpStream::connect(server).await?;
     let length = u16::try_from(request.len()).map_err(io::Error::other)?;
-    stream.write_all(&[&length.to_be_bytes(), request].concat()).await?;
+    stream
+        .write_all(&[&length.to_be_bytes(), request].concat())
+        .await?;
     let mut response = vec![0; stream.read_u16().await?.into()];
     stream.read_exact(&mut response).await?;
     Ok(response)
@@ -99,7 +106,11 @@ fn read(server: SocketAddr, packet: &Packet<'_>) -> Result<Answer, String> {
     if ![RCODE::NoError, RCODE::NameError].contains(&packet.rcode()) {
         return Err(format!("{server} answers {:?}", packet.rcode()));
     }
-    let sections = [&packet.answers, &packet.name_servers, &packet.additional_records];
+    let sections = [
+        &packet.answers,
+        &packet.name_servers,
+        &packet.additional_records,
+    ];
     Ok(Answer {
         is_authoritative: packet.has_flags(PacketFlag::AUTHORITATIVE_ANSWER),
         records: sections.into_iter().flatten().map(record).collect(),

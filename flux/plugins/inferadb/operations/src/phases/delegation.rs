@@ -121,7 +121,7 @@ async fn compare(dns: &Dns, domain: &str, zone: &Zone) -> Result<Poll<()>> {
         Some(servers) if servers.is_empty() => Poll::Pending(format!("{domain} is not delegated")),
         Some(servers) => Poll::Pending(format!(
             "{domain} is delegated to other name servers: {}",
-            Vec::from_iter(servers.iter().map(String::as_str)).join(" ")
+            servers.iter().cloned().collect::<Vec<_>>().join(" ")
         )),
     })
 }

@@ -71,7 +71,11 @@ pub(crate) fn missing_programs(
         .is_some_and(|home| home.facts().secret_copies == SecretCopies::Git);
     let encrypts = installs_flux && phases.contains(&Phase::Secrets) && has_secrets_in_git;
     [
-        ("git", true, "Run `brew install git`, or see https://git-scm.com/downloads"),
+        (
+            "git",
+            true,
+            "Run `brew install git`, or see https://git-scm.com/downloads",
+        ),
         ("helm", installs_flux, HELM),
         (
             "docker",
@@ -83,7 +87,11 @@ pub(crate) fn missing_programs(
             is_on_docker && installs_flux,
             "Run `brew install fluxcd/tap/flux`, or see https://fluxcd.io/flux/installation/",
         ),
-        ("sops", encrypts, "Run `brew install sops`, or see https://getsops.io"),
+        (
+            "sops",
+            encrypts,
+            "Run `brew install sops`, or see https://getsops.io",
+        ),
     ]
     .into_iter()
     .filter(|(name, is_needed, _)| *is_needed && find_on_path(name).is_none())

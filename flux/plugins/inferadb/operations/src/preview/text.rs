@@ -93,8 +93,7 @@ fn overview(preview: &Preview) -> String {
             Some(changes) => lines.extend(root_lines(changes)),
             None if preview.is_offline => {}
             None => {
-                lines
-                    .push("create everything, after the new DNS zone".to_owned());
+                lines.push("create everything, after the new DNS zone".to_owned());
             }
         }
         if region.has_commit {

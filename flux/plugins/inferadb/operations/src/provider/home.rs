@@ -7,8 +7,8 @@ use inferadb_environment::Home;
 use inferadb_terminal::error::Result;
 use provider_requests::Request;
 use provider_requests::home::{
-    ApplyBucket, CompareBucket, CopyState, CreateKey, CreateZone, DeleteBucket, DeleteKey, GetIngress,
-    GetRecord, ListBuckets, ListKeys, ProbeLocks, SetRecord,
+    ApplyBucket, CompareBucket, CopyState, CreateKey, CreateZone, DeleteBucket, DeleteKey,
+    GetIngress, GetRecord, ListBuckets, ListKeys, ProbeLocks, SetRecord,
 };
 
 use super::{NewKey, Provider, location};

@@ -23,7 +23,9 @@ pub(crate) fn new_key() -> Result<(String, Secret)> {
 
 /// Returns `None` if the text is no private key.
 pub(crate) fn public_key(private: &str) -> Option<String> {
-    let (_, bytes) = bech32::decode(private).ok().filter(|(it, _)| *it == PRIVATE)?;
+    let (_, bytes) = bech32::decode(private)
+        .ok()
+        .filter(|(it, _)| *it == PRIVATE)?;
     let key = PrivateKey::from_private_key(&X25519, &Zeroizing::new(bytes)).ok()?;
     bech32::encode::<Bech32>(PUBLIC, key.compute_public_key().ok()?.as_ref()).ok()
 }

@@ -232,7 +232,10 @@ impl Terraform {
         let follow = async |lines: Vec<String>| {
             for event in lines.iter().map(|line| Event::parse(line)) {
                 errors.extend(event.error());
-                if let Some(warning) = event.diagnostic("warning").filter(|_| event.address().is_some()) {
+                if let Some(warning) = event
+                    .diagnostic("warning")
+                    .filter(|_| event.address().is_some())
+                {
                     print_warning(&warning);
                 }
                 progress.record(&event);

@@ -67,7 +67,9 @@ impl Terraform {
             );
         }
         let endpoint = variable("SPACES_ENDPOINT_URL").map(|template| {
-            let url = template.replace(' ', "").replace("{{.Region}}", &backend.region);
+            let url = template
+                .replace(' ', "")
+                .replace("{{.Region}}", &backend.region);
             format!(
                 "-backend-config=endpoints={{s3={}}}",
                 serde_json::json!(url)

@@ -103,7 +103,9 @@ fn has_states_events_and_logs_but_no_secret() {
     plant(&cluster);
     let files = json!({ "nodes/a/kernel.log": "saw planted-in-another-namespace" });
     let inspection = json!({ "files": files, "missing": [] }).to_string();
-    cluster.workspace.write("provider/prod-nyc1.inspection", &inspection);
+    cluster
+        .workspace
+        .write("provider/prod-nyc1.inspection", &inspection);
     let run = cluster
         .workspace
         .run("support-bundle prod nyc1 --file a.tar.gz")
@@ -162,7 +164,9 @@ fn has_states_events_and_logs_but_no_secret() {
 
     // Without the Secrets, nothing is read from Kubernetes.
     let command = "support-bundle prod nyc1 --timeout 2s --file b";
-    cluster.without_etcd(|| cluster.workspace.run(command)).exits(1);
+    cluster
+        .without_etcd(|| cluster.workspace.run(command))
+        .exits(1);
     let files = unpack(&cluster.workspace, "b");
     assert!(files.contains_key("nodes/a/kernel.log"));
     assert!(!files.keys().any(|name| name.starts_with("logs/")));
@@ -172,11 +176,17 @@ fn has_states_events_and_logs_but_no_secret() {
 fn is_written_without_a_cluster() {
     let workspace = Workspace::new();
     workspace.run("kubeconfig prod nyc1").exits(2);
-    workspace.write(".inferadb/prod/prod-nyc1.journal", "failed with token=planted-value\n");
+    workspace.write(
+        ".inferadb/prod/prod-nyc1.journal",
+        "failed with token=planted-value\n",
+    );
     workspace.run("support-bundle prod nyc1 --file a").exits(1);
     let files = unpack(&workspace, "a");
     assert!(files["missing.txt"].contains("does not exist"));
     assert!(files["versions.txt"].starts_with("plugin "));
     assert!(files.keys().any(|name| name.starts_with("transcripts/")));
-    assert_eq!(files["terraform/prod-nyc1.journal"], "failed with token=[redacted]\n");
+    assert_eq!(
+        files["terraform/prod-nyc1.journal"],
+        "failed with token=[redacted]\n"
+    );
 }

@@ -252,7 +252,8 @@ fn no_app_can_take_a_name_that_is_not_its_own() {
 fn a_host_outside_of_the_domain_gets_an_http_challenge() {
     let user = User::with("production");
     user.init("qa --set apps.shop.hosts=[shop.example.com,shop.example.org]");
-    user.repo.write("apps/qa/shop/kustomization.yaml", "resources: []\n");
+    user.repo
+        .write("apps/qa/shop/kustomization.yaml", "resources: []\n");
     user.deploy();
     let objects = user.objects("qa-fra1");
     let issuer = |host| &objects.get("Certificate", host)["spec"]["issuerRef"]["name"];

@@ -11,7 +11,9 @@ fn further_regions_on_any_cloud_are_standbys_of_the_same_size() {
     user.init("qa --set regions.fra1.worker_pools.general.count=7");
     let root = "terraform/environments/qa/fra1/main.tf";
     let before = user.read(root);
-    let first_budget = user.yaml("environments/qa.yaml")["costs"]["monthly_limit"].as_u64().unwrap();
+    let first_budget = user.yaml("environments/qa.yaml")["costs"]["monthly_limit"]
+        .as_u64()
+        .unwrap();
     let output = user.init("qa --region eu-west-1");
     assert!(output.contains("`flux inferadb apply qa`"), "{output}");
     assert_eq!(user.read(root), before);

@@ -290,11 +290,15 @@ impl MachineConfig {
     /// The arguments of Flannel, if the config of a control-plane node installs it.
     pub(crate) fn flannel_arguments(&self) -> Option<Vec<String>> {
         if self.document("KubeClusterConfig").is_some() {
-            return Some(texts(self.document("KubeFlannelCNIConfig")?.get("extraArgs")));
+            return Some(texts(
+                self.document("KubeFlannelCNIConfig")?.get("extraArgs"),
+            ));
         }
         let name = self.text_at(&["cluster", "network", "cni", "name"]);
         let arguments = self.at(&["cluster", "network", "cni", "flannel", "extraArgs"]);
-        ["", "flannel"].contains(&name.as_str()).then(|| texts(arguments))
+        ["", "flannel"]
+            .contains(&name.as_str())
+            .then(|| texts(arguments))
     }
 
     /// Whether the config installs a CNI plugin.

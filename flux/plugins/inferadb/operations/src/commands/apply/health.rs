@@ -13,10 +13,10 @@ use serde_json::json;
 
 use super::args::ApplyArgs;
 use super::baseline::{self, Baseline};
-use crate::dns::DnsArgs;
-use crate::external_hosts::Records;
 use crate::database::Sample;
 use crate::deployment::Deployment;
+use crate::dns::DnsArgs;
+use crate::external_hosts::Records;
 use crate::git::Branch;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};

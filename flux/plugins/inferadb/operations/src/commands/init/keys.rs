@@ -19,10 +19,14 @@ use crate::secret_store::age;
 pub(super) async fn own_recipient() -> Result<String> {
     let file = age_file().ok_or_else(no_home)?;
     match tokio::fs::read_to_string(&file).await.map(Secret::from) {
-        Ok(text) => text.expose().lines().find_map(age::public_key).ok_or_else(|| {
-            Error::new(format!("`{}` has no X25519 key", file.display()))
-                .next("Pass `--secret-recipients`.")
-        }),
+        Ok(text) => text
+            .expose()
+            .lines()
+            .find_map(age::public_key)
+            .ok_or_else(|| {
+                Error::new(format!("`{}` has no X25519 key", file.display()))
+                    .next("Pass `--secret-recipients`.")
+            }),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             let (public, private) = age::new_key()?;
             store(&file, &private, "age key", "the secrets in Git").await?;
@@ -40,13 +44,24 @@ pub(super) async fn ensure_encryption_key() -> Result<()> {
     }
     let file = encryption::key_file().ok_or_else(no_home)?;
     let key = Secret::from(hex::encode(Zeroizing::new(rand::random::<[u8; 32]>())));
-    store(&file, &key.conceal(), "encryption key", "the CAs of the clusters").await
+    store(
+        &file,
+        &key.conceal(),
+        "encryption key",
+        "the CAs of the clusters",
+    )
+    .await
 }
 
 /// Returns where SOPS looks for age keys.
 fn age_file() -> Option<PathBuf> {
-    let default = if cfg!(target_os = "macos") { "Library/Application Support" } else { ".config" };
-    let folder = path_from_env("XDG_CONFIG_HOME").or_else(|| Some(std::env::home_dir()?.join(default)));
+    let default = if cfg!(target_os = "macos") {
+        "Library/Application Support"
+    } else {
+        ".config"
+    };
+    let folder =
+        path_from_env("XDG_CONFIG_HOME").or_else(|| Some(std::env::home_dir()?.join(default)));
     path_from_env("SOPS_AGE_KEY_FILE").or_else(|| Some(folder?.join("sops/age/keys.txt")))
 }
 
@@ -58,14 +73,25 @@ fn no_home() -> Error {
 async fn store(file: &Path, key: &Secret, name: &str, protected: &str) -> Result<()> {
     let write = async {
         let mut folders = tokio::fs::DirBuilder::new();
-        folders.recursive(true).mode(0o700).create(file.parent().unwrap_or(file)).await?;
+        folders
+            .recursive(true)
+            .mode(0o700)
+            .create(file.parent().unwrap_or(file))
+            .await?;
         let mut options = tokio::fs::File::options();
-        let mut output = options.write(true).create_new(true).mode(0o600).open(file).await?;
+        let mut output = options
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(file)
+            .await?;
         output.write_all(key.expose().as_bytes()).await?;
         output.write_all(b"\n").await?;
         output.sync_all().await
     };
-    write.await.map_err(|error| Error::file("write", file, error))?;
+    write
+        .await
+        .map_err(|error| Error::file("write", file, error))?;
     print_message(&format!(
         "Your new {name} is in `{}`. Without it, nobody can read {protected}.",
         file.display()

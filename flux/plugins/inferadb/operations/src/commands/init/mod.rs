@@ -159,13 +159,18 @@ async fn confirm_exposure(
     loop {
         let copy = draft.clone();
         let environment = blocking(move || Ok(copy.environment()?)).await?;
-        let mut open = environment.settings().open_to_the_internet().into_iter();
+        let mut open = environment.settings().open_to_the_internet();
         let Some(key) = open.find(|key| !confirmed.contains(key)) else {
             return Ok(());
         };
         print_warning(&preview::exposure(&environment, key));
         let question = format!("Open {} to the internet?", environment.name());
-        match prompt::confirm(&question, is_approved || previous.get(key) == draft.get(key)).await {
+        match prompt::confirm(
+            &question,
+            is_approved || previous.get(key) == draft.get(key),
+        )
+        .await
+        {
             Ok(()) => confirmed.push(key),
             Err(_) if asked.contains(&key) => questions::ask_for(draft, key, None).await?,
             Err(error) => return Err(error),

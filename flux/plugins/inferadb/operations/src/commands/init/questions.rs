@@ -57,7 +57,10 @@ pub(super) async fn complete(
             ask_for(draft, key, default).await?;
             asked.push(key);
         } else if default.is_none_or(|default| set(draft, key, &default).is_err()) {
-            unset.push((key, format!("{}. Pass `{}`.", description(key), option(key))));
+            unset.push((
+                key,
+                format!("{}. Pass `{}`.", description(key), option(key)),
+            ));
         }
     }
     let errors = unset.into_iter();
@@ -86,9 +89,19 @@ pub(super) async fn ask_for(draft: &mut Draft, key: &str, default: Option<String
     let example = schema()["properties"][key]["examples"][0].to_string();
     let question = match &default {
         Some(default) => format!("{description} [{default}]:"),
-        None => format!("{description}, such as {}:", example.trim_matches(['"', '[', ']'])),
+        None => format!(
+            "{description}, such as {}:",
+            example.trim_matches(['"', '[', ']'])
+        ),
     };
-    ask(draft, key, &question, &default.unwrap_or_default(), &option(key)).await
+    ask(
+        draft,
+        key,
+        &question,
+        &default.unwrap_or_default(),
+        &option(key),
+    )
+    .await
 }
 
 async fn find_default(root: &Path, draft: &Draft, key: &str, has_terminal: bool) -> Option<String> {

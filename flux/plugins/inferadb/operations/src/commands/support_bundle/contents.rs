@@ -99,7 +99,11 @@ impl<'a> Collector<'a> {
     }
 
     /// Adds a file for each kind, and returns the pods.
-    pub(super) async fn add_objects(&mut self, api: &Kubernetes, secrets: &[Object]) -> Result<Vec<Object>> {
+    pub(super) async fn add_objects(
+        &mut self,
+        api: &Kubernetes,
+        secrets: &[Object],
+    ) -> Result<Vec<Object>> {
         self.add_list(kinds::SECRET, secrets).await?;
         let deadline = self.deadline;
         let list = async |kind: &Kind| (*kind, before(deadline, api.list(*kind, None)).await);

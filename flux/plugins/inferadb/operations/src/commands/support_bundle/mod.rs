@@ -120,7 +120,10 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
         Ok((api, secrets))
     };
     let (kubernetes, inspection) = tokio::join!(
-        before(deadline.min(Instant::now() + CONNECT_TIMEOUT), Box::pin(connect)),
+        before(
+            deadline.min(Instant::now() + CONNECT_TIMEOUT),
+            Box::pin(connect)
+        ),
         before(deadline, Box::pin(outside::inspect(cluster, args.lines))),
     );
     let secrets = kubernetes.as_ref().map_or(&[][..], |(_, secrets)| secrets);

@@ -18,7 +18,10 @@ const TRANSCRIPTS: usize = 10;
 
 /// Adds the versions, the transcripts, and what Terraform has printed for this cluster.
 pub(super) async fn add_local(collector: &mut Collector<'_>, root: &Path, cluster: &Cluster) {
-    let programs = [prerequisites::provider().await, prerequisites::terraform().await];
+    let programs = [
+        prerequisites::provider().await,
+        prerequisites::terraform().await,
+    ];
     let programs = programs.map(|it| it.unwrap_or_else(|error| error.problem().to_owned()));
     let versions = format!(
         "plugin {} on {} {}\n{}\n",
@@ -27,19 +30,29 @@ pub(super) async fn add_local(collector: &mut Collector<'_>, root: &Path, cluste
         std::env::consts::ARCH,
         programs.join("\n")
     );
-    collector.add_text("versions.txt".to_owned(), &versions).await;
+    collector
+        .add_text("versions.txt".to_owned(), &versions)
+        .await;
 
     let work = root.join(".inferadb").join(&cluster.environment);
-    let terraform = ["journal", "provider.log"].map(|it| work.join(format!("{}.{it}", cluster.name)));
+    let terraform =
+        ["journal", "provider.log"].map(|it| work.join(format!("{}.{it}", cluster.name)));
     let mut files: Vec<_> = terraform.map(|path| ("terraform", path)).into();
     match transcripts().await {
         Ok(paths) => files.extend(paths.into_iter().map(|path| ("transcripts", path))),
         Err(error) => collector.miss("transcripts", &error),
     }
     for (folder, path) in files {
-        let name = format!("{folder}/{}", path.file_name().unwrap_or_default().display());
+        let name = format!(
+            "{folder}/{}",
+            path.file_name().unwrap_or_default().display()
+        );
         match tokio::fs::read(&path).await {
-            Ok(text) => collector.add_text(name, &String::from_utf8_lossy(&text)).await,
+            Ok(text) => {
+                collector
+                    .add_text(name, &String::from_utf8_lossy(&text))
+                    .await;
+            }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
             Err(error) => collector.miss(&name, &Error::file("read", &path, error)),
         }
@@ -80,9 +93,13 @@ pub(super) async fn inspect(cluster: &Cluster, lines: u32) -> Result<Inspection>
     match account {
         Ok(account) => {
             let resources = format!("{:#}\n", json!(account.resources));
-            inspection.files.insert("resources.json".to_owned(), resources);
+            inspection
+                .files
+                .insert("resources.json".to_owned(), resources);
         }
-        Err(error) => inspection.missing.push(format!("resources.json: {}", error.problem())),
+        Err(error) => inspection
+            .missing
+            .push(format!("resources.json: {}", error.problem())),
     }
     Ok(inspection)
 }

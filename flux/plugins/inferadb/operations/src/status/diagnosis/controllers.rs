@@ -72,7 +72,11 @@ pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus)
             );
         }
     }
-    for host in snapshot.objects(kinds::KUSTOMIZATION).iter().filter_map(awaited_by) {
+    for host in snapshot
+        .objects(kinds::KUSTOMIZATION)
+        .iter()
+        .filter_map(awaited_by)
+    {
         let advice = format!(
             "its certificate waits for its DNS record. Run `flux inferadb bootstrap {}`",
             status.environment

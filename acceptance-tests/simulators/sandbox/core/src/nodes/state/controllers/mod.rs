@@ -99,14 +99,19 @@ impl Outputs {
             );
         }
         let instance = &node.instance;
-        for LinkAddress { link, address, scope } in instance.addresses() {
+        for LinkAddress {
+            link,
+            address,
+            scope,
+        } in instance.addresses()
+        {
             self.add(
                 (
                     "network",
                     "AddressStatuses.net.talos.dev",
                     "network.AddressStatusController",
                 ),
-                &format!("{link}/{address}/24"),
+                format!("{link}/{address}/24"),
                 format!("address: {address}/24\nlinkName: {link}\nscope: {scope}\n"),
                 Spec::default(),
             );
