@@ -128,7 +128,7 @@ async fn a_setting_that_the_load_balancer_ignores_is_named(kind: Kind) {
     let ignore = |field| {
         world
             .digitalocean()
-            .configure(|it| it.ignored_field = Some(field))
+            .configure(|it| it.ignored_field = Some(field));
     };
     let extra = "ingress_proxy_protocol = true\ningress_idle_timeout_seconds = ";
     let configuration = |seconds: u32| {

@@ -49,12 +49,12 @@ async fn files_and_tools() {
     assert_snapshot!(refusal(&laptop, TRIAL).await, @"another command is working on trial. Wait until it has ended. [2]");
     drop(lock);
     laptop.install("helm", "echo v3.19.0+g3d8990f");
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"Helm 3.19.0 is older than 4. Run `brew install helm`, or see https://helm.sh/docs/intro/install/ [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"Helm 3.19.0 is too old. Install Helm 4 with `brew install helm`, or see https://helm.sh/docs/intro/install/ [2]");
     laptop.install_provider("echo terraform-provider-inferadb 0.0.1; exit");
     assert_snapshot!(refusal(&laptop, TRIAL).await, @r"
     2 prerequisites are missing:
     - `~/.local/share/inferadb/releases/VERSION/terraform-provider-inferadb` has another version than this plugin. Install both as https://github.com/inferadb/deploy/blob/main/docs/deploy/install.md describes.
-    - Helm 3.19.0 is older than 4. Run `brew install helm`, or see https://helm.sh/docs/intro/install/
+    - Helm 3.19.0 is too old. Install Helm 4 with `brew install helm`, or see https://helm.sh/docs/intro/install/
 
     Nothing was changed. [2]
     ");

@@ -24,7 +24,7 @@ struct Trial {
 }
 
 /// Plays the gateway with a healthy app. Returns the options that send the smoke test there.
-pub(super) fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
+fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
     let server = TlsServer::start(host, |request| {
         Response::empty(if request.path == "/healthz/hello" {
             200

@@ -17,6 +17,7 @@ use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::Table;
 use crate::progress::{Poll, Step, wait_until};
+use crate::smoke::TargetArgs;
 
 /// Resolvers follow about as many CNAME records.
 const MAX_ALIASES: usize = 8;
@@ -111,6 +112,16 @@ impl Records<'_> {
             .map_err(dns::not_seen)?;
         step.finish(format!("The DNS records point to {ingress}"));
         Ok(())
+    }
+
+    /// Sends a smoke test straight to the load balancer, unless the user has chosen its target. After
+    /// a change in DNS, this machine's resolver can still have the earlier answer.
+    pub(crate) async fn bypass(self, cluster: &Cluster, args: &TargetArgs) -> Result<TargetArgs> {
+        let mut args = args.clone();
+        if args.connect_to.is_none() && args.url.is_none() {
+            args.connect_to = Box::pin(self.ingress(cluster)).await?.parse().ok();
+        }
+        Ok(args)
     }
 
     /// Returns the address or the name of the cluster's load balancer.

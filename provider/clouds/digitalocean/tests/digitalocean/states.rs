@@ -2,8 +2,11 @@
 
 use std::process::Command;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use clouds::BucketSpec;
 use clouds::digitalocean::DigitalOceanSettings;
+use md5::{Digest as _, Md5};
 use test_support::ceph::{self, Ceph};
 
 use crate::fixture::{settings, start};
@@ -29,9 +32,10 @@ async fn assert_locks_only_without_versioning(
     for (status, expected) in [("Enabled", "two runs"), ("Suspended", "was released")] {
         let body =
             format!("<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>");
+        let checksum = format!("content-md5: {}", STANDARD.encode(Md5::digest(&body)));
         let mut curl = Command::new("curl");
         curl.args(["-fsS", "-X", "PUT", "--aws-sigv4", "aws:amz:nyc3:s3"])
-            .args(["-H", "content-type: text/xml"])
+            .args(["-H", "content-type: text/xml", "-H", &checksum])
             .args(["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"])
             .args(["-u", key, "-d", &body])
             .arg(format!("{url}/{BUCKET}?versioning="));

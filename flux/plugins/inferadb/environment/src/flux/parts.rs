@@ -40,10 +40,7 @@ impl Parts {
                 settings.issuer_of_apps(),
                 settings.hosts().any(|it| !settings.is_external(it)),
             ),
-            (
-                HTTP_ISSUER,
-                settings.hosts().any(|it| settings.is_external(it)),
-            ),
+            (HTTP_ISSUER, settings.has_external_hosts()),
             ("apps", !settings.apps.is_empty()),
             ("alerts", !receivers.is_empty()),
             (

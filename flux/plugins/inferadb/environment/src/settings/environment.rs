@@ -385,6 +385,11 @@ impl Settings {
             .is_none_or(|zone| record_name(host, zone).is_none())
     }
 
+    /// Returns whether the user keeps the DNS record of any host.
+    pub fn has_external_hosts(&self) -> bool {
+        self.hosts().any(|host| self.is_external(host))
+    }
+
     /// Returns the hosts of all apps.
     pub fn hosts(&self) -> impl Iterator<Item = &String> {
         self.apps.values().flat_map(|app| &app.hosts)

@@ -15,7 +15,8 @@ use crate::provider::Provider;
 use crate::terraform::Tool;
 use crate::variables;
 
-const HELM: &str = "Run `brew install helm`, or see https://helm.sh/docs/intro/install/";
+const HELM: &str =
+    "Install Helm 4 with `brew install helm`, or see https://helm.sh/docs/intro/install/";
 
 /// Fails with everything that is missing, except Terraform and the provider. Terraform manages the
 /// regions on `clouds`.
@@ -111,7 +112,7 @@ pub(super) async fn helm_version() -> Result<String> {
     if major.parse::<u32>().is_ok_and(|major| major >= 4) {
         Ok(version.to_owned())
     } else {
-        Err(Error::new(format!("Helm {version} is older than 4")).next(HELM))
+        Err(Error::new(format!("Helm {version} is too old")).next(HELM))
     }
 }
 

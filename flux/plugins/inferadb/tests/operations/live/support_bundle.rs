@@ -101,6 +101,7 @@ fn plant(cluster: &Cluster) {
 fn has_states_events_and_logs_but_no_secret() {
     let cluster = Cluster::start();
     plant(&cluster);
+    cluster.workspace.edit_account(|_| ());
     let files = json!({ "nodes/a/kernel.log": "saw planted-in-another-namespace" });
     let inspection = json!({ "files": files, "missing": [] }).to_string();
     cluster
@@ -175,6 +176,7 @@ fn has_states_events_and_logs_but_no_secret() {
 #[test]
 fn is_written_without_a_cluster() {
     let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
     workspace.run("kubeconfig prod nyc1").exits(2);
     workspace.write(
         ".inferadb/prod/prod-nyc1.journal",

@@ -114,7 +114,10 @@ fn force_only_concerns_the_regions_with_a_refusal() {
     assert_eq!(user.settings("qa-dub1")["DASHBOARD_REPLICAS"], "7");
     assert_eq!(user.settings("qa-fra1")["DASHBOARD_REPLICAS"], "2");
     let report = user.run("plan qa dub1 --offline --base HEAD").out;
-    assert!(report.contains("Flux applies it at the merge"), "{report}");
+    assert!(
+        report.contains("Flux applies the change at the merge"),
+        "{report}"
+    );
 
     user.repo.remove("environments/qa.applied/fra1.yaml");
     user.refuses("qa --force", "Restore it from Git's history");

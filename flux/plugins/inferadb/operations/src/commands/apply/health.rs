@@ -157,10 +157,7 @@ impl<'a> Health<'a> {
                 commit: Some(&branch.commit),
                 excused: baseline.stuck.iter().map(excuse).collect(),
                 timeout: self.timeout,
-                records: Records {
-                    deployment: self.deployment,
-                    dns: self.dns,
-                },
+                records: self.records(),
             };
             Box::pin(readiness::wait(cluster, &api, &expected)).await?;
         }
@@ -184,6 +181,13 @@ impl<'a> Health<'a> {
         api.delete(kinds::CONFIG_MAP, BASELINE_NAMESPACE, BASELINE)
             .await
             .map(drop)
+    }
+
+    fn records(&self) -> Records<'a> {
+        Records {
+            deployment: self.deployment,
+            dns: self.dns,
+        }
     }
 
     fn monitors(&self) -> Result<Vec<Monitor<'_>>> {
@@ -227,7 +231,11 @@ impl<'a> Health<'a> {
             // The public name can have changed with a commit of this apply.
             let fleet = self.deployment.fetch_branch().await?.fleet().await?;
             let active = fleet.active(self.deployment.name())?;
-            let target = Target::with_apps(active, self.target).await?;
+            let mut args = self.target.clone();
+            if self.deployment.settings().has_external_hosts() {
+                args = self.records().bypass(active, &args).await?;
+            }
+            let target = Target::with_apps(active, &args).await?;
             let outcome = smoke::run_until_it_passes(&target, timeout).await?;
             Ok(match outcome.failure() {
                 Some(error) if outcome.is_refused() => PublicName::Refuses(error),

@@ -19,6 +19,7 @@ use inferadb_terminal::output::{print_error, print_message, print_note};
 
 use crate::deployment::{Deployment, Plans};
 use crate::dns::DnsArgs;
+use crate::external_hosts::Records;
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
@@ -309,6 +310,13 @@ async fn smoke_test(
     cluster: &Cluster,
 ) -> Result<smoke::Outcome> {
     let mut options = args.target.clone();
+    let has_names = deployment.domain().is_some() || deployment.settings().has_external_hosts();
+    if has_names {
+        let dns = args.dns;
+        options = Records { deployment, dns }
+            .bypass(cluster, &options)
+            .await?;
+    }
     let ports = deployment.region(cluster)?.options.ports.as_ref();
     if let Some(port) = ports.and_then(|ports| ports.get("443")) {
         options.connect_to = options
