@@ -204,7 +204,9 @@ impl Trial {
             .next()
             .unwrap();
         let kubectl = test_support::program("kubectl");
-        let command = command.replace("/qa/", "/trial/").replace("shop", "hello");
+        let command = command
+            .replace("secrets/qa", "secrets/trial")
+            .replace("shop", "hello");
         let command = command.replace("kubectl", &kubectl.to_string_lossy());
         self.laptop
             .run(&format!("set -o pipefail; {command}"))

@@ -182,7 +182,7 @@ impl Files {
     }
 
     /// Returns the people and the clusters. Creates the clusters' key if there is none.
-    async fn recipients(&mut self) -> Result<BTreeSet<String>> {
+    pub(super) async fn recipients(&mut self) -> Result<BTreeSet<String>> {
         self.check_people()?;
         let clusters = if let Some(file) = &self.cluster_key {
             file.note().ok_or_else(|| {

@@ -100,6 +100,8 @@ impl GitStore {
     ) -> Result<Vec<&'a str>> {
         let message = format!("Add secrets of {}", self.environment);
         let add = async |files: &mut Files| {
+            // Flux needs the clusters' key, even if there is no secret yet.
+            files.recipients().await?;
             for (key, properties) in entries {
                 if !files.secrets.contains_key(*key) {
                     files.set(key, properties, None).await?;
