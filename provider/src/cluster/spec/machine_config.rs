@@ -415,6 +415,14 @@ impl<'a> ConfigGenerator<'a> {
             .map_err(|error| generation_error(node, &error.to_string()))
     }
 
+    /// Returns a config without the argument that [`Self::node_config`] adds after all patches.
+    pub(crate) fn as_patched(&self, config: MachineConfig) -> MachineConfig {
+        match self.input.pod_network() {
+            Some(address) => config.without_flannel_towards(address),
+            None => config,
+        }
+    }
+
     /// Refuses a config that selects another disk than `install_disk`, which is the one that is
     /// checked and that the plan names.
     pub(crate) fn check_install_disk(

@@ -151,9 +151,13 @@ fn set_patches(
     groups: &[groups::GroupSample],
 ) -> Result<(), Diagnostics> {
     let (configs, planned) = planned_configs(model, bundle)?;
+    let nodes = existing.samples();
+    let nodes: Vec<_> = nodes
+        .filter_map(|node| Some((node, configs.as_patched(node.config.clone()?))))
+        .collect();
     let mut samples = Vec::new();
-    for node in existing.samples() {
-        let (Some(desired), Some(config)) = (planned.get(&node.name), &node.config) else {
+    for (node, config) in &nodes {
+        let Some(desired) = planned.get(&node.name) else {
             continue;
         };
         let machine = &node.machine;
@@ -161,7 +165,7 @@ fn set_patches(
         samples.push(Sample {
             pool: &machine.pool,
             node: &node.name,
-            generated,
+            generated: configs.as_patched(generated),
             existing: config,
             is_live: node.is_live,
         });
