@@ -4,9 +4,12 @@ use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes};
+use provider_requests::cluster::Inspect;
 use sandbox::SandboxConfig;
+use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::{Kind, Workspace};
 
+use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::requests::{ask, location};
 use crate::harness::world::World;
@@ -119,6 +122,37 @@ async fn the_ingress_has_a_size_and_an_idle_timeout(kind: Kind) {
     }
 }
 
+#[acceptance(digitalocean, slow)]
+async fn a_setting_that_the_load_balancer_ignores_is_named(kind: Kind) {
+    let world = World::start().await;
+    let ignore = |field| {
+        world
+            .digitalocean()
+            .configure(|it| it.ignored_field = Some(field));
+    };
+    let extra = "ingress_proxy_protocol = true\ningress_idle_timeout_seconds = ";
+    let configuration = |seconds: u32| {
+        let cluster = world.two_nodes("");
+        cluster.with(|it| it.region_extra = format!("{extra}{seconds}"))
+    };
+    let workspace = world.workspace(kind, &configuration(600));
+    ignore("http_idle_timeout_seconds");
+    let outcome = workspace.apply().await.unwrap().succeeds();
+    outcome.warns(&["sent 600 as `http_idle_timeout_seconds`, and got 60"]);
+    workspace
+        .write("main.tf", &configuration(60).hcl())
+        .unwrap();
+    workspace.plan().await.unwrap().is_empty_plan();
+
+    // Without this one, the gateway would not see the addresses of clients.
+    ignore("enable_proxy_protocol");
+    workspace
+        .write("main.tf", &configuration(90).hcl())
+        .unwrap();
+    let outcome = workspace.apply().await.unwrap().fails();
+    outcome.says(&["`enable_proxy_protocol`: sent true, got false"]);
+}
+
 #[acceptance(gcp)]
 async fn a_plan_names_the_limits_of_a_new_project(kind: Kind) {
     let world = World::start().await;
@@ -170,6 +204,34 @@ async fn an_apply_waits_for_a_late_load_balancer_and_uses_the_predicted_quota(ki
             .iter()
             .any(|call| call.service == "compute" && call.action == "projects.get")
     );
+}
+
+#[acceptance(aws)]
+async fn the_refusals_of_a_new_aws_account_say_what_to_do(kind: Kind) {
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.two_nodes(""));
+    for (action, code, message, advice) in [
+        (
+            "CreateLoadBalancer",
+            "OperationNotPermitted",
+            "This AWS account currently does not support creating load balancers.",
+            "Ask AWS Support",
+        ),
+        (
+            "RunInstances",
+            "InvalidParameterCombination",
+            "The specified instance type is not eligible for Free Tier.",
+            "paid plan",
+        ),
+    ] {
+        let fault = Injection::Fault(Fault::Refuse {
+            code: code.to_owned(),
+            message: message.to_owned(),
+        });
+        world.ledger().inject(Matcher::action(action), fault, None);
+        workspace.apply().await.unwrap().fails().says(&[advice]);
+        world.ledger().clear();
+    }
 }
 
 #[acceptance(aws)]
@@ -227,4 +289,38 @@ async fn an_apply_waits_for_a_late_network_load_balancer(kind: Kind) {
     let world = World::start_with(config).await;
     let workspace = world.workspace(kind, &private_with_public_endpoint(&world));
     workspace.apply().await.unwrap().succeeds();
+}
+
+#[acceptance(every_cloud)]
+async fn programs_use_the_private_address_and_nodes_can_be_inspected(kind: Kind) {
+    let world = World::start().await;
+    let configuration = world.two_nodes("").with_cluster(|it| it.workers = 0);
+    let workspace = world.workspace(kind, &configuration);
+    workspace.apply().await.unwrap().succeeds();
+    let cluster = assertions::cluster(&workspace).await;
+    let node = &cluster["nodes"]["control-plane-0"];
+    let private = node["private_ip"].as_str().unwrap();
+    let id = node["instance_id"].as_str().unwrap();
+    assert_eq!(
+        world.nodes().unwrap().chosen_addresses(id),
+        ["kubelet", "etcd", "flannel"].map(|program| (program, private.parse().ok()))
+    );
+
+    // What `support-bundle` gets without the Kubernetes API.
+    let cluster_id = cluster["id"].as_str().unwrap().to_owned();
+    let inspect = || ask(&workspace, cluster_id.clone(), Inspect { lines: 10 });
+    let inspection = inspect().await.unwrap();
+    assert_eq!(inspection.missing, Vec::<String>::new());
+    let file = |name: &str| &inspection.files[&format!("nodes/control-plane-0/{name}")];
+    for fact in [private, "service etcd: Running", "stage: running"] {
+        assert!(file("state.txt").contains(fact), "{}", file("state.txt"));
+    }
+    assert!(!file("kubelet.log").is_empty());
+    let mut names = inspection.files.keys();
+    assert!(names.any(|name| name.contains("kube-system/kube-apiserver")));
+
+    world.nodes().unwrap().power_off(id);
+    let inspection = inspect().await.unwrap();
+    assert!(inspection.files["cloud.txt"].contains(id));
+    assert!(inspection.missing[0].starts_with("nodes/control-plane-0: "));
 }

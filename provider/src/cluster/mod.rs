@@ -24,6 +24,7 @@ mod spec;
 mod state;
 
 pub(crate) use access::existing::ExistingCluster;
+pub(crate) use access::inspection::inspect;
 pub(crate) use access::machines::talos_addresses;
 pub(crate) use resource::ClusterResource;
 pub(crate) use resource::adoption::draft::write as draft_adoption;

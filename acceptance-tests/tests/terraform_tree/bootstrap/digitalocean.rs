@@ -12,11 +12,11 @@ use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, ask_provider};
 use test_support::program;
 
-use super::domain::Resolver;
 use super::guide::section;
 use super::hosting::TAG;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
+use super::resolver::Resolver;
 use super::running::start_services;
 
 const GUIDE: &str = "deploy/inferadb-on-digitalocean.md";
@@ -280,7 +280,7 @@ async fn bootstrap_needs_an_age_key_and_conditional_writes() {
     assert_fails(&laptop, &as_stranger, "Set `SOPS_AGE_KEY_FILE`").await;
     assert!(cloud.inventory().is_empty());
     cloud.configure(|it| it.has_conditional_writes = false);
-    assert_fails(&laptop, &bootstrap, "does not honor `If-None-Match`").await;
+    assert_fails(&laptop, &bootstrap, "ignores `If-None-Match`").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -179,12 +179,13 @@ impl ConfigInput {
             .is_some_and(|it| it.has_talosctl_defaults)
     }
 
-    /// Returns an address in the network that pods must use between listed machines, whose default
-    /// route can be on another link.
+    /// Returns an address in the network that pods must use between nodes whose default route can
+    /// be on another link.
     pub(crate) fn pod_network(&self) -> Option<Ipv4Addr> {
-        self.listed
-            .as_ref()
-            .filter(|it| !it.has_talosctl_defaults)?;
+        let cloud = self.cloud.filter(|_| !self.has_talosctl_defaults())?;
+        if !cloud.descriptor().has_several_addresses {
+            return None;
+        }
         Some(self.node_cidr.parse::<Ipv4Net>().ok()?.network())
     }
 
@@ -412,6 +413,14 @@ impl<'a> ConfigGenerator<'a> {
         // fingerprint.
         MachineConfig::parse(config.to_yaml(), &cluster.talos_version)
             .map_err(|error| generation_error(node, &error.to_string()))
+    }
+
+    /// Returns a config without the argument that [`Self::node_config`] adds after all patches.
+    pub(crate) fn as_patched(&self, config: MachineConfig) -> MachineConfig {
+        match self.input.pod_network() {
+            Some(address) => config.without_flannel_towards(address),
+            None => config,
+        }
     }
 
     /// Refuses a config that selects another disk than `install_disk`, which is the one that is

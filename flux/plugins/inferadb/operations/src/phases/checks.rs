@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
-use std::time::Duration;
 
 use clouds::ProviderType;
 use inferadb_terminal::error::Result;
@@ -13,6 +12,7 @@ use super::git::{self, Git};
 use super::run::{Phase, Run};
 use super::secrets::{self, Secrets};
 use super::{agent_image, delegation, docker_host, flux, images, prerequisites, quotas};
+use crate::external_hosts::{self, Records};
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::progress::Step;
@@ -26,11 +26,13 @@ pub(crate) struct Checked {
     pub(crate) secrets: Secrets,
     /// The clusters in which Flux is not installed yet.
     pub(crate) without_flux: Vec<String>,
+    /// What the changes in DNS would break.
+    pub(crate) dns_warnings: Vec<String>,
 }
 
 impl Checked {
     /// Returns what to wait for. Dev can run without InferaDB's images.
-    pub(crate) fn expected(&self, timeout: Duration) -> Expected<'_> {
+    pub(crate) fn expected<'a>(&'a self, run: &Run<'a>) -> Expected<'a> {
         let mut excused = BTreeMap::new();
         if !self.has_images {
             let reason = "cannot become ready without the images";
@@ -39,7 +41,11 @@ impl Checked {
         Expected {
             commit: self.git.commit.as_deref(),
             excused,
-            timeout,
+            timeout: run.options.timeout,
+            records: Records {
+                deployment: run.deployment,
+                dns: run.options.dns,
+            },
         }
     }
 }
@@ -89,11 +95,18 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         None => "Docker is running".to_owned(),
     });
 
-    if let Some(domain) = deployment.domain()
-        && run.includes(Phase::Infrastructure)
-        && let Some(zone) = deployment.zone().await?
+    let mut dns_warnings = Vec::new();
+    if run.includes(Phase::Infrastructure) {
+        dns_warnings = Box::pin(delegation::warnings(run)).await?;
+    }
+    let settings = deployment.settings();
+    let hosts = settings.hosts().map(String::as_str);
+    let hosts: Vec<&str> = hosts.filter(|host| settings.is_external(host)).collect();
+    if !hosts.is_empty()
+        && !without_flux.is_empty()
+        && let Some(dns) = run.options.dns.open().await?
     {
-        delegation::check(run, domain, &zone).await?;
+        dns_warnings.extend(Box::pin(external_hosts::warnings(&dns, hosts.into_iter())).await);
     }
     let git = git::check(run, !without_flux.is_empty()).await;
     let git = git.inspect_err(|_| note_questions(run))?;
@@ -108,6 +121,7 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         has_images,
         secrets,
         without_flux,
+        dns_warnings,
     })
 }
 

@@ -93,8 +93,7 @@ fn overview(preview: &Preview) -> String {
             Some(changes) => lines.extend(root_lines(changes)),
             None if preview.is_offline => {}
             None => {
-                lines
-                    .push("create everything, once you have delegated the new DNS zone".to_owned());
+                lines.push("create everything, after the new DNS zone".to_owned());
             }
         }
         if region.has_commit {
@@ -186,7 +185,7 @@ fn cost(preview: &Preview) -> Option<String> {
     ))
 }
 
-/// A profile's budget only fits the profile's own regions and sizes.
+/// The budget only fits the sizes for which `init` has proposed it.
 pub(crate) fn budget_warning(environment: &str, total: f64, limit: f64) -> Option<String> {
     (total > limit * 0.8).then(|| {
         format!(

@@ -11,9 +11,12 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_warning};
 use serde_json::json;
 
+use super::args::ApplyArgs;
 use super::baseline::{self, Baseline};
 use crate::database::Sample;
 use crate::deployment::Deployment;
+use crate::dns::DnsArgs;
+use crate::external_hosts::Records;
 use crate::git::Branch;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
@@ -32,6 +35,7 @@ pub(super) struct Health<'a> {
     pub(super) deployment: &'a Deployment,
     target: &'a TargetArgs,
     timeout: Duration,
+    dns: DnsArgs,
     /// Whether the last smoke test has passed.
     has_passed: Cell<bool>,
 }
@@ -79,15 +83,12 @@ pub(super) async fn check_replicates(standby: &Cluster) -> Result<()> {
 }
 
 impl<'a> Health<'a> {
-    pub(super) fn new(
-        deployment: &'a Deployment,
-        target: &'a TargetArgs,
-        timeout: Duration,
-    ) -> Self {
+    pub(super) fn new(deployment: &'a Deployment, args: &'a ApplyArgs) -> Self {
         Self {
             deployment,
-            target,
-            timeout,
+            target: &args.target,
+            timeout: args.timeout,
+            dns: args.dns,
             has_passed: Cell::new(false),
         }
     }
@@ -156,6 +157,7 @@ impl<'a> Health<'a> {
                 commit: Some(&branch.commit),
                 excused: baseline.stuck.iter().map(excuse).collect(),
                 timeout: self.timeout,
+                records: self.records(),
             };
             Box::pin(readiness::wait(cluster, &api, &expected)).await?;
         }
@@ -179,6 +181,13 @@ impl<'a> Health<'a> {
         api.delete(kinds::CONFIG_MAP, BASELINE_NAMESPACE, BASELINE)
             .await
             .map(drop)
+    }
+
+    fn records(&self) -> Records<'a> {
+        Records {
+            deployment: self.deployment,
+            dns: self.dns,
+        }
     }
 
     fn monitors(&self) -> Result<Vec<Monitor<'_>>> {
@@ -222,7 +231,11 @@ impl<'a> Health<'a> {
             // The public name can have changed with a commit of this apply.
             let fleet = self.deployment.fetch_branch().await?.fleet().await?;
             let active = fleet.active(self.deployment.name())?;
-            let target = Target::with_apps(active, self.target).await?;
+            let mut args = self.target.clone();
+            if self.deployment.settings().has_external_hosts() {
+                args = self.records().bypass(active, &args).await?;
+            }
+            let target = Target::with_apps(active, &args).await?;
             let outcome = smoke::run_until_it_passes(&target, timeout).await?;
             Ok(match outcome.failure() {
                 Some(error) if outcome.is_refused() => PublicName::Refuses(error),

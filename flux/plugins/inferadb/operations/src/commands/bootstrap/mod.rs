@@ -8,16 +8,18 @@ mod pending;
 mod stand_in;
 mod summary;
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum as _};
+use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message, print_note};
 
 use crate::deployment::{Deployment, Plans};
+use crate::dns::DnsArgs;
+use crate::external_hosts::Records;
 use crate::inventory::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
@@ -32,9 +34,9 @@ use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
 use summary::{Outcome, Summary};
 
-/// Create an environment, from an empty account to a cluster that serves InferaDB.
+/// Create an environment, from an empty account to a cluster that serves its apps.
 ///
-/// First checks the tools, credentials, quotas, Git token, images and DNS delegation. Then shows
+/// First checks the tools, credentials, quotas, Git token, images and DNS. Then shows
 /// the plan with its monthly cost, and asks. If the command is interrupted, run it again: it
 /// resumes. It never overwrites a secret. To change a running environment, use `apply`.
 ///
@@ -82,12 +84,11 @@ pub struct BootstrapArgs {
     /// Run only this phase
     #[arg(long, value_enum, value_name = "PHASE", conflicts_with = "until")]
     only: Option<Phase>,
-    /// How long to wait for the DNS delegation, and for each Kustomization
+    /// How long to wait for each change in DNS, and for each Kustomization
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::parse)]
     timeout: Duration,
-    /// DNS server with which to check the delegation [default: the first in /etc/resolv.conf]
-    #[arg(long, value_name = "ADDRESS:PORT")]
-    resolver: Option<SocketAddr>,
+    #[command(flatten)]
+    dns: DnsArgs,
     /// Age key with which Flux decrypts files. With `--only flux`, it replaces the key that the
     /// cluster has
     #[arg(long, value_name = "FILE")]
@@ -117,7 +118,7 @@ impl BootstrapArgs {
                 .max_disruption
                 .or(self.yes.then_some(Disruption::Reboot)),
             timeout: self.timeout,
-            resolver: self.resolver,
+            dns: self.dns,
             age_key_file: self.age_key_file.clone(),
         }
     }
@@ -164,9 +165,38 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         keys::confirm_viewers(&run).await?;
         approve(&summary, args.yes).await?;
     }
-    Box::pin(create(args, &run, checked, plans, summary))
-        .await
-        .map_err(resumable)
+    let ended = Box::pin(create(args, &run, checked, plans, summary)).await;
+    if deployment.is_on_docker() || matches!(ended, Ok(Status::Success)) {
+        return ended.map_err(resumable);
+    }
+    let ways_on = ways_on(&run).await;
+    match ended {
+        Ok(status) => {
+            print_message(&ways_on);
+            Ok(status)
+        }
+        Err(error) => {
+            let next = format!("{}\n{ways_on}", error.next_step().unwrap_or_default());
+            Err(error.next(next))
+        }
+    }
+}
+
+/// Says what a failed run leaves billed, and which commands continue.
+async fn ways_on(run: &Run<'_>) -> String {
+    let name = run.deployment.name();
+    let estimate = run.deployment.read(Environment::estimate).await;
+    let cost = match estimate.ok().and_then(|estimate| estimate.hourly()) {
+        Some(dollars) => format!("costs up to ${dollars:.2} an hour"),
+        None => "is billed".to_owned(),
+    };
+    let region = run.clusters.first().map_or("", |it| &it.region);
+    format!(
+        "What exists of {name} keeps running, and {cost}.\n  \
+         To resume it: flux inferadb bootstrap {name}\n  \
+         To remove it: flux inferadb destroy {name}\n  \
+         To report it: flux inferadb support-bundle {name} {region}"
+    )
 }
 
 /// Runs the phases of an approved plan.
@@ -208,7 +238,7 @@ async fn create<'a>(
                 Box::pin(flux::install(run, cluster, &kubernetes, &checked.git)).await?;
             }
             if run.includes(Phase::Ready) {
-                let expected = checked.expected(args.timeout);
+                let expected = checked.expected(run);
                 Box::pin(readiness::wait(cluster, &kubernetes, &expected)).await?;
             }
         }
@@ -280,6 +310,13 @@ async fn smoke_test(
     cluster: &Cluster,
 ) -> Result<smoke::Outcome> {
     let mut options = args.target.clone();
+    let has_names = deployment.domain().is_some() || deployment.settings().has_external_hosts();
+    if has_names {
+        let dns = args.dns;
+        options = Records { deployment, dns }
+            .bypass(cluster, &options)
+            .await?;
+    }
     let ports = deployment.region(cluster)?.options.ports.as_ref();
     if let Some(port) = ports.and_then(|ports| ports.get("443")) {
         options.connect_to = options

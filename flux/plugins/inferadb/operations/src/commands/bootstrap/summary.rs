@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use inferadb_environment::Environment;
+use inferadb_environment::{Environment, Estimate};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
 use serde::Serialize;
@@ -30,10 +30,13 @@ pub(super) struct Summary {
     changes: Vec<Root>,
     /// Whether the infrastructure can only be planned later, when the DNS zone exists.
     awaits_zone: bool,
+    dns_warnings: Vec<String>,
     new_secrets: Vec<&'static str>,
     installs_flux: Vec<String>,
     /// The costs of the whole environment in US dollars, by item.
     monthly_costs: Vec<Cost>,
+    /// `None` if a price is missing.
+    monthly_total: Option<f64>,
     unpriced_machine_types: Vec<String>,
     #[serde(skip)]
     monthly_limit: Option<f64>,
@@ -95,6 +98,7 @@ impl Summary {
             pushes: checked.git.unpushed.clone(),
             changes: roots,
             awaits_zone: plans.regions.iter().any(|(_, plan)| plan.plan().is_none()),
+            dns_warnings: checked.dns_warnings.clone(),
             new_secrets: checked.secrets.new_keys(),
             installs_flux: checked.without_flux.clone(),
             monthly_costs: items
@@ -104,6 +108,7 @@ impl Summary {
                     dollars: it.monthly(),
                 })
                 .collect(),
+            monthly_total: estimate.as_ref().and_then(Estimate::total),
             unpriced_machine_types: estimate
                 .map(|estimate| estimate.unpriced)
                 .unwrap_or_default(),
@@ -175,7 +180,7 @@ impl Report for Summary {
         if self.awaits_zone {
             table.row(&[
                 "  infrastructure",
-                "create everything, once you have delegated the new DNS zone",
+                "create everything, after the new DNS zone",
             ]);
         }
         if !self.installs_flux.is_empty() {
@@ -185,8 +190,7 @@ impl Report for Summary {
             ]);
         }
         let mut text = format!("Plan for {clusters} {place}:\n{}", table.text());
-        if !self.monthly_costs.is_empty() {
-            let total: f64 = self.monthly_costs.iter().map(|cost| cost.dollars).sum();
+        if let Some(total) = self.monthly_total {
             let _ = writeln!(
                 text,
                 "\nAt list prices, {} costs about ${total} a month:",
@@ -220,9 +224,10 @@ impl Report for Summary {
         for name in &self.unpriced_machine_types {
             let _ = writeln!(
                 text,
-                "This excludes the nodes of type {name}, which has no known price."
+                "The cost is not known: no price is known for nodes of type {name}."
             );
         }
+        text.extend(self.dns_warnings.iter().map(|it| format!("\n! {it}\n")));
         text
     }
 }

@@ -35,7 +35,7 @@ use crate::terraform::Tool;
     --image-repository ghcr.io/example --image-tag v1.0.0
 
   # Create the smallest environment for your own apps
-  flux inferadb init trial --cloud digitalocean --domain example.com --components monitoring
+  flux inferadb init trial --cloud digitalocean --components monitoring
 
   # Add a standby in Ireland
   flux inferadb init qa --region eu-west-1
@@ -95,13 +95,14 @@ pub struct InitArgs {
     /// Whether clusters refuse unsigned images [default: true in the profile production]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     require_signatures: Option<bool>,
-    /// CIDR blocks allowed to reach InferaDB and your apps
+    /// CIDR blocks allowed to reach the apps
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     allowed_client_cidrs: Vec<String>,
     /// Email address for budget alerts
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
-    /// Domain that you delegate to the environment. A trial needs it only for your own apps
+    /// Domain that you delegate to the environment. Apps need it only for wildcards, for several
+    /// regions, and for a bare domain on AWS
     #[arg(long)]
     domain: Option<String>,
     /// Size of production's database. Choose it before `bootstrap`
@@ -242,6 +243,12 @@ impl InitArgs {
         Ok(())
     }
 
+    /// Whether the budget follows the estimate. Otherwise, it is the user's.
+    pub(super) fn proposes_budget(&self, draft: &Draft) -> bool {
+        let is_budget = |it: &String| it.starts_with("costs") && it.contains("monthly_limit");
+        (draft.is_new() || self.size.is_some()) && !self.set.iter().any(is_budget)
+    }
+
     pub(super) fn has_option(&self, key: &str) -> bool {
         self.values().any(|(own, _)| own == key)
     }
@@ -288,9 +295,14 @@ fn with_scheme(url: &str) -> String {
     }
 }
 
-/// Also accepts a list in YAML, because errors show one as their example.
+/// Also accepts a list in YAML, because errors show one as their example. An IP address stands for
+/// its CIDR block.
 pub(super) fn split_list(text: &str) -> Json {
     text.split([',', ' ', '[', ']', '"'])
         .filter(|item| !item.is_empty())
+        .map(|item| match item.parse::<std::net::Ipv4Addr>() {
+            Ok(address) => format!("{address}/32"),
+            Err(_) => item.to_owned(),
+        })
         .collect()
 }
