@@ -185,8 +185,10 @@ impl Draft {
 
     /// Sets a budget whose alert at 80% is just above the estimate. Without a total, it stays.
     pub fn fit_budget(&mut self) -> Result<()> {
-        let total = self.environment()?.estimate()?.total();
-        let Some(total) = total.filter(|_| !self.get("costs").is_null()) else {
+        if self.get("costs").is_null() {
+            return Ok(());
+        }
+        let Some(total) = self.environment()?.estimate()?.total() else {
             return Ok(());
         };
         #[expect(clippy::cast_possible_truncation, reason = "a whole number of dollars")]
