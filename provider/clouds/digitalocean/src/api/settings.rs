@@ -43,7 +43,7 @@ impl Difference {
             operation: T::UPDATE,
             object: describe::<T>(object.name()),
             message: format!(
-                "DigitalOcean accepted the change, but reports other settings.\n{}\nIf nobody else \
+                "DigitalOcean accepted the change, but reports other settings.\n{}\nIf no one else \
                  has changed them, please report this message as a bug in the provider.",
                 lines.join("\n")
             ),
