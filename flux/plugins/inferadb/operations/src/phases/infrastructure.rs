@@ -67,14 +67,15 @@ pub(crate) async fn apply_account(
 
 pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -> Result<()> {
     let deployment = run.deployment;
-    let mut delegated = None;
-    if let Some(domain) = deployment.domain() {
-        let zone = deployment.zone().await?.ok_or_else(|| {
-            Error::new(format!("the zone {domain} does not exist"))
-                .next("Run the command without `--only`.")
-        })?;
-        Box::pin(delegation::announce(run, domain, &zone)).await?;
-        delegated = Some((domain, zone));
+    let zone = deployment.zone().await?;
+    let delegated = deployment.domain().zip(zone);
+    match (&delegated, regions.first()) {
+        (Some((domain, zone)), _) => Box::pin(delegation::announce(run, domain, zone)).await?,
+        (None, Some((_, RegionPlan::NeedsZone))) => {
+            return Err(Error::new("the environment's DNS zone does not exist")
+                .next("Run the command without `--only`."));
+        }
+        (None, _) => {}
     }
     for (cluster, plan) in regions {
         let planned = match plan {

@@ -115,14 +115,10 @@ fn changes_only_what_is_approved_and_still_wanted() {
     production.change("update", 3);
     approved().says("does not show this update");
     production.change("update", 2);
-    // Without a zone, it asks no DNS server.
-    let mut zone = None;
-    workspace.edit_account(|account| zone = account.zone.take());
     production
-        .run("bootstrap production --only infrastructure --yes")
+        .run("bootstrap production --only infrastructure --yes --skip-dns-check")
         .exits(2)
         .says("several running clusters");
-    workspace.edit_account(|account| account.zone = zone);
 
     let promoted = json!({ "data": { "DATABASE_ROLE": "active" } });
     workspace.write("home/sfo1.settings", &promoted.to_string());

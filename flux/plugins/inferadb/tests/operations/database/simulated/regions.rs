@@ -186,13 +186,11 @@ fn the_replication_to_a_region_that_is_already_gone_ends_too() {
 fn bootstrap_neither_replaces_a_database_nor_starts_an_empty_one_beside_the_data() {
     let world = World::replicating(2);
     let workspace = &world.fork.workspace;
-    // Without a zone, it asks no DNS server.
-    workspace.edit_account(|account| account.zone = None);
     let bootstrap = |site: usize, actions: &[&str]| {
         plan(world, site, actions);
         let region = REGIONS[site];
         workspace.run(&format!(
-            "bootstrap production {region} --only infrastructure --yes"
+            "bootstrap production {region} --only infrastructure --yes --skip-dns-check"
         ))
     };
     bootstrap(SFO1, &["delete", "create"])
