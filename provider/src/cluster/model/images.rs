@@ -6,9 +6,6 @@ use super::cluster::ClusterModel;
 use super::listed::MachineBlock;
 use super::pools::WorkerPool;
 
-/// Stands for the version of Talos in `installer`.
-pub(crate) const VERSION_PLACEHOLDER: &str = "{version}";
-
 /// What one block says about the image. A block that says anything replaces all of its parent's.
 #[derive(Clone, Copy)]
 pub(crate) struct ImageChoice<'a> {

@@ -7,7 +7,6 @@ use talos::validate::{label_value, qualified_name};
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Set, Value};
 
-use super::images::VERSION_PLACEHOLDER;
 use crate::cidr;
 use crate::ids::RegionId;
 use crate::names::check_dns_label;
@@ -148,6 +147,9 @@ pub(super) fn schematic_id(id: &str) -> Validation {
          Factory shows."
     ))
 }
+
+/// Stands for the version of Talos in `installer`.
+pub(crate) const VERSION_PLACEHOLDER: &str = "{version}";
 
 pub(super) fn installer(image: &str) -> Validation {
     let tag = image
