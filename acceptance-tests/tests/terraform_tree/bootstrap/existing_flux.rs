@@ -95,7 +95,10 @@ async fn adopts_the_operator(laptop: &Laptop, cluster: &LiveCluster) {
     laptop.run("mv ~/chart ~/moved").await.succeeds();
     let failed = laptop.run(INSTALL).await;
     assert!(
-        failed.code == Some(2) && failed.output.contains("Run the command again to resume."),
+        failed.code == Some(2)
+            && failed
+                .output
+                .contains("To resume it: flux inferadb bootstrap qa"),
         "{}",
         failed.output
     );
