@@ -71,6 +71,10 @@ test-operator: ## Test reboots, a replacement, a restore and a rotation with Fou
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-the-database.md))
 	@$(XTASK) test --operator '$(abspath $(PROGRAMS))' $(TEST)
 
+test-postgres: ## Test the Django guide with CloudNativePG: a release, a drain, a lost node and a restore; needs root (PROGRAMS=folder)
+	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-postgres.md))
+	@$(XTASK) test --postgres '$(abspath $(PROGRAMS))'
+
 test-vms: ## Test encryption, a firewall, an upgrade and a rollback on real Talos in QEMU; needs root
 	@$(XTASK) test --vms
 

@@ -562,6 +562,16 @@ caddy:
     pins:
       linux_amd64: { build: hfc2019e_0, sha256: b8bdc235d38389f7cce76b8f75ce36d47e3f5bb7af631883328d9793be350622 }
 
+# ── The further pods of `make test-postgres`
+
+cloudnative-pg:
+  version: 1.30.0
+  go: { module: tools/go-modules/postgres, package: github.com/cloudnative-pg/cloudnative-pg/cmd/manager }
+
+plugin-barman-cloud:
+  version: 0.13.0
+  go: { module: tools/go-modules/postgres, package: github.com/cloudnative-pg/plugin-barman-cloud/cmd/manager }
+
 # ── What benchmarks compare with
 
 flate:

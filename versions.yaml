@@ -147,6 +147,19 @@ flagger:
   chart: oci://ghcr.io/fluxcd/charts/flagger
   source: fluxcd/flagger v1.44.0, charts/flagger/Chart.yaml (kubeVersion)
 
+# The versions of the Helm charts.
+cloudnative_pg:
+  # renovate: datasource=docker depName=ghcr.io/cloudnative-pg/charts/cloudnative-pg
+  preferred: 0.29.0
+  chart: oci://ghcr.io/cloudnative-pg/charts/cloudnative-pg
+  source: cloudnative-pg/charts, tag cloudnative-pg-v0.29.0 with the operator 1.30.0
+
+plugin_barman_cloud:
+  # renovate: datasource=docker depName=ghcr.io/cloudnative-pg/charts/plugin-barman-cloud
+  preferred: 0.7.0
+  chart: oci://ghcr.io/cloudnative-pg/charts/plugin-barman-cloud
+  source: cloudnative-pg/charts, tag plugin-barman-cloud-v0.7.0 with the plugin 0.13.0
+
 # The next five versions are those of Helm charts.
 external_secrets:
   # renovate: datasource=helm depName=external-secrets registryUrl=https://charts.external-secrets.io

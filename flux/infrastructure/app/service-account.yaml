@@ -8,6 +8,16 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled # Flux needs it to delete the objects of a removed app
 automountServiceAccountToken: false
 ---
+# Flux installs the app's Helm releases as this account.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: helm
+  namespace: ${APP}
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # Flux needs it to uninstall the releases of a removed app
+automountServiceAccountToken: false
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -23,3 +33,6 @@ subjects:
   - kind: ServiceAccount
     name: app-${APP}
     namespace: flux-system
+  - kind: ServiceAccount
+    name: helm
+    namespace: ${APP}

@@ -19,6 +19,10 @@ pub trait IntegrationApi: Send + Sync {
     /// Lists the volumes that the controllers of a cluster have created, also after the cluster was
     /// deleted.
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>>;
+
+    /// Deletes those volumes of a deleted cluster that have one of these IDs. A volume that a machine
+    /// uses is never deleted.
+    async fn delete_volumes(&self, cluster_id: &str, ids: &[String]) -> Result<()>;
 }
 
 /// Enables the integration on a running cluster.

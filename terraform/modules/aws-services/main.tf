@@ -51,6 +51,31 @@ module "workload_roles" {
   backup_replica_owner   = var.backup_replica_owner
 }
 
+# Barman deletes expired backups itself. `s3:DeleteObject` only hides an object, whose version stays locked.
+module "postgres_roles" {
+  source   = "../pod-role"
+  for_each = var.postgres_buckets
+
+  name                 = "${var.environment}-${var.region}-pg-${each.key}"
+  namespace            = each.key
+  service_account      = "postgres"
+  oidc_provider_arn    = local.oidc_provider_arn
+  permissions_boundary = var.permissions_boundary
+
+  policies = {
+    backups = jsonencode({
+      Version = "2012-10-17"
+      Statement = [{
+        Effect   = "Allow"
+        Action   = ["s3:AbortMultipartUpload", "s3:DeleteObject", "s3:GetObject", "s3:ListBucket", "s3:PutObject"]
+        Resource = formatlist("arn:${split(":", local.oidc_provider_arn)[1]}:s3:::%s", [each.value, "${each.value}/*"])
+        # If a bucket is deleted, any account can take its name.
+        Condition = { StringEquals = { "s3:ResourceAccount" = var.account_id } }
+      }]
+    })
+  }
+}
+
 module "node_termination_queue" {
   source = "../node-termination-queue"
   count  = local.is_on_aws && var.autoscaling ? 1 : 0

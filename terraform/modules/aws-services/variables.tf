@@ -100,6 +100,13 @@ variable "etcd_snapshot_bucket_owner" {
   default     = null
 }
 
+variable "postgres_buckets" {
+  description = "Names of the buckets for the backups of PostgreSQL, by app. Only the service account `postgres` in an app's namespace can use its bucket."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+}
+
 variable "observability_retention_days" {
   description = "Days after which the buckets delete logs, traces and metrics. Only those with a value have a bucket."
   type = object({

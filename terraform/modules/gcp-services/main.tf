@@ -86,6 +86,17 @@ resource "google_storage_bucket_iam_member" "backup" {
   role   = "roles/storage.objectUser"
 }
 
+# Barman checks the bucket, and deletes expired backups itself. The bucket's retention policy keeps their versions.
+resource "google_storage_bucket_iam_member" "postgres" {
+  for_each = {
+    for pair in setproduct(keys(var.postgres_buckets), ["legacyBucketReader", "objectUser"]) : join("/", pair) => pair
+  }
+
+  bucket = var.postgres_buckets[each.value[0]]
+  member = "${local.pods}:${each.value[0]}:postgres"
+  role   = "roles/storage.${each.value[1]}"
+}
+
 resource "google_storage_bucket" "observability" {
   for_each = local.retention_days
 

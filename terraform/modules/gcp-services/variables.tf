@@ -48,6 +48,13 @@ variable "backup_bucket" {
   default     = null
 }
 
+variable "postgres_buckets" {
+  description = "Names of the buckets for the backups of PostgreSQL, by app. Only the service account `postgres` in an app's namespace can use its bucket."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+}
+
 variable "observability_retention_days" {
   description = "Days for which logs, traces and metrics are kept. Only those with a value have a bucket, which deletes them 14 days later."
   type = object({

@@ -60,7 +60,7 @@ pub(super) fn flux_live(sh: &Shell) -> Result<()> {
 }
 
 /// The scenarios mostly wait, so InferaDB's two groups run at once, each on its own cluster. A third
-/// cluster would slow their responses, so that of a user's apps follows them.
+/// cluster would slow their responses, so those of a user's apps follow them.
 pub(super) fn traffic(sh: &Shell) -> Result<()> {
     if let Ok(scenarios) = sh.var("SCENARIOS") {
         return traffic_cluster(sh, &scenarios, "traffic");
@@ -72,11 +72,16 @@ pub(super) fn traffic(sh: &Shell) -> Result<()> {
         .join()
         .map_err(|_| anyhow!("the scenarios of releases panicked"))?;
     let apps = traffic_cluster(sh, "apps", "apps");
-    releases.and(outages).and(apps)
+    let workloads = traffic_cluster(sh, "workloads", "workloads");
+    releases.and(outages).and(apps).and(workloads)
 }
 
 fn traffic_cluster(sh: &Shell, scenarios: &str, logs: &str) -> Result<()> {
-    let test = with_pods(sh, &format!("TestOffline/{scenarios}"), logs)?
+    let name = match scenarios {
+        "workloads" => "TestWorkloads".to_owned(),
+        _ => format!("TestOffline/{scenarios}"),
+    };
+    let test = with_pods(sh, &name, logs)?
         .arg("-patience=5m")
         .args(scenarios.starts_with("apps").then_some("-apps"))
         .arg("-record")

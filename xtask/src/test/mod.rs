@@ -36,6 +36,9 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
     if let Some(programs) = &selection.operator {
         return operator::run(sh, programs, &selection.patterns);
     }
+    if let Some(programs) = &selection.postgres {
+        return operator::run_postgres(sh, programs);
+    }
     if selection.vms {
         return virtual_machines::run(sh);
     }

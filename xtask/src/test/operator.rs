@@ -1,4 +1,5 @@
-//! `make test-operator`, which needs programs that no package has, and is in no other tier.
+//! `make test-operator` and `make test-postgres`. They need programs that no package has, and are in no
+//! other tier.
 
 use std::path::Path;
 
@@ -25,14 +26,7 @@ const SUPPLIED: [&str; 10] = [
 ];
 
 pub(super) fn run(sh: &Shell, programs: &Path, scenarios: &[String]) -> Result<()> {
-    let mut missing = SUPPLIED.to_vec();
-    missing.retain(|name| !programs.join(name).exists());
-    ensure!(
-        missing.is_empty(),
-        "{} lacks {}. See {PAGE}.",
-        programs.display(),
-        missing.join(", ")
-    );
+    check_supplied(programs, &SUPPLIED, PAGE)?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
     sh.set_var("FDB_CLIENT_LIB_PATH", programs);
     database::build_agent(sh)?;
@@ -48,4 +42,46 @@ pub(super) fn run(sh: &Shell, programs: &Path, scenarios: &[String]) -> Result<(
         .arg("-agent")
         .arg(built(sh, "fdb-agent"));
     Ok(test.run()?)
+}
+
+pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {
+    let supplied = [
+        "cloudnative-pg-chart",
+        "plugin-barman-cloud-chart",
+        "postgresql",
+        "python",
+    ];
+    check_supplied(programs, &supplied, "docs/develop/testing-postgres.md")?;
+    Build::WithoutSdks.compile(sh, &["--bins"])?;
+    let needs = [
+        "pods",
+        "age",
+        "cloudnative-pg",
+        "flux-live",
+        "kustomize",
+        "plugin-barman-cloud",
+        "schemas",
+        "sops",
+        "versitygw",
+    ];
+    for need in needs {
+        needs::obtain(sh, need)?;
+    }
+    let test = checks::with_pods(sh, "TestPostgres", "postgres")?;
+    Ok(test
+        .args(["-patience=10m", "-postgres"])
+        .arg(programs)
+        .run()?)
+}
+
+fn check_supplied(programs: &Path, names: &[&str], page: &str) -> Result<()> {
+    let mut missing = names.to_vec();
+    missing.retain(|name| !programs.join(name).exists());
+    ensure!(
+        missing.is_empty(),
+        "{} lacks {}. See {page}.",
+        programs.display(),
+        missing.join(", ")
+    );
+    Ok(())
 }

@@ -27,6 +27,14 @@ pub(crate) struct Selection {
     /// Run the scenarios with FoundationDB's operator, whose programs are in this folder
     #[arg(long, group = "suites", value_name = "FOLDER")]
     pub(super) operator: Option<PathBuf>,
+    /// Run the Django guide with CloudNativePG. This folder has its charts and PostgreSQL
+    #[arg(
+        long,
+        group = "suites",
+        value_name = "FOLDER",
+        conflicts_with = "patterns"
+    )]
+    pub(super) postgres: Option<PathBuf>,
     /// Run the test on real Talos in QEMU
     #[arg(long, group = "suites", conflicts_with = "patterns")]
     pub(super) vms: bool,

@@ -30,6 +30,8 @@ const CONDA_PACKAGE: &str = "Update the package of conda-forge and its checksum 
 const GENERATE: &str = "Run `make docs` to update the generated files.";
 const PREVIOUS: &str =
     "For a new minor version, set `previous` in versions.yaml to the old version.";
+const POSTGRES_PROGRAMS: &str =
+    "Set the chart's `appVersion` in tools.yaml and in acceptance-tests/tools/go-modules/postgres.";
 const PLUGIN_TESTS: &str =
     "Update the version that the tests in flux/plugins/inferadb/tests expect in messages.";
 
@@ -238,6 +240,22 @@ pub(super) const COMPONENTS: &[Component] = &[
             "tools/go-modules/charts",
             "github.com/fluxcd/flagger"
         )],
+    ),
+    component(
+        "cloudnative_pg",
+        &[Key(
+            "flux/optional/**/cloudnative-pg/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[POSTGRES_PROGRAMS],
+    ),
+    component(
+        "plugin_barman_cloud",
+        &[Key(
+            "flux/optional/**/cloudnative-pg/plugin-source.yaml",
+            SOURCE_TAG,
+        )],
+        &[POSTGRES_PROGRAMS],
     ),
     component(
         "external_secrets",

@@ -79,6 +79,7 @@ fn answer(message: &Message) -> Result<Reply> {
             }
             it.reply(parse("account")?.ok_or("the test has no account")?)
         }
+        Message::Account(_, AccountRequest::ListVolumes(it)) => it.reply(Vec::new()),
         Message::Account(_, AccountRequest::StoreObject(it)) => it.reply(()),
         Message::Cluster(id, request) => cluster(id, request)?,
         Message::Secrets(_, request) => secrets(request)?,

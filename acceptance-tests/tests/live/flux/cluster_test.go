@@ -23,12 +23,13 @@ import (
 
 // cluster is a temporary cluster for one directory of flux/clusters.
 type cluster struct {
-	t        *testing.T
-	name     string
-	settings object // the data of cluster-settings
-	region   object // the environment's file, with the keys of this region on top
-	dir      string // for temporary files
-	hasPods  bool   // whether containers run: offline_test.go
+	t          *testing.T
+	name       string
+	settings   object // the data of cluster-settings
+	region     object // the environment's file, with the keys of this region on top
+	dir        string // for temporary files
+	hasPods    bool   // whether containers run: offline_test.go
+	losesNodes bool   // whether a node without heartbeats becomes unready
 
 	ctx   context.Context
 	stop  context.CancelCauseFunc
@@ -116,8 +117,11 @@ func (c *cluster) startControlPlane(talos machineConfig, overrides ...string) {
 
 	common := []string{"--kubeconfig=" + kubeconfig, "--secure-port=0", "--leader-elect=false", "--kube-api-qps=500", "--kube-api-burst=500"}
 	c.serve("kube-scheduler", common...)
-	// Nodes stay ready without heartbeats. Nothing attaches volumes.
-	c.serve("kube-controller-manager", append(common, "--root-ca-file=ca.crt", "--node-monitor-grace-period=1h",
+	if !c.losesNodes {
+		common = append(common, "--node-monitor-grace-period=1h") // nodes stay ready without heartbeats
+	}
+	// Nothing attaches volumes.
+	c.serve("kube-controller-manager", append(common, "--root-ca-file=ca.crt",
 		"--controllers=*,-persistentvolume-attach-detach-controller", "--flex-volume-plugin-dir="+c.path("volume-plugins"))...)
 }
 

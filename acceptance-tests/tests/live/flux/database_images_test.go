@@ -38,10 +38,8 @@ func (c *cluster) databaseImages() map[string]image {
 
 	// The app gets the client library from the cluster. Unlike the published one, a local build needs other libraries.
 	notes := librariesOf(library)
-	notes["/usr/bin/python3"] = "/usr/bin/python3"
 	notes["/app.py"] = filepath.Join(*repository, "examples/database-app/app.py")
-	standard := strings.TrimSpace(string(must(exec.Command("/usr/bin/python3", "-c", "import sysconfig; print(sysconfig.get_path('stdlib'))").Output())))
-	maps.Copy(notes, filesBelow(standard, standard))
+	maps.Copy(notes, python())
 	maps.Copy(notes, filesBelow(suppliedFile("fdb"), "/fdb"))
 
 	images := trafficImages()
@@ -60,6 +58,14 @@ func (c *cluster) databaseImages() map[string]image {
 		"notes": {entrypoint: []string{"python3", "/app.py"}, programs: notes, user: "65532"},
 	})
 	return images
+}
+
+// python returns the files of this machine's Python.
+func python() map[string]string {
+	standard := strings.TrimSpace(string(must(exec.Command("/usr/bin/python3", "-c", "import sysconfig; print(sysconfig.get_path('stdlib'))").Output())))
+	files := filesBelow(standard, standard)
+	files["/usr/bin/python3"] = "/usr/bin/python3"
+	return files
 }
 
 // filesBelow returns the regular files of a folder, by their path below another.

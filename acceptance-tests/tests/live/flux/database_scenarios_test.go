@@ -26,6 +26,7 @@ var sampleTime = regexp.MustCompile(`fdb_status_timestamp_seconds=(\d+)`)
 
 // writer stores notes through the gateway, and remembers those that were acknowledged.
 type writer struct {
+	host   string
 	paused sync.RWMutex // each write has a read lock
 
 	mutex        sync.Mutex
@@ -44,7 +45,7 @@ func (w *writer) run(ctx context.Context, client *client) {
 		go func() {
 			defer w.paused.RUnlock()
 			key := rand.Text()
-			if client.send("notes", "PUT", notesHost+"/"+key, key) == nil {
+			if client.send("notes", "PUT", w.host+"/"+key, key) == nil {
 				w.mutex.Lock()
 				defer w.mutex.Unlock()
 				w.acknowledged = append(w.acknowledged, note{key, time.Now()})
@@ -77,7 +78,7 @@ type databaseScenario struct {
 
 func (s scenario) testDatabase(t *testing.T) {
 	s.client.roots.AppendCertsFromPEM(acmeRoot())
-	d := databaseScenario{s, &writer{}}
+	d := databaseScenario{s, &writer{host: notesHost}}
 	go d.writer.run(t.Context(), s.client)
 	d.awaitDatabase()
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 )
 
+var errNoKey = errors.New("the store lacks the key")
+
 func (c *cluster) startExternalSecrets() {
 	c.standIn("ClusterSecretStore.external-secrets.io", c.validateStore)
 	c.standIn("SecretStore.external-secrets.io", c.validateStore)
@@ -52,6 +54,9 @@ func (c *cluster) syncSecret(external object) error {
 			known = false
 		} else {
 			properties, err := c.readStore(external, item.text("extract", "key"))
+			if errors.Is(err, errNoKey) && external.text("spec", "target", "deletionPolicy") == "Delete" {
+				return c.setStatus(external, object{"conditions": []object{condition("Ready", "SecretDeleted", "", nil)}})
+			}
 			keys, problems, known = append(keys, properties...), append(problems, err), known && item["rewrite"] == nil
 		}
 	}
@@ -66,12 +71,25 @@ func (c *cluster) syncSecret(external object) error {
 	err := errors.Join(problems...)
 	if err == nil {
 		secret := newSecret(external.namespace(), cmp.Or(external.text("spec", "target", "name"), external.name()), keys...)
+		secret = merged(secret, object{"data": c.storedValues(external)})
 		if !known {
 			secret = merged(secret, object{"metadata": object{"annotations": object{unknownKeys: "true"}}})
 		}
 		err = c.create(external, merged(secret, object{"metadata": pick(template.at("metadata"), "labels", "annotations")}))
 	}
 	return errors.Join(err, c.setStatus(external, object{"conditions": []object{condition("Ready", "SecretSynced", "SecretSyncedError", err)}}))
+}
+
+// storedValues returns the values that an ExternalSecret copies from Secrets of the cluster. The other stores have no values.
+func (c *cluster) storedValues(external object) object {
+	values := object{}
+	store := c.get("ClusterSecretStore.external-secrets.io", "", external.text("spec", "secretStoreRef", "name"))
+	if remote := store.text("spec", "provider", "kubernetes", "remoteNamespace"); remote != "" && external.at("spec", "target", "template") == nil {
+		for _, item := range external.list("spec", "data") {
+			values[item.text("secretKey")] = c.get("Secret", remote, item.text("remoteRef", "key")).get("data", item.text("remoteRef", "property"))
+		}
+	}
+	return values
 }
 
 // readStore returns the properties of a key in the store of an ExternalSecret.
@@ -106,7 +124,7 @@ func documentedProperties(key string) (properties []string, err error) {
 		}
 	}
 	if properties == nil {
-		return nil, fmt.Errorf("the table of secrets in flux/README.md does not say \"key `%s` of the store:\"", key)
+		return nil, fmt.Errorf("%w: the table of secrets in flux/README.md does not say \"key `%s` of the store:\"", errNoKey, key)
 	}
 	return properties, nil
 }

@@ -59,7 +59,7 @@ func (c *cluster) generateRepository(prepare func(tree string), commands ...[]st
 func (c *cluster) generateApps() string {
 	commands := [][]string{{"init", "dev", "--components=monitoring,canaries", "--no-lock"}} // it proposes the CIDR blocks of our dev
 	for app, hosts := range hostsOfApps {
-		args := []string{"create", "app", app, "--image=example.com/caddy:1", "--port=8080", "--health=/ready"}
+		args := []string{"create", "app", app, "--image=example.com/caddy:1", "--port=8080", "--health=/ready", "--user=65532", "--canary"}
 		for _, host := range hosts {
 			args = append(args, "--host", host)
 		}

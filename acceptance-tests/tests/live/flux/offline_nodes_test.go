@@ -30,11 +30,11 @@ func (c *cluster) startFirstNode() *realNode {
 	return node
 }
 
-// startFurtherNode starts a node of a pool of the environment's file.
-func (c *cluster) startFurtherNode(name, address, pool string) *realNode {
+// startFurtherNode starts a node of a pool.
+func (c *cluster) startFurtherNode(name, address, pool string, taints ...string) *realNode {
 	addAddress(address)
 	return c.startRealNode(name, address, "--node-labels=inferadb.com/pool="+pool,
-		"--register-with-taints="+strings.Join(c.region.texts("worker_pools", pool, "taints"), ","),
+		"--register-with-taints="+strings.Join(taints, ","),
 		// Each kubelet would delete the cgroups of the others' pods, and measure all containers.
 		"--cgroups-per-qos=false", "--enforce-node-allocatable=", "--housekeeping-interval=5m")
 }
@@ -85,7 +85,8 @@ func (c *cluster) rebootOnRequest(nodes []*realNode) {
 	})
 }
 
-func (c *cluster) shutDown(node *realNode) {
+// kill ends the kubelet and all containers of a node at once.
+func (node *realNode) kill() {
 	node.stopKubelet()
 	tasks := func(args ...string) *exec.Cmd {
 		return exec.Command("ctr", append([]string{"--address=/run/" + node.name + "/containerd.sock", "--namespace=k8s.io", "tasks"}, args...)...)
@@ -93,6 +94,10 @@ func (c *cluster) shutDown(node *realNode) {
 	for task := range strings.FieldsSeq(string(must(tasks("list", "--quiet").Output()))) {
 		_ = tasks("kill", "--all", "--signal=KILL", task).Run() // it can have ended
 	}
+}
+
+func (c *cluster) shutDown(node *realNode) {
+	node.kill()
 	status := object{"phase": "Failed", "reason": "Terminated", "message": "Pod was terminated in response to imminent node shutdown."}
 	for _, pod := range c.list("Pod") {
 		if pod.text("spec", "nodeName") == node.name && pod.text("status", "phase") != "Succeeded" {

@@ -3,6 +3,7 @@ package live
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"debug/elf"
 	"fmt"
@@ -30,7 +31,7 @@ type image struct {
 	user       string
 }
 
-// trafficImages returns each image by the last part of its name. All tags are the same.
+// trafficImages returns each image by the last part of its name. All tags are the same, unless the name has one.
 func trafficImages() map[string]image {
 	tool := func(name string) string { return filepath.Join(*build, "bin", name) }
 	only := func(path, name string) image {
@@ -83,7 +84,7 @@ func (c *cluster) startRegistry(images map[string]image, moreCharts map[string]s
 		layer := c.layer(image.programs)
 		add(name, c.blob("application/vnd.oci.image.config.v1+json", encode(object{
 			"os": "linux", "architecture": runtime.GOARCH,
-			"config": object{"Entrypoint": image.entrypoint, "User": image.user, "Env": append(image.variables, "PATH=/bin:/usr/bin", "LD_LIBRARY_PATH=/lib")},
+			"config": object{"Entrypoint": image.entrypoint, "User": image.user, "Env": append([]string{"PATH=/bin:/usr/bin", "LD_LIBRARY_PATH=/lib"}, image.variables...)},
 			"rootfs": object{"type": "layers", "diff_ids": []any{base["digest"], layer["digest"]}},
 		})), base, layer)
 	}
@@ -114,7 +115,10 @@ func (c *cluster) startRegistry(images map[string]image, moreCharts map[string]s
 		case parts[2] == "blobs":
 			http.ServeFile(w, r, c.path("blobs", parts[3]))
 		default:
-			digest := manifests[parts[1]].text("digest")
+			digest := cmp.Or(manifests[parts[1]+":"+parts[3]].text("digest"), manifests[parts[1]].text("digest"))
+			if strings.HasPrefix(parts[3], "sha256:") {
+				digest = parts[3]
+			}
 			w.Header().Set("Content-Type", manifestType)
 			w.Header().Set("Docker-Content-Digest", digest)
 			http.ServeFile(w, r, c.path("blobs", digest))

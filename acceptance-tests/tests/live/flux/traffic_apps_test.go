@@ -39,6 +39,7 @@ func (s scenario) testApps(t *testing.T) {
 		run("allow list", scenario.testAllowList)
 		run("foreign host", scenario.testForeignHost)
 		run("good release", scenario.testGoodAppRelease)
+		run("broken first version", scenario.testBrokenFirstVersion)
 		run("failing release", badAppRelease("fail"))
 		run("hanging release", badAppRelease("hang"))
 		// The health check passes during the first two.

@@ -48,7 +48,7 @@ type scenario struct {
 	start      time.Time
 }
 
-func runScenarios(t *testing.T, root, kubeconfig, gateway, registry string) {
+func newScenario(t *testing.T, root, kubeconfig, gateway, registry string) scenario {
 	c := &cluster{t: t, config: must(clientcmd.BuildConfigFromFlags("", kubeconfig))}
 	c.ctx, c.stop = context.WithCancelCause(t.Context())
 	c.config.QPS, c.config.WarningHandler = -1, rest.NoWarnings{}
@@ -58,6 +58,11 @@ func runScenarios(t *testing.T, root, kubeconfig, gateway, registry string) {
 	s := scenario{T: t, cluster: c, root: root, kubeconfig: kubeconfig, registry: registry, pager: startPager(t), start: time.Now()}
 	s.client = &client{gateway: gateway, roots: x509.NewCertPool()}
 	s.client.http = s.client.from("10.5.1.1")
+	return s
+}
+
+func runScenarios(t *testing.T, root, kubeconfig, gateway, registry string) {
+	s := newScenario(t, root, kubeconfig, gateway, registry)
 	switch {
 	case *supplied != "":
 		s.testDatabase(t)

@@ -22,7 +22,7 @@ const GUIDE: &str = "deploy/inferadb-on-gcp.md";
 const NAME: &str = "api.staging.example.com";
 
 impl Laptop {
-    async fn on_google(kind: Kind) -> Self {
+    pub(super) async fn on_google(kind: Kind) -> Self {
         let mut laptop = Self::without_providers(kind).await;
         laptop.variables.retain(|name, _| !name.starts_with("AWS_"));
         laptop.add_provider("google").await;
@@ -31,7 +31,7 @@ impl Laptop {
     }
 
     /// Returns the names of the project's objects of a kind.
-    fn in_project(&self, kind: &str) -> Vec<String> {
+    pub(super) fn in_project(&self, kind: &str) -> Vec<String> {
         let objects = self.sandbox.gcp().inventory().into_iter();
         objects
             .filter(|it| it.kind == kind)

@@ -6,6 +6,7 @@
 //! `upgrade`, the Kubernetes API is that of `live_cluster`. No test depends on another. With
 //! `KEEP=1`, one that fails keeps everything running, and prints how to enter its laptop.
 
+mod app_data;
 mod ceph;
 mod change;
 mod checks;

@@ -13,7 +13,6 @@ use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
 use super::resolver::Resolver;
 use super::session::Session;
-use crate::tree::read;
 
 const HOST: &str = "hello.example.com";
 
@@ -26,11 +25,8 @@ struct Trial {
 /// Plays the gateway with a healthy app. Returns the options that send the smoke test there.
 fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
     let server = TlsServer::start(host, |request| {
-        Response::empty(if request.path == "/healthz/hello" {
-            200
-        } else {
-            404
-        })
+        let is_known = ["/healthz/hello", "/"].contains(&request.path.as_str());
+        Response::empty(if is_known { 200 } else { 404 })
     });
     let ca = laptop.home().join("gateway.crt");
     fs::write(&ca, &server.ca_certificate).unwrap();
@@ -193,25 +189,11 @@ impl Trial {
         }
     }
 
-    /// Runs the command of `own-apps.md`.
     async fn store_a_secret(&self) {
-        let guide = read("docs/operate/own-apps.md");
-        let command = guide
-            .split("```sh\n")
-            .nth(1)
-            .unwrap()
-            .split("```")
-            .next()
-            .unwrap();
-        let kubectl = test_support::program("kubectl");
-        let command = command
-            .replace("secrets/qa", "secrets/trial")
-            .replace("shop", "hello");
-        let command = command.replace("kubectl", &kubectl.to_string_lossy());
-        self.laptop
-            .run(&format!("set -o pipefail; {command}"))
-            .await
-            .succeeds();
+        let set = "git pull -q && echo Hello | flux inferadb secrets set trial hello MESSAGE";
+        self.laptop.run(set).await.succeeds();
+        let read = "get secret env -n hello -o jsonpath={.data.MESSAGE}";
+        assert_eq!(self.cluster.kubectl(read).await, "SGVsbG8=");
     }
 }
 
@@ -231,12 +213,7 @@ async fn an_app_gets_its_name_and_components_come_and_go() {
         !releases.contains("prometheus") && !releases.contains("blackbox"),
         "{releases}"
     );
-    trial
-        .cluster
-        .kubectl("get secret apps-hello -n secret-store")
-        .await;
 
-    // The old name fails until the change is complete.
     let moved = "--with policies --set apps.hello.hosts=[www.example.org] \
                  --set apps.hello.registries=[ghcr.io/stefanprodan]";
     trial.apply(moved, "www.example.org").await;

@@ -1,4 +1,4 @@
-# Alertmanager. Critical alerts go to the receiver `page`, and the others to `notify`.
+# Alertmanager. All alerts go to the receiver `page`. With Slack, warnings go to `notify` instead.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -26,7 +26,7 @@ spec:
         volumeMounts: []
       config:
         route:
-          receiver: notify
+          receiver: page # ../with-slack sends these to `notify` instead
           group_by: [cluster, alertname]
           group_wait: 30s
           group_interval: 5m
@@ -38,8 +38,7 @@ spec:
               group_interval: 30s
               repeat_interval: 50s
             # A standby serves no clients. Its probe is about the active region.
-            - receiver: notify
-              matchers: ['role = "standby"', 'incident = "serving"', 'alertname != "PublicEndpointDown"']
+            - matchers: ['role = "standby"', 'incident = "serving"', 'alertname != "PublicEndpointDown"']
             # PagerDuty opens one incident for a group. Both regions see these, and send the same key.
             - receiver: page
               matchers: ['severity = "critical"', 'incident =~ "serving|replication|database-ca|app-.+"']
@@ -49,25 +48,28 @@ spec:
               matchers: ['severity = "critical"']
               group_by: [cluster, incident]
               repeat_interval: 4h
-        # A cause mutes its effects. Nothing mutes failing requests or a full disk.
+        # A cause mutes its effects. Nothing mutes failing requests or a full disk, and no alert of an app mutes another's.
         inhibit_rules:
-          - source_matchers: ['alertname = "ZoneDown"']
+          - source_matchers: ['alertname = "ZoneDown"', &of-platform 'incident !~ "namespace-.+"']
             target_matchers: ['alertname =~ "NodeNotReady|TargetDown|EtcdMemberDown|FoundationDBFaultToleranceLost|.+Degraded"']
-          - source_matchers: ['alertname = "PublicEndpointDown"']
+          - source_matchers: ['alertname = "PublicEndpointDown"', *of-platform]
             target_matchers: ['incident = "replication"']
-          - source_matchers: ['alertname =~ "FoundationDB(Replication.+|BackupAgentsDown|BackupBehind)"']
+          - source_matchers: ['alertname =~ "FoundationDB(Replication.+|BackupAgentsDown|BackupBehind)"', *of-platform]
             target_matchers: ['alertname = "FoundationDBMutationsPilingUp"']
-          - source_matchers: ['alertname =~ "ChecksFailing|PublicEndpointDown"']
+          - source_matchers: ['alertname =~ "ChecksFailing|PublicEndpointDown"', *of-platform]
             target_matchers: ['alertname = "CertificateExpiring"', 'name = "public"']
-          - source_matchers: ['alertname =~ "ZoneDown|EtcdNoQuorum|EtcdRefusesWrites|KubernetesAPIDown"']
+          - source_matchers: ['alertname =~ "ZoneDown|EtcdNoQuorum|EtcdRefusesWrites|KubernetesAPIDown"', *of-platform]
             target_matchers: ['alertname = "ProbeMissing"']
-          - source_matchers: ['alertname = "GatewayDown"']
+          - source_matchers: ['alertname = "GatewayDown"', *of-platform]
             target_matchers: ['alertname = "AppDown"']
-          - source_matchers: ['sloth_severity = "page"']
+          - source_matchers: ['sloth_severity = "page"', *of-platform]
             target_matchers: ['sloth_severity = "ticket"']
             equal: [sloth_id]
+          - source_matchers: ['alertname = "AppVolumeFilling"']
+            target_matchers: ['alertname = "VolumeFilling"']
+            equal: [namespace, persistentvolumeclaim]
           # If a page cannot be sent, the missing heartbeat pages.
-          - source_matchers: ['alertname = "NotificationsFailing"', 'integration =~ "email|pagerduty"']
+          - source_matchers: ['alertname = "NotificationsFailing"', 'integration =~ "email|pagerduty"', *of-platform]
             target_matchers: ['alertname = "Watchdog"']
         # The folders in ../with-* fill them, by their position.
         receivers:

@@ -3,3 +3,4 @@ kind: Component
 resources:
   - admission-policies.yaml
   - role.yaml
+  - tenant-policies.yaml

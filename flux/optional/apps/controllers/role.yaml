@@ -1,18 +1,21 @@
 # What an app may deploy in its namespace. Not the built-in role `admin`: cert-manager and Flux extend that with certificates for
-# any name, and with releases that Flux installs as a cluster administrator.
+# any name, and with Kustomizations that Flux applies as a cluster administrator.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: app-deployer
 rules:
   - apiGroups: [""]
-    resources: [configmaps, limitranges, persistentvolumeclaims, pods, resourcequotas, secrets, serviceaccounts, services]
+    resources: [configmaps, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [apps]
     resources: [daemonsets, deployments, replicasets, statefulsets]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [barmancloud.cnpg.io]
+    resources: [objectstores]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
@@ -32,6 +35,10 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [grpcroutes, httproutes]
     verbs: [get, list, watch, create, update, patch, delete]
+  # tenant-policies.yaml limits each release to these same rights.
+  - apiGroups: [helm.toolkit.fluxcd.io]
+    resources: [helmreleases]
+    verbs: [get, list, watch, create, update, patch, delete]
   # No ServiceMonitors: with `bearerTokenFile`, one gets the token of Prometheus.
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors, prometheusrules]
@@ -42,6 +49,12 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [postgresql.cnpg.io]
+    resources: [backups, clusters, databases, imagecatalogs, poolers, publications, scheduledbackups, subscriptions]
+    verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings, roles]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [source.toolkit.fluxcd.io]
+    resources: [helmrepositories, ocirepositories]
     verbs: [get, list, watch, create, update, patch, delete]

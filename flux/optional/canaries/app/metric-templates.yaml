@@ -16,16 +16,18 @@ spec:
       (
         sum(
           label_replace(
-            envoy_cluster_endpoint_rq_total - envoy_cluster_endpoint_rq_total offset {{ interval }} >= 0
-            or envoy_cluster_endpoint_rq_total,
+            envoy_cluster_endpoint_rq_total{namespace!~"${APP_NAMES}"}
+            - envoy_cluster_endpoint_rq_total{namespace!~"${APP_NAMES}"} offset {{ interval }} >= 0
+            or envoy_cluster_endpoint_rq_total{namespace!~"${APP_NAMES}"},
             "pod_ip", "$1", "envoy_endpoint_address", "(.+):[0-9]+"
           )
           and on (pod_ip) kube_pod_info{namespace="{{ namespace }}", pod=~"{{ target }}-[a-z0-9]+-[a-z0-9]+"}
         )
         - sum(
           label_replace(
-            envoy_cluster_endpoint_rq_success - envoy_cluster_endpoint_rq_success offset {{ interval }} >= 0
-            or envoy_cluster_endpoint_rq_success,
+            envoy_cluster_endpoint_rq_success{namespace!~"${APP_NAMES}"}
+            - envoy_cluster_endpoint_rq_success{namespace!~"${APP_NAMES}"} offset {{ interval }} >= 0
+            or envoy_cluster_endpoint_rq_success{namespace!~"${APP_NAMES}"},
             "pod_ip", "$1", "envoy_endpoint_address", "(.+):[0-9]+"
           )
           and on (pod_ip) kube_pod_info{namespace="{{ namespace }}", pod=~"{{ target }}-[a-z0-9]+-[a-z0-9]+"}
@@ -34,14 +36,15 @@ spec:
     ) / (
         sum(
           label_replace(
-            envoy_cluster_endpoint_rq_total - envoy_cluster_endpoint_rq_total offset {{ interval }} >= 0
-            or envoy_cluster_endpoint_rq_total,
+            envoy_cluster_endpoint_rq_total{namespace!~"${APP_NAMES}"}
+            - envoy_cluster_endpoint_rq_total{namespace!~"${APP_NAMES}"} offset {{ interval }} >= 0
+            or envoy_cluster_endpoint_rq_total{namespace!~"${APP_NAMES}"},
             "pod_ip", "$1", "envoy_endpoint_address", "(.+):[0-9]+"
           )
           and on (pod_ip) kube_pod_info{namespace="{{ namespace }}", pod=~"{{ target }}-[a-z0-9]+-[a-z0-9]+"}
         )
     )
-    or 0 * count(up{job="envoy-gateway-system/envoy-public"} == 1)
+    or 0 * count(up{job="envoy-gateway-system/envoy-public", namespace!~"${APP_NAMES}"} == 1)
 ---
 apiVersion: flagger.app/v1beta1
 kind: MetricTemplate

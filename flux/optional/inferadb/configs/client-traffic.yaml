@@ -1,4 +1,5 @@
-# The gateway's policy `public` with a deadline. Envoy Gateway does not merge the two.
+# The gateway's policy `public` with a deadline, and with Envoy's strict defaults for paths and headers.
+# Envoy Gateway does not merge the two.
 apiVersion: gateway.envoyproxy.io/v1alpha1
 kind: ClientTrafficPolicy
 metadata:

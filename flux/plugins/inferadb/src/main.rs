@@ -85,6 +85,7 @@ fn main() -> ExitCode {
             inferadb_environment::RULES,
             inferadb_environment::GUARDED_SETTINGS,
             inferadb_operations::check_programs,
+            inferadb_environment::after_apply,
         ),
     };
     if output::is_incomplete() {

@@ -315,6 +315,13 @@ impl IntegrationApi for Aws {
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {
         integration::volumes::list(self, cluster_id).await
     }
+
+    async fn delete_volumes(&self, cluster_id: &str, ids: &[String]) -> Result<()> {
+        let is_selected = |id: &String| ids.contains(id);
+        integration::volumes::delete(self, cluster_id, is_selected)
+            .await
+            .map(drop)
+    }
 }
 
 #[async_trait]

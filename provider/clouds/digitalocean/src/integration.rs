@@ -43,6 +43,12 @@ impl IntegrationApi for DigitalOcean {
         })
     }
 
+    async fn delete_volumes(&self, cluster_id: &str, ids: &[String]) -> Result<()> {
+        let is_selected =
+            |volume: &Volume| belongs(self, volume, cluster_id) && ids.contains(&volume.id);
+        delete_unused(self, is_selected).await
+    }
+
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<clouds::Volume>> {
         let volumes = self
             .api
@@ -147,9 +153,16 @@ pub(crate) async fn delete_volumes(cloud: &DigitalOcean, cluster: &Anchor) -> Re
     let Some(IntegrationState { cluster_id, .. }) = state(cluster) else {
         return Ok(());
     };
+    delete_unused(cloud, |volume| belongs(cloud, volume, &cluster_id)).await
+}
+
+async fn delete_unused(
+    cloud: &DigitalOcean,
+    is_selected: impl Fn(&Volume) -> bool + Sync,
+) -> Result<()> {
     let droplets = cloud.api.list::<Droplet>(FRESH).await?;
     let is_unused = |volume: &Volume| {
-        belongs(cloud, volume, &cluster_id)
+        is_selected(volume)
             && droplets
                 .iter()
                 .all(|droplet| !volume.droplet_ids.contains(&droplet.id))

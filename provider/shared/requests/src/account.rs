@@ -25,8 +25,35 @@ requests! {
     } -> Account;
     /// Deletes a backup store that a destroy has kept, with its replicas in the same account.
     DeleteKeptBackups { bucket: String } -> ();
+    /// Lists the volumes of a cluster's claims, also after the cluster was deleted.
+    ListVolumes { cluster: ClusterName } -> Vec<Volume>;
+    /// Deletes some of these volumes by their IDs, unless a machine uses them.
+    DeleteVolumes { cluster: ClusterName, ids: Vec<String> } -> ();
     /// Gives a bucket in this region a text object that has no secret, unless it has that already.
     StoreObject { bucket: String, key: String, text: String } -> ();
+}
+
+/// A cluster, which may no longer exist.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct ClusterName {
+    /// Such as `production`.
+    pub environment: String,
+    /// Such as `nyc1`.
+    pub region: String,
+    /// Such as `prod-nyc1`.
+    pub name: String,
+}
+
+/// The volume of a PersistentVolume.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Volume {
+    /// The cloud's ID.
+    pub id: String,
+    /// `NAMESPACE/NAME` of its claim, if the cloud knows that.
+    pub claim: Option<String>,
+    /// Its size.
+    pub size_gib: u32,
 }
 
 /// What a region and its cluster consume.

@@ -7,6 +7,7 @@ mod imports;
 mod kept_backups;
 mod project;
 mod secrets;
+mod volumes;
 
 use std::fmt::Display;
 use std::io;
@@ -21,7 +22,7 @@ use zeroize::Zeroizing;
 
 use super::{provider_data, timeout};
 use crate::cloud_settings::Connectors;
-use crate::diagnostics::read_error;
+use crate::diagnostics::{delete_error, read_error};
 use crate::provider_data::ProviderData;
 
 /// Returns `None` unless standard input has a request of this version's plugin.
@@ -63,6 +64,16 @@ async fn answer(connectors: Connectors, message: &Message) -> Result<Reply, Diag
         Message::Account(location, AccountRequest::DeleteKeptBackups(it)) => {
             let cloud = connect(provider, location).await?;
             it.reply(kept_backups::delete(&*cloud, location, &it.bucket).await?)
+        }
+        Message::Account(location, AccountRequest::ListVolumes(it)) => {
+            let cloud = connect(provider, location).await?;
+            let volumes = volumes::list(&*cloud, location.descriptor(), &it.cluster).await;
+            it.reply(volumes.map_err(|error| read_error("Cannot list the volumes", &error))?)
+        }
+        Message::Account(location, AccountRequest::DeleteVolumes(it)) => {
+            let cloud = connect(provider, location).await?;
+            let deleted = volumes::delete(&*cloud, location.descriptor(), it).await;
+            it.reply(deleted.map_err(|error| delete_error("Cannot delete the volumes", &error))?)
         }
         Message::Account(location, AccountRequest::StoreObject(it)) => {
             let cloud = connect(provider, location).await?;

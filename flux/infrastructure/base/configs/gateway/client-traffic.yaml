@@ -14,6 +14,11 @@ spec:
   tls:
     minVersion: "1.2" # Route 53's health checks need it
     alpnProtocols: [h2, http/1.1] # gRPC needs h2, which the controller turns off by default if the names of listeners overlap
+  # Pass requests on as other proxies do. By default, Envoy redirects `%2F` to `/`, and refuses a header with `_` in its name.
+  path:
+    escapedSlashesAction: KeepUnchanged
+  headers:
+    withUnderscoresAction: Allow
   timeout:
     http:
       requestHeadersReceivedTimeout: 10s

@@ -11,6 +11,7 @@ rules:
       - admissionregistration.k8s.io
       - apiextensions.k8s.io
       - apps.foundationdb.org
+      - barmancloud.cnpg.io
       - cilium.io
       - flagger.app
       - fluxcd.controlplane.io
@@ -18,6 +19,7 @@ rules:
       - gateway.networking.k8s.io
       - monitoring.coreos.com
       - policies.kyverno.io
+      - postgresql.cnpg.io
       - rbac.authorization.k8s.io
       - scheduling.k8s.io
       - storage.k8s.io

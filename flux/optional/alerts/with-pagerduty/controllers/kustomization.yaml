@@ -17,7 +17,8 @@ patches:
         path: /spec/values/alertmanager/config/receivers/2/pagerduty_configs
         value:
           - routing_key_file: /etc/receivers/pagerduty/routing_key
-            severity: critical
+            # Only warnings, and the alerts of a standby, are grouped by their name.
+            severity: "{{ if .GroupLabels.alertname }}warning{{ else }}critical{{ end }}"
             description: "{{ range .Alerts.Firing }}{{ .Labels.alertname }} in {{ .Labels.cluster }}: {{ .Annotations.summary }} {{ end }}"
             links:
               - { text: Runbook, href: "{{ (index .Alerts 0).Annotations.runbook_url }}" }

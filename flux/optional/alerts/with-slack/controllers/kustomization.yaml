@@ -10,6 +10,9 @@ patches:
       - op: add
         path: /spec/values/alertmanager/alertmanagerSpec/volumeMounts/-
         value: { name: slack, mountPath: /etc/receivers/slack, readOnly: true }
+      - op: replace
+        path: /spec/values/alertmanager/config/route/receiver
+        value: notify
       - op: test
         path: /spec/values/alertmanager/config/receivers/1/name
         value: notify

@@ -2,4 +2,3 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
   - alerts.yaml
-  - probe.yaml

@@ -26,6 +26,7 @@ spec:
           'docker.io/tailscale/',
           'docker.io/valkey/valkey:',
           'ghcr.io/alex1989hu/kubelet-serving-cert-approver:',
+          'ghcr.io/cloudnative-pg/',
           'ghcr.io/external-secrets/',
           'ghcr.io/fluxcd/',
           'ghcr.io/opencost/',

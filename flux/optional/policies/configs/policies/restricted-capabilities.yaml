@@ -1,5 +1,5 @@
 # Pod Security has one level for a whole namespace. If one pod needs the level `privileged`, this policy still restricts the
-# others.
+# others. An app with the level `baseline` has asked for the default capabilities.
 apiVersion: policies.kyverno.io/v1
 kind: ValidatingPolicy
 metadata:
@@ -37,7 +37,9 @@ spec:
         ).map(c, c.name)
   validations:
     - expression: >-
-        size(variables.refused) == 0 || object.metadata.namespace + '/' + object.spec.?serviceAccountName.orValue('default') in variables.exempt
+        size(variables.refused) == 0 ||
+        namespaceObject.metadata.?labels[?'pod-security.kubernetes.io/enforce'].orValue('') == 'baseline' ||
+        object.metadata.namespace + '/' + object.spec.?serviceAccountName.orValue('default') in variables.exempt
       reason: Forbidden
       messageExpression: >-
         'Container ' + variables.refused[0] + ' has too many capabilities. Drop ALL, add at most NET_BIND_SERVICE, and do not set privileged.'

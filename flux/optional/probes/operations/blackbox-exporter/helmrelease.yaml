@@ -49,3 +49,15 @@ spec:
             follow_redirects: false
             tls_config:
               insecure_skip_verify: true
+        # The same through an app's own route, which can ask for a login.
+        route:
+          prober: http
+          timeout: 5s
+          http:
+            preferred_ip_protocol: ip4
+            follow_redirects: false
+            valid_status_codes: [200, 201, 202, 203, 204, 205, 206, 301, 302, 303, 307, 308, 401, 403]
+            headers:
+              User-Agent: inferadb-probe
+            tls_config:
+              insecure_skip_verify: true

@@ -1,29 +1,9 @@
 //! The buckets of a region. Their names follow from the environment's file, so Terraform, Flux and
 //! the plugin know them before they exist.
 
-use serde::{Deserialize, Serialize};
-
 use crate::environment::Environment;
+use crate::homes::{Bucket, app_bucket};
 use crate::settings::Region;
-
-/// A bucket in the environment's home.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
-pub struct Bucket {
-    /// Its name.
-    pub name: String,
-    /// The home's region.
-    pub region: String,
-    /// The host that serves the S3 API for it.
-    pub host: String,
-}
-
-impl Bucket {
-    /// Returns the URL that FoundationDB uses for a backup in the bucket.
-    pub fn backup_url(&self, backup: &str) -> String {
-        let Self { name, region, host } = self;
-        format!("blobstore://@{host}/{backup}?bucket={name}&region={region}&secure_connection=1")
-    }
-}
 
 impl Environment {
     /// Returns the home's region with a region's state and telemetry. Docker has none.
@@ -48,6 +28,19 @@ impl Environment {
     pub fn backup_replica(&self, region: &Region) -> Option<String> {
         let home = self.home()?.api();
         home.backup_replica(self.name(), self.settings(), region)
+    }
+
+    /// Returns the buckets for the backups of PostgreSQL in a region, each with its app.
+    pub fn app_buckets<'a>(
+        &'a self,
+        region: &'a Region,
+    ) -> impl Iterator<Item = (&'a str, Bucket)> {
+        let apps = self.settings().apps.keys();
+        apps.filter_map(|app| Some((app.as_str(), self.app_bucket(region, app)?)))
+    }
+
+    pub(crate) fn app_bucket(&self, region: &Region, app: &str) -> Option<Bucket> {
+        app_bucket(self.name(), self.settings(), region, app)
     }
 
     /// Returns the bucket of a program in `Component::WITH_BUCKETS`, also if the file does not list it.

@@ -10,10 +10,10 @@ use clouds::ProviderType;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::buckets::Bucket;
 use crate::deployed::{self, invalid};
 use crate::environment::Environment;
 use crate::error::Result;
+use crate::homes::Bucket;
 use crate::names::{DATABASE_LAYER, INFERADB_LAYER};
 use crate::settings::{Home, Profile, Region};
 use crate::yaml_edit;
@@ -89,6 +89,10 @@ pub struct App {
     pub hosts: Vec<String>,
     /// Whether it uses the database.
     pub database: bool,
+    /// The path of its health check.
+    pub health: Option<String>,
+    /// The bucket with the backups of its PostgreSQL.
+    pub backup_bucket: Option<Bucket>,
 }
 
 impl ClusterFile {
@@ -108,9 +112,14 @@ impl ClusterFile {
             has_public_issuer: settings.issuer_of_inferadb() == "letsencrypt-production",
             verified_images: environment.verified_images(),
         };
-        let apps = settings.apps.iter().map(|(name, app)| {
-            let (hosts, database) = (app.hosts.clone(), app.database);
-            (name.clone(), App { hosts, database })
+        let apps = settings.apps_in(region).map(|(name, app)| {
+            let entry = App {
+                hosts: app.hosts.clone(),
+                database: app.database,
+                health: app.health().map(str::to_owned),
+                backup_bucket: environment.app_bucket(region, name),
+            };
+            (name.clone(), entry)
         });
         let is_on_google = region.cloud == ProviderType::Gcp;
         Self {

@@ -12,6 +12,7 @@ use crate::prices::Prices;
 use crate::settings::{Component, Home, Nat, Region};
 use crate::yaml_edit;
 
+const POSTGRES_GIB: f64 = 10.0;
 const HOURS_PER_MONTH: f64 = 730.0;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 /// The provider's default, in GiB.
@@ -231,6 +232,15 @@ impl Environment {
                 number(&json!(database.volume_size)),
             );
         }
+        // The user owns each Cluster, so these are the volumes that `create app` proposes.
+        for _ in self
+            .settings()
+            .apps_in(region)
+            .filter(|(_, app)| app.postgres)
+        {
+            let instances = if self.profile().is_full() { 2.0 } else { 1.0 };
+            total.add(instances, POSTGRES_GIB);
+        }
         let path = format!(
             "flux/optional/monitoring/with-{}/controllers/prometheus.yaml",
             self.profile()
@@ -312,9 +322,12 @@ impl Environment {
         let settings = self.settings();
         let with_buckets = Component::WITH_BUCKETS.map(|(it, ..)| u8::from(settings.has(it)));
         let telemetry_share = f64::from(with_buckets.iter().sum::<u8>()) / 3.0;
-        let apps: f64 = settings.apps_with_hosts().map(|_| 1.0).sum();
-        let checked_apps = if self.profile().is_full() {
-            apps + f64::from(u8::from(settings.has_inferadb()))
+        let apps = self.permanent_regions().flat_map(|it| settings.apps_in(it));
+        let apps: f64 = apps
+            .filter_map(|(_, app)| app.health().and(Some(1.0)))
+            .sum();
+        let health_checks = if self.profile().is_full() {
+            apps + regions * f64::from(u8::from(settings.has_inferadb()))
         } else {
             0.0
         };
@@ -322,7 +335,7 @@ impl Environment {
             regions,
             state_buckets: state_regions.iter().map(|_| 1.0).sum(),
             zones: f64::from(u8::from(settings.domain.is_some())),
-            health_checks: checked_apps * regions,
+            health_checks,
             secrets: usage("secrets"),
             backups: backups.stored,
             telemetry: usage("observability") * regions * telemetry_share,

@@ -14,7 +14,7 @@ use crate::changes::DeployedValues;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::source_of;
 use crate::settings::{Region, Settings};
-use crate::yaml_edit;
+use crate::{user_patches, yaml_edit};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Deployed {
@@ -106,7 +106,7 @@ pub(crate) fn deployed_text(tree: &Tree, name: &str) -> Result<String> {
     let mut regions = read_applied(tree, name, &Json::Null)?;
     let current = roles.and_then(|roles| regions.remove(&roles.active_region));
     let missing = || EnvironmentError::Usage(format!("{name} has no deployed values"));
-    Ok(DeployedValues::new(&current.ok_or_else(missing)?.values).text())
+    Ok(DeployedValues::new(&user_patches::without(&current.ok_or_else(missing)?.values)).text())
 }
 
 /// Reads the deployed values of all regions, with the image tags of the file's `values`.

@@ -11,6 +11,7 @@ use serde_json::Value as Json;
 use crate::deployed::{self, Deployed};
 use crate::error::{EnvironmentError, Result};
 use crate::settings::{Home, Profile, Redundancy, Region, Release, Settings};
+use crate::user_patches;
 use crate::validation;
 use crate::yaml_edit;
 
@@ -19,7 +20,7 @@ use crate::yaml_edit;
 pub struct Environment {
     name: String,
     settings: Settings,
-    /// The same as they are in the file, without defaults.
+    /// The same as they are in the file, without defaults, and with the user's patches.
     pub(crate) values: Json,
     /// The regions that have left the file, and still have their files.
     leaving: Vec<Region>,
@@ -61,7 +62,8 @@ impl Environment {
     pub fn from_text(tree: &Tree, name: &str, text: &str) -> Result<Self> {
         validation::check_name(name).map_err(EnvironmentError::Usage)?;
         let settings = validation::parse(name, &file_of(name), text)?;
-        let values = yaml_edit::parse(&file_of(name), text)?.to_json();
+        let mut values = yaml_edit::parse(&file_of(name), text)?.to_json();
+        user_patches::add(tree, name, &mut values);
         let deployed = Deployed::read(tree, name, &settings, &values)?;
         let leaving = deployed.applied.iter().filter_map(|(region, current)| {
             let has_left = values["regions"][region].is_null();
@@ -85,7 +87,7 @@ impl Environment {
     /// Returns the same environment with other values, or their problem.
     pub(crate) fn with_values(&self, values: &Json) -> Result<Self, String> {
         Ok(Self {
-            settings: validation::parse_values(&self.name, values)?,
+            settings: validation::parse_values(&self.name, &user_patches::without(values))?,
             values: values.clone(),
             ..self.clone()
         })
@@ -170,6 +172,13 @@ impl Environment {
     /// Returns whether the database has backups.
     pub fn has_backups(&self) -> bool {
         self.settings.backup.is_some()
+    }
+
+    /// Returns whether the deletion of a region leaves the volumes of its apps. On Docker, they are
+    /// part of the nodes.
+    pub fn keeps_app_volumes(&self, region: &Region) -> bool {
+        let is_disposable = region.force_destroy || region.drill || !self.profile().is_on_cloud();
+        !is_disposable && !self.settings.apps.is_empty()
     }
 
     /// Returns the Terraform root with the state buckets and the DNS zone. Docker has none, and on

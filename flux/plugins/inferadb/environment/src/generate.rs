@@ -19,7 +19,7 @@ impl Environment {
     pub fn generated_files(&self) -> Result<Vec<GeneratedFile>> {
         let name = self.name();
         let mut texts = terraform::files(self);
-        texts.extend(flux::secrets_placeholder(self));
+        texts.extend(flux::secrets_placeholders(self));
         texts.extend(
             ci::files(self)
                 .into_iter()

@@ -32,21 +32,23 @@ mod rules;
 pub mod settings;
 mod starter_files;
 pub mod terraform;
+mod user_patches;
 mod validation;
 mod yaml_edit;
 
-pub use buckets::Bucket;
 pub use changes::{KeyChange, Overlap, Stage, Step};
 pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewApp, NewRegion, Size};
 pub use environment::Environment;
 pub use error::EnvironmentError;
-pub use flux::{ROLE_SETTINGS, Role};
+pub use flux::{ROLE_SETTINGS, Role, SecretFiles};
 pub use generated_file::GeneratedFile;
-pub use homes::{Backend, Dns, HomeFacts, SecretCopies};
+pub use homes::{Backend, Bucket, Dns, HomeFacts, SecretCopies};
 pub use images::{Image, SERVICES};
-pub use names::{ABSENT_IN, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, GATEWAY_NAMESPACE};
-pub use pending::merged_changes;
+pub use names::{
+    ABSENT_IN, APP_SECRET, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, GATEWAY_NAMESPACE,
+};
+pub use pending::{after_apply, merged_changes};
 pub use prices::Prices;
 pub use rules::{GUARDED_SETTINGS, RULES};
 pub use settings::{Component, Home, PinnedRelease, Profile, Region, Release, Settings};

@@ -16,3 +16,7 @@ pub(crate) const HTTP_ISSUER: &str = "http-challenge";
 pub const EXTERNAL_HOST: &str = "inferadb.com/external-host";
 /// The annotation that lets that Kustomization start. The plugin sets it in the cluster.
 pub const DNS_CHECKED: &str = "inferadb.com/dns-checked";
+/// The Secret with an app's variables, in the app's namespace.
+pub const APP_SECRET: &str = "env";
+/// The name of an app's PostgreSQL `Cluster`, and so of its service account.
+pub(crate) const POSTGRES: &str = "postgres";

@@ -10,7 +10,8 @@ use crate::changes::{self, DeployedValues, KeyChange, Overlap, Stage, Step};
 use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::yaml_edit;
+use crate::settings::{App, Region};
+use crate::{user_patches, yaml_edit};
 
 /// Returns the changes that await `apply` in each region of an environment, at a commit. It works
 /// with the files of any release.
@@ -27,13 +28,28 @@ pub fn merged_changes(
     Ok(regions.into_iter().map(changes).collect())
 }
 
+/// Returns the repository as it is after `apply`, if apps or patches await that. An environment whose
+/// files cannot be generated stays as it is, and the rule `generated` says why.
+pub fn after_apply(tree: &Tree) -> Option<Tree> {
+    let mut applied = None;
+    for name in Environment::names_in(tree) {
+        let current = applied.as_ref().unwrap_or(tree);
+        let environment = Environment::from_tree(current, name).ok();
+        applied = environment
+            .and_then(Environment::tree_after_apply)
+            .or(applied);
+    }
+    applied
+}
+
 /// Returns the values of an environment's file and the deployed values, without checking them.
 fn read_values(tree: &Tree, name: &str) -> Result<(Json, BTreeMap<String, DeployedValues>)> {
     let file = file_of(name);
     if !tree.has_file(&file) {
         return Ok(Default::default());
     }
-    let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+    let mut values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+    user_patches::add(tree, name, &mut values);
     let regions = deployed::read_applied(tree, name, &values)?;
     Ok((values, regions))
 }
@@ -55,6 +71,34 @@ impl Environment {
     pub fn overlap(&self, region: &str) -> Overlap {
         let current = self.deployed.applied.get(region);
         current.map(|it| it.overlap.clone()).unwrap_or_default()
+    }
+
+    /// Returns the hosts of an app, and those that will replace some of them.
+    pub(crate) fn served_hosts(&self, region: &Region, name: &str, app: &App) -> Vec<String> {
+        let new = self.overlap(&region.name).hosts.remove(name);
+        let new = new
+            .into_iter()
+            .flatten()
+            .filter(|it| !app.hosts.contains(it));
+        app.hosts.iter().cloned().chain(new).collect()
+    }
+
+    fn tree_after_apply(mut self) -> Option<Tree> {
+        let regions = || self.deployed.applied.keys();
+        let mut changes = regions().flat_map(|region| self.changes(region));
+        let is_checked = |key: &String| key == "apps" || key == user_patches::KEY;
+        let awaits_apply = changes.any(|it| it.path.first().is_some_and(is_checked));
+        if !awaits_apply || regions().any(|it| self.has_other_release(it)) {
+            return None;
+        }
+        self.check_changes().ok()?;
+        for step in self.steps(None) {
+            self.take(&step, None);
+        }
+        let files = self.generated_files().ok()?;
+        let obsolete = self.obsolete_besides(&files);
+        let files = files.into_iter().map(|file| (file.path, file.content));
+        Some(self.tree.edited(files, &obsolete))
     }
 
     /// Returns whether `apply` has a commit for a region.
@@ -151,7 +195,17 @@ impl Environment {
             self.deployed.applied.get(region).filter(|_| only.is_some()),
             desired.get_mut("regions"),
         ) {
-            regions.retain(|name, _| current.values["regions"][name].is_object());
+            let is_known = |name: &str| current.values["regions"][name].is_object();
+            regions.retain(|name, _| is_known(name));
+            if let Some(Json::Object(apps)) = desired.get_mut("apps") {
+                apps.retain(|_, app| {
+                    let regions = app.get_mut("regions").and_then(Json::as_array_mut);
+                    regions.is_none_or(|regions| {
+                        regions.retain(|name| name.as_str().is_some_and(is_known));
+                        !regions.is_empty()
+                    })
+                });
+            }
         }
         if let Some(current) = self.deployed.applied.get_mut(region) {
             *current = current.after(stage, &desired, region);

@@ -25,7 +25,7 @@ const IGNORED: [&str; 12] = [
 const PLUGIN_SETTINGS: &str = include_str!("../../../../../.flux-inferadb.yaml");
 const OBJECTS_OUTSIDE_GIT: &str = include_str!("../../../../bootstrap.yaml");
 const APPS: &str = "\
-# The manifests of your app. Flux applies them to each cluster of the environment.
+# The manifests of your app. Flux applies them in each of its regions.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: []

@@ -1,5 +1,6 @@
 //! The public records of an environment whose home has no health checks. They point to the ingress
-//! of the active region, and only `failover` moves them (ADR 0020).
+//! of the active region, and only `failover` moves them (ADR 0020). The records of an app that the
+//! active region lacks point to the app's own region.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -22,7 +23,7 @@ const REWRITE_TIMEOUT: Duration = Duration::from_secs(45);
 /// A record, and a cluster to which it can point.
 #[derive(Clone)]
 pub(crate) struct DnsRecord<'a> {
-    cluster: &'a Cluster,
+    pub(crate) cluster: &'a Cluster,
     home: Home,
     zone: &'a str,
     name: String,

@@ -242,7 +242,7 @@ pub(crate) async fn delete(
     let volumes = async {
         match policy {
             VolumePolicy::Retain => Ok(true),
-            VolumePolicy::Delete => volumes::delete(aws, &state.cluster_id).await,
+            VolumePolicy::Delete => volumes::delete(aws, &state.cluster_id, |_| true).await,
         }
     };
     let load_balancers = service_load_balancers::delete(aws, anchor, &state.cluster_tag);

@@ -71,17 +71,21 @@ fn from_ec2(volume: &aws_sdk_ec2::types::Volume) -> Option<Volume> {
     })
 }
 
-/// Deletes the volumes. Returns `false` while one of them is still attached.
-pub(super) async fn delete(aws: &Aws, cluster_id: &str) -> Result<bool> {
+/// Deletes the selected volumes. Returns `false` while one of them is still attached.
+pub(crate) async fn delete(
+    aws: &Aws,
+    cluster_id: &str,
+    is_selected: impl Fn(&String) -> bool,
+) -> Result<bool> {
+    let mut volumes = list(aws, cluster_id).await?;
+    volumes.retain(|volume| is_selected(&volume.id));
     let client = &aws.clients().ec2;
-    let deleted = try_join_all(list(aws, cluster_id).await?.into_iter().map(
-        |Volume { id, .. }| async move {
-            let call = aws.call(Api::Ec2, "ec2:DeleteVolume", format!("volume `{id}`"));
-            is_gone(
-                call.send(|| client.delete_volume().volume_id(&id).send())
-                    .await,
-            )
-        },
-    ));
+    let deleted = try_join_all(volumes.into_iter().map(|Volume { id, .. }| async move {
+        let call = aws.call(Api::Ec2, "ec2:DeleteVolume", format!("volume `{id}`"));
+        is_gone(
+            call.send(|| client.delete_volume().volume_id(&id).send())
+                .await,
+        )
+    }));
     Ok(deleted.await?.into_iter().all(|is_gone| is_gone))
 }

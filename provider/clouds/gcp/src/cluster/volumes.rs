@@ -22,6 +22,10 @@ async fn disks(cloud: &Gcp, cluster_id: &str) -> Result<Vec<Disk>> {
 }
 
 pub(super) async fn delete(cloud: &Gcp, cluster_id: &str) -> Result<()> {
+    delete_disks(cloud, disks(cloud, cluster_id).await?).await
+}
+
+async fn delete_disks(cloud: &Gcp, disks: Vec<Disk>) -> Result<()> {
     let delete = |disk: Disk| async move {
         cloud
             .compute
@@ -31,9 +35,7 @@ pub(super) async fn delete(cloud: &Gcp, cluster_id: &str) -> Result<()> {
             )
             .await
     };
-    try_join_all(disks(cloud, cluster_id).await?.into_iter().map(delete))
-        .await
-        .map(drop)
+    try_join_all(disks.into_iter().map(delete)).await.map(drop)
 }
 
 /// Returns the claim of a disk, which the driver writes into the description.
@@ -69,5 +71,11 @@ impl IntegrationApi for Gcp {
         let mut volumes: Vec<Volume> = disks(self, cluster_id).await?.iter().map(volume).collect();
         volumes.sort();
         Ok(volumes)
+    }
+
+    async fn delete_volumes(&self, cluster_id: &str, ids: &[String]) -> Result<()> {
+        let mut disks = disks(self, cluster_id).await?;
+        disks.retain(|disk| disk.users.is_empty() && ids.iter().any(|id| id == disk.name()));
+        delete_disks(self, disks).await
     }
 }

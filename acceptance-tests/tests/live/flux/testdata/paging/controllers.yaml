@@ -22,6 +22,7 @@ patches:
               additionalArgs: # a tenth of the default. Until it removes a resolved group, a new alert waits for `group_interval`
                 - { name: dispatch.maintenance-interval, value: 3s }
             config:
+              route: { receiver: notify } # as with Slack, so that the pager only gets pages
               receivers:
                 - name: heartbeat
                 - name: notify

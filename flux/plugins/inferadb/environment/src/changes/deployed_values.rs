@@ -1,12 +1,12 @@
 //! The file `environments/NAME.applied/REGION.yaml`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 
 use super::keys::{KeyChange, compare};
-use crate::settings::{Component, Order, Release, schema_at};
+use crate::settings::{Component, Order, Release, hosts_overlap, schema_at};
 use crate::validation::check_value;
 use crate::yaml_edit;
 
@@ -35,6 +35,9 @@ pub struct Overlap {
     /// URLs that Flux may still read.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub git_url: BTreeSet<String>,
+    /// Hosts that will replace others, by app. They get their listeners and certificates first.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub hosts: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// A part of a region's change. Each has at most one commit, and most changes only need `Apply`.
@@ -80,6 +83,9 @@ impl DeployedValues {
             others
                 .iter()
                 .try_for_each(|other| check_value(&[key], &json!(other)))?;
+        }
+        for (app, hosts) in &overlap.hosts {
+            check_value(&["apps", app, "hosts"], &json!(hosts))?;
         }
         Ok(Self {
             values: values.into(),
@@ -142,6 +148,8 @@ impl DeployedValues {
                 let names = &mut next.overlap.dns_record;
                 names.extend(text_of(desired, "dns_record"));
                 names.retain(|name| Some(name) != text_of(&self.values, "dns_record").as_ref());
+            } else if change.has_order(Order::Hosts) {
+                next.overlap.hosts.extend(self.replacing_hosts(&change));
             } else if change.has_order(Order::Components) {
                 next.stop_using_buckets(desired);
             } else if ends_a_use(&change) {
@@ -150,6 +158,27 @@ impl DeployedValues {
             }
         }
         next
+    }
+
+    /// Returns an app with its new hosts, if it also loses one. A host that another app still has
+    /// must wait, because only one app may get its requests.
+    fn replacing_hosts(&self, change: &KeyChange) -> Option<(String, BTreeSet<String>)> {
+        let hosts = |list: &Json| BTreeSet::<String>::deserialize(list).unwrap_or_default();
+        let (app, old, new) = (
+            change.path.get(1)?,
+            hosts(&change.before),
+            hosts(&change.after),
+        );
+        let others = self.values["apps"]
+            .as_object()?
+            .iter()
+            .filter(|(name, _)| *name != app);
+        let taken: Vec<String> = others
+            .flat_map(|(_, other)| hosts(&other["hosts"]))
+            .collect();
+        let mut added = &new - &old;
+        added.retain(|host| !taken.iter().any(|other| hosts_overlap(host, other)));
+        (!old.is_subset(&new) && !added.is_empty()).then(|| (app.clone(), added))
     }
 
     /// Removes the components whose buckets are about to go.
@@ -173,6 +202,7 @@ impl DeployedValues {
         if !self.changes(desired, region).is_empty() {
             next.values = desired.clone();
         }
+        next.overlap.hosts.clear();
         for (key, others) in next.overlap.by_key() {
             others.extend(text_of(&self.values, key));
             others.retain(|other| Some(other) != text_of(desired, key).as_ref());

@@ -3,10 +3,10 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value as Json, json};
+use serde_json::{Map, Value as Json, json};
 
 use crate::settings::{Change, Order, Release, schema_at};
-use crate::yaml_edit;
+use crate::{user_patches, yaml_edit};
 
 /// A key whose deployed value is not the one in the file. Null stands for a key that is not set.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
@@ -72,7 +72,16 @@ impl KeyChange {
 impl fmt::Display for KeyChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let key = self.key();
-        if !self.has_order(Order::Regions) {
+        if let [first, layer] = &self.path[..]
+            && first == user_patches::KEY
+        {
+            let verb = match (&self.before, &self.after) {
+                (Json::Null, _) => "added",
+                (_, Json::Null) => "removed",
+                _ => "changed",
+            };
+            write!(f, "the patches of `{layer}`: {verb}")
+        } else if !self.has_order(Order::Regions) {
             let (before, after) = (self.text(&self.before), self.text(&self.after));
             write!(f, "{key}: {before} → {after}")
         } else if self.before.is_null() {
@@ -108,13 +117,12 @@ pub(super) fn differences(path: &[&str], before: &Json, after: &Json) -> Vec<Key
     if before == after {
         return Vec::new();
     }
+    let none = Map::new();
+    let keys = |value| Json::as_object(value).unwrap_or(&none);
     match (before, after) {
+        _ if path == [user_patches::KEY] => inner_differences(path, keys(before), keys(after)),
         (Json::Object(old), Json::Object(new)) if has_own_keys(schema_at(path)) => {
-            let removed = old.keys().filter(|key| !new.contains_key(*key));
-            new.keys()
-                .chain(removed)
-                .flat_map(|key| differences(&[path, &[key]].concat(), &before[key], &after[key]))
-                .collect()
+            inner_differences(path, old, new)
         }
         _ => vec![KeyChange {
             path: path.iter().map(|key| (*key).to_owned()).collect(),
@@ -122,6 +130,19 @@ pub(super) fn differences(path: &[&str], before: &Json, after: &Json) -> Vec<Key
             after: after.clone(),
         }],
     }
+}
+
+fn inner_differences(
+    path: &[&str],
+    old: &Map<String, Json>,
+    new: &Map<String, Json>,
+) -> Vec<KeyChange> {
+    let removed = old.keys().filter(|key| !new.contains_key(*key));
+    let compare = |key: &String| {
+        let [before, after] = [old, new].map(|it| it.get(key).unwrap_or(&Json::Null));
+        differences(&[path, &[key]].concat(), before, after)
+    };
+    new.keys().chain(removed).flat_map(compare).collect()
 }
 
 /// Returns whether the keys of a mapping have their own declarations. Otherwise, it changes as a

@@ -6,7 +6,8 @@ use serde_json::Value as Json;
 
 use super::deployed_values::DeployedValues;
 use super::keys::KeyChange;
-use crate::settings::{Change, Order};
+use crate::homes::SecretCopies;
+use crate::settings::{Change, Home, Order};
 
 pub(crate) struct RegionChange {
     pub(super) name: String,
@@ -49,7 +50,7 @@ pub(crate) fn summarize(
         let changes = current.changes(desired, name);
         let order = |change: &KeyChange| match change.declaration()? {
             Change::Ordered(order) => Some(order),
-            _ => None,
+            _ => adds_app_with_secrets(change, desired).then_some(Order::Secrets),
         };
         let prepared = match presence {
             Presence::Running => current.prepared(desired, name),
@@ -67,4 +68,18 @@ pub(crate) fn summarize(
     let mut regions: Vec<RegionChange> = deployed.iter().map(summarize).collect();
     regions.sort_by_key(|region| region.name == active);
     regions
+}
+
+/// With secrets in Git, each app needs its own key.
+fn adds_app_with_secrets(change: &KeyChange, desired: &Json) -> bool {
+    let is_in_git = Home::of_file(desired).facts().secret_copies == SecretCopies::Git;
+    let needs_store = |app: &Json| app.is_object() && (is_in_git || app["secrets"][0].is_string());
+    match &change.path[..] {
+        [key] if key == "apps" => change
+            .after
+            .as_object()
+            .is_some_and(|it| it.values().any(needs_store)),
+        [key, _] if key == "apps" => needs_store(&change.after),
+        _ => false,
+    }
 }

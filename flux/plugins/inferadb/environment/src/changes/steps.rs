@@ -60,7 +60,7 @@ pub(crate) fn plan(regions: &[RegionChange], only: Option<&str>) -> Vec<Step> {
     }
     // A name leads to all regions, so all serve it before any DNS record has it. Otherwise, each
     // standby has the whole change before the next region starts.
-    if has(Order::PublicName) {
+    if has(Order::PublicName) || has(Order::Hosts) {
         stages.sort_by_key(|(_, stage)| *stage);
     }
     let overlapping = added.iter().chain(&running);

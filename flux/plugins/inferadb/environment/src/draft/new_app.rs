@@ -2,11 +2,11 @@
 
 use clap::Args;
 use regex::Regex;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use super::file::Draft;
 use crate::error::{EnvironmentError, Result};
-use crate::settings::Component;
+use crate::settings::{Component, NO_HEALTH_CHECK, PodSecurity, name_for};
 use crate::validation::check_value;
 
 /// The grammar of `github.com/distribution/reference`, without IPv6 addresses.
@@ -16,8 +16,9 @@ const IMAGE: &str = r"(?x)
     (:[a-zA-Z0-9_][a-zA-Z0-9_.-]{0,127})?
     (@sha256:[a-f0-9]{64}|@sha512:[a-f0-9]{128})?$";
 
-const DATABASE_LABEL: &str = include_str!("app/database-label.yaml.tmpl");
-const DATABASE_MOUNTS: &str = include_str!("app/database-mounts.yaml.tmpl");
+const PATH: &str = "^(/[A-Za-z0-9._-]+)+/?$";
+/// The group of a volume, if the user of the image is not known. Each process gets this group.
+const VOLUME_GROUP: u32 = 1000;
 
 /// What the user chooses about a new app.
 #[derive(Args, Clone, Debug)]
@@ -39,15 +40,31 @@ pub struct NewApp {
         required = true
     )]
     pub hosts: Vec<String>,
-    /// Path that answers with 2xx while the app works
+    /// Path that answers with 2xx while the app works, or `none`
     #[arg(long, value_name = "PATH", default_value = "/")]
     pub health: String,
+    /// ID of the user that runs the image, which gives the app the Pod Security level `restricted`
+    /// [default: the image's own user, who can be root, and the level `baseline`]
+    #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u32).range(1..=0x7fff_ffff))]
+    pub user: Option<u32>,
+    /// Variable whose secret value `bootstrap` or `apply` asks for; can be repeated
+    #[arg(long = "secret", value_name = "VARIABLE", value_delimiter = ',')]
+    pub secrets: Vec<String>,
+    /// Give it a PostgreSQL database in `DATABASE_URL`, and add the component `postgres`
+    #[arg(long)]
+    pub postgres: bool,
+    /// Mount a volume of 10 GiB at this path. The app then has one pod
+    #[arg(long, value_name = "PATH")]
+    pub volume: Option<String>,
+    /// Release each version as a canary. Requires the component `canaries`
+    #[arg(long, conflicts_with = "volume")]
+    pub canary: bool,
+    /// Region that runs it [default: the active region]
+    #[arg(long, conflicts_with = "database")]
+    pub region: Option<String>,
     /// Connect it to the environment's FoundationDB
     #[arg(long)]
     pub database: bool,
-    /// ID of the user that runs the image. No app may run as root
-    #[arg(long, value_name = "ID", default_value_t = 65532, value_parser = clap::value_parser!(u32).range(1..=0x7fff_ffff))]
-    pub user: u32,
 }
 
 impl Draft {
@@ -58,17 +75,9 @@ impl Draft {
         let name = &new.name;
         let folder = format!("apps/{}/{name}", self.name);
         let (image, publisher) = full_name(&new.image).map_err(usage)?;
-        let has = |component: Component| component.is_in(&self.values);
-        let (has_canaries, has_policies) = (has(Component::Canaries), has(Component::Policies));
         let is_own = |it: &str| image.starts_with(&format!("{it}/"));
         let is_own = self.get("image_repository").as_str().is_some_and(is_own);
-        let mut entry = json!({ "hosts": new.hosts, "health": new.health });
-        if has_policies && !is_own {
-            entry["registries"] = json!([publisher]);
-        }
-        if new.database {
-            entry["database"] = json!(true);
-        }
+        let entry = self.entry_of(new, (!is_own).then_some(&publisher))?;
         check_value(&["apps"], &json!({ name: entry })).map_err(usage)?;
         if !self.values["apps"][name].is_null() || self.tree.has_folder(&folder) {
             return Err(usage(format!(
@@ -77,8 +86,15 @@ impl Draft {
                 self.name
             )));
         }
+        self.check_options(new).map_err(usage)?;
+        let mut components = self.components()?;
+        if new.postgres && components.insert(Component::Postgres) {
+            self.set("components", json!(components))?;
+        }
         self.set(&format!("apps.{name}"), entry)?;
 
+        let is_private = is_own && *self.get("private_registry") == true;
+        let template = self.template_of(new, image, is_private)?;
         let mut files = vec![
             ("deployment.yaml", include_str!("app/deployment.yaml.tmpl")),
             (
@@ -86,43 +102,129 @@ impl Draft {
                 include_str!("app/network-policy.yaml.tmpl"),
             ),
         ];
-        files.push(if has_canaries {
+        files.push(if new.canary {
             ("canary.yaml", include_str!("app/canary.yaml.tmpl"))
         } else {
             ("route.yaml", include_str!("app/route.yaml.tmpl"))
         });
+        files.extend(
+            new.postgres
+                .then_some(("postgres.yaml", include_str!("app/postgres.yaml.tmpl"))),
+        );
         let mut list = include_str!("app/kustomization.yaml.tmpl").to_owned();
         list.extend(files.iter().flat_map(|(file, _)| ["  - ", file, "\n"]));
         files.push(("kustomization.yaml", &list));
-        let is_private = is_own && *self.get("private_registry") == true;
-        let pull_secrets = if is_private {
-            "[{ name: registry }]"
-        } else {
-            "[]"
-        };
-        let when = if *self.get("profile") == "dev" {
-            format!("when you run `flux inferadb bootstrap {}`", self.name)
-        } else {
-            "at the merge".to_owned()
-        };
-        let for_database = |lines: &str| if new.database { lines } else { "" }.to_owned();
-        let values = [
-            ("@DATABASE_LABEL@\n", for_database(DATABASE_LABEL)),
-            ("@DATABASE_MOUNTS@\n", for_database(DATABASE_MOUNTS)),
-            ("@NAME@", name.clone()),
-            ("@IMAGE@", image),
-            ("@PORT@", new.port.to_string()),
-            ("@HEALTH@", new.health.clone()),
-            ("@USER@", new.user.to_string()),
-            ("@PULL_SECRETS@", pull_secrets.to_owned()),
-            ("@WHEN@", when),
-        ];
-        let fill = |template: &str| {
-            let replace = |text: String, (key, value): &(&str, String)| text.replace(key, value);
-            values.iter().fold(template.to_owned(), replace)
-        };
-        let file = |(file, template): &(&str, &str)| (format!("{folder}/{file}"), fill(template));
+        let file = |(file, text): &(&str, &str)| (format!("{folder}/{file}"), template.fill(text));
         Ok(files.iter().map(file).collect())
+    }
+
+    fn check_options(&self, new: &NewApp) -> Result<(), String> {
+        if new.canary && !Component::Canaries.is_in(&self.values) {
+            return Err(format!(
+                "`--canary` requires the component `canaries`. Run `flux inferadb init {} --with \
+                 monitoring,canaries` first.",
+                self.name
+            ));
+        }
+        let is_path = |path: &&String| Regex::new(PATH).is_ok_and(|it| it.is_match(path));
+        match new.volume.as_ref().filter(|path| !is_path(path)) {
+            Some(path) => Err(format!(
+                "`{path}` is not a path in the container. Use one such as `/data`."
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the app's entry in the environment's file.
+    fn entry_of(&self, new: &NewApp, other_publisher: Option<&String>) -> Result<Json> {
+        let mut entry = json!({ "hosts": new.hosts, "health": new.health });
+        if new.database {
+            entry["database"] = json!(true);
+        } else if let Some(region) = &new.region {
+            entry["regions"] = json!([region]);
+        } else {
+            entry["regions"] = json!([self.environment()?.active_region()]);
+        }
+        if new.user.is_none() {
+            entry["pod_security"] = json!(PodSecurity::Baseline);
+        }
+        if new.postgres {
+            entry["postgres"] = json!(true);
+        }
+        if !new.secrets.is_empty() {
+            entry["secrets"] = json!(new.secrets);
+        }
+        if let Some(publisher) = other_publisher.filter(|_| Component::Policies.is_in(&self.values))
+        {
+            entry["registries"] = json!([publisher]);
+        }
+        Ok(entry)
+    }
+
+    fn template_of(&self, new: &NewApp, image: String, is_private: bool) -> Result<Template> {
+        let profile = self.profile()?;
+        let when = if profile.is_on_cloud() {
+            "at the merge".to_owned()
+        } else {
+            format!("when you run `flux inferadb bootstrap {}`", self.name)
+        };
+        let has_volume = new.volume.is_some();
+        let host = new.hosts.first().map(|it| name_for(it));
+        Ok(Template {
+            conditions: vec![
+                ("canary", new.canary),
+                ("cloud", profile.is_on_cloud()),
+                ("database", new.database),
+                ("full", profile.is_full()),
+                ("health", new.health != NO_HEALTH_CHECK),
+                ("mounts", has_volume || new.database),
+                ("postgres", new.postgres),
+                ("private", is_private),
+                ("scaled", !has_volume && !new.canary),
+                ("user", new.user.is_some()),
+                ("volume", has_volume),
+            ],
+            values: vec![
+                ("@NAME@", new.name.clone()),
+                ("@VARIABLE@", new.name.replace('-', "_").to_uppercase()),
+                ("@IMAGE@", image),
+                ("@PORT@", new.port.to_string()),
+                ("@HOST@", host.unwrap_or_default()),
+                ("@HEALTH@", new.health.clone()),
+                ("@USER@", new.user.unwrap_or(VOLUME_GROUP).to_string()),
+                ("@VOLUME@", new.volume.clone().unwrap_or_default()),
+                ("@WHEN@", when),
+            ],
+        })
+    }
+}
+
+/// What the files in `app` are filled with.
+struct Template {
+    /// Each decides about the lines between `#if NAME` or `#if !NAME`, and `#end`.
+    conditions: Vec<(&'static str, bool)>,
+    values: Vec<(&'static str, String)>,
+}
+
+impl Template {
+    fn fill(&self, template: &str) -> String {
+        let mut is_included = true;
+        let mut text = String::new();
+        for line in template.lines() {
+            if let Some(condition) = line.strip_prefix("#if ") {
+                let expected = (
+                    condition.trim_start_matches('!'),
+                    !condition.starts_with('!'),
+                );
+                is_included = self.conditions.contains(&expected);
+            } else if line == "#end" {
+                is_included = true;
+            } else if is_included {
+                text.extend([line, "\n"]);
+            }
+        }
+        let replace = |text: String, (key, value): &(&str, String)| text.replace(key, value);
+        self.values.iter().fold(text, replace)
     }
 }
 

@@ -5,19 +5,23 @@ use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
+use super::cluster_settings::identity_provider;
 use super::kustomization::{Kustomization, Patches, TEMPLATES};
 use super::layers::Layers;
 use super::role::Role;
+use super::secrets::SecretFiles;
 use crate::error::Result;
-use crate::names::{ABSENT_IN, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, HTTP_ISSUER};
-use crate::settings::{App, listener_of, name_for};
+use crate::names::{
+    ABSENT_IN, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, HTTP_ISSUER, POSTGRES,
+};
+use crate::settings::{App, Home, listener_of, name_for};
 use crate::yaml_edit;
 
 const VARIABLES: &[&str] = &["spec", "postBuild", "substitute"];
 const DELETE: &str = "$patch: delete\napiVersion: v1\nkind: Any\nmetadata:\n  name: any\n";
 
-/// Returns the Kustomizations `platform-NAME` and `app-NAME`, and one for each host. Only an app
-/// with the database has a role.
+/// Returns the Kustomizations `platform-NAME` and `app-NAME`, and one for each host. With secrets in
+/// Git, `secret-NAME` comes between the two. Only an app with the database has a role.
 pub(super) fn text(
     layers: &Layers<'_>,
     name: &str,
@@ -32,18 +36,29 @@ pub(super) fn text(
     platform.name = format!("platform-{name}");
     let dependency = if app.database { "database" } else { "configs" };
     platform.spec.push(depends_on(dependency));
-    platform.values.push((VARIABLES, variables(name, app)));
+    let hosts = layers.environment.served_hosts(layers.region, name, app);
+    platform
+        .values
+        .push((VARIABLES, variables(layers, name, app, &hosts)));
+    let secrets = secrets(layers, name, &platform.name);
+    let dependencies = [&platform].into_iter().chain(&secrets);
+    let dependencies = dependencies.map(|it| json!({ "name": it.name })).collect();
 
     let mut own = Kustomization {
         name: format!("app-{name}"),
         template: "app",
         path: format!("apps/{}/{name}", layers.environment.name()),
-        spec: vec![layers.own_source(), depends_on(&platform.name)],
+        spec: vec![layers.own_source(), ("dependsOn", dependencies)],
         ..Kustomization::default()
     };
     if !app.cluster_admin {
         own.spec.push(("serviceAccountName", json!(own.name)));
         own.spec.push(("targetNamespace", json!(name)));
+    }
+    if app.substitute {
+        let settings = json!([{ "kind": "ConfigMap", "name": "cluster-settings" }]);
+        own.spec
+            .push(("postBuild", json!({ "substituteFrom": settings })));
     }
     if let Some(role) = role {
         let label = json!({ DATABASE_CLIENT_LABEL: "true" });
@@ -52,9 +67,15 @@ pub(super) fn text(
         own.values.push((&["metadata", "annotations"], waiver));
         own.patches = database_patches(release, role)?;
     }
+    let token = bucket_token(layers).filter(|_| app.postgres);
+    own.patches.push(Patches::new(
+        "The token for the bucket of the backups",
+        token,
+    ));
 
-    let mut documents = vec![platform.text(release)?, own.text(release)?];
-    for host in &app.hosts {
+    let own = [platform].into_iter().chain(secrets).chain([own]);
+    let mut documents = own.map(|it| it.text(release)).collect::<Result<Vec<_>>>()?;
+    for host in &hosts {
         let mut certificate = layers.of_release("host", "flux/infrastructure/host".into(), vec![]);
         certificate.name = layer_of_host(name, host);
         let settings = layers.environment.settings();
@@ -72,6 +93,46 @@ pub(super) fn text(
         documents.push(certificate.text(release)?);
     }
     Ok(documents.join("---\n"))
+}
+
+/// Returns the Kustomization that decrypts an app's secrets, if they are in Git.
+fn secrets(layers: &Layers<'_>, name: &str, platform: &str) -> Option<Kustomization> {
+    let files = layers.environment.secret_files()?;
+    let key = json!({ "provider": "sops", "secretRef": { "name": SecretFiles::key_of(name) } });
+    Some(Kustomization {
+        name: format!("secret-{name}"),
+        template: "secret",
+        path: format!("{}/{name}", files.apps()),
+        spec: vec![
+            layers.own_source(),
+            ("dependsOn", json!([{ "name": platform }])),
+            ("serviceAccountName", json!(format!("app-{name}"))),
+            ("targetNamespace", json!(name)),
+            ("decryption", key),
+        ],
+        ..Kustomization::default()
+    })
+}
+
+/// Returns the patch that mounts a token for the home's cloud at `/projected` in PostgreSQL's pods.
+/// So the user's `Cluster` is the same in each cloud.
+fn bucket_token(layers: &Layers<'_>) -> Option<Json> {
+    let token = |audience: &str| json!({ "serviceAccountToken": { "audience": audience, "path": "token" } });
+    let sources = match layers.environment.home()? {
+        Home::Aws => json!([token("sts.amazonaws.com")]),
+        Home::DigitalOcean => return None,
+        Home::Gcp => {
+            let provider = identity_provider(layers.environment, layers.region)?;
+            let credentials = json!({ "configMap": { "name": "backup-credentials" } });
+            json!([
+                token(&format!("https://iam.googleapis.com/{provider}")),
+                credentials
+            ])
+        }
+    };
+    let volume = json!({ "op": "add", "path": "/spec/projectedVolumeTemplate", "value": { "sources": sources } });
+    let target = json!({ "group": "postgresql.cnpg.io", "kind": "Cluster", "name": POSTGRES });
+    Some(json!({ "target": target, "patch": yaml::emit(&json!([volume])) }))
 }
 
 /// Holds back a certificate until the plugin has seen the host's record. cert-manager's resolver
@@ -126,22 +187,36 @@ fn layer_of_host(app: &str, host: &str) -> String {
     format!("platform-{app:.45}.{hash:.8}")
 }
 
-fn variables(name: &str, app: &App) -> Json {
-    let Some(first) = app.hosts.first() else {
-        return json!({ "APP": name });
+fn variables(layers: &Layers<'_>, name: &str, app: &App, hosts: &[String]) -> Json {
+    let mut variables = json!({
+        "APP": name,
+        "APP_ACCESS": if app.cluster_admin { "admin" } else { "tenant" },
+        "APP_POD_SECURITY": app.pod_security,
+        "APP_CPU": app.quota.cpu.to_string(),
+        "APP_MEMORY": format!("{}Gi", app.quota.memory_gib),
+        "APP_STORAGE": format!("{}Gi", app.quota.storage_gib),
+        "APP_PODS": app.quota.pods.to_string(),
+    });
+    if let Some(bucket) = layers.environment.app_bucket(layers.region, name) {
+        variables["APP_BUCKET"] = json!(bucket.name);
+        variables["APP_BUCKET_REGION"] = json!(bucket.region);
+        variables["APP_BACKUP_DAYS"] = json!(app.backup_days.to_string());
+    }
+    let Some(first) = hosts.first() else {
+        return variables;
     };
     let parent = |listener: &str| json!({ "name": "public", "sectionName": listener });
-    let own = app.hosts.iter().map(|host| parent(&listener_of(host)));
+    let own = hosts.iter().map(|host| parent(&listener_of(host)));
     let all = own.clone().chain([parent("health-check")]);
-    json!({
-        "APP": name,
-        "APP_LISTENERS": all.collect::<Json>().to_string(),
-        "APP_HOST_LISTENERS": own.collect::<Json>().to_string(),
-        "APP_HOST": name_for(first),
-        "APP_HEALTH": app.health,
-        "APP_SERVICE": app.service.as_deref().unwrap_or(name),
-        "APP_PORT": app.port.to_string(),
-        "APP_AVAILABILITY": app.availability.to_string(),
-        "APP_LATENCY_MS": app.latency_ms.to_string(),
-    })
+    variables["APP_HOST_LISTENERS"] = json!(own.collect::<Json>().to_string());
+    variables["APP_AVAILABILITY"] = json!(app.availability.to_string());
+    variables["APP_LATENCY_MS"] = json!(app.latency_ms.to_string());
+    if let Some(path) = app.health() {
+        variables["APP_LISTENERS"] = json!(all.collect::<Json>().to_string());
+        variables["APP_HOST"] = json!(name_for(first));
+        variables["APP_HEALTH"] = json!(path);
+        variables["APP_SERVICE"] = json!(app.service.as_deref().unwrap_or(name));
+        variables["APP_PORT"] = json!(app.port.to_string());
+    }
+    variables
 }

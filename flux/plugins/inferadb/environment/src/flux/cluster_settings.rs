@@ -45,6 +45,7 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
         services(settings),
         database(environment, region),
         registries(settings, &environment.overlap(&region.name)),
+        apps(settings, region),
         email(settings),
     ];
     let lines = values.iter().flatten().map(|(key, value)| line(key, value));
@@ -128,7 +129,7 @@ fn home(environment: &Environment, region: &Region) -> Values {
 }
 
 /// Returns the output `oidc_provider_id` that the cluster has with the home Google Cloud.
-fn identity_provider(environment: &Environment, region: &Region) -> Option<String> {
+pub(super) fn identity_provider(environment: &Environment, region: &Region) -> Option<String> {
     let number = environment.settings().gcp_project_number.as_ref()?;
     let scope = Scope {
         environment: environment.name().to_owned(),
@@ -300,6 +301,14 @@ fn registries(settings: &Settings, overlap: &Overlap) -> Values {
     let registries = settings.app_registries().chain(&overlap.image_repository);
     let prefixes: BTreeSet<String> = registries.map(|path| format!("{path}/")).collect();
     vec![("APP_REGISTRIES", json!(prefixes))]
+}
+
+fn apps(settings: &Settings, region: &Region) -> Values {
+    let names: Vec<&str> = settings
+        .apps_in(region)
+        .map(|(name, _)| name.as_str())
+        .collect();
+    Vec::from_iter((!names.is_empty()).then(|| ("APP_NAMES", json!(names.join("|")))))
 }
 
 fn email(settings: &Settings) -> Values {

@@ -30,7 +30,8 @@ use layers::Layers;
 use parts::Parts;
 pub(crate) use role::role_files;
 pub use role::{ROLE_SETTINGS, Role};
-pub(crate) use secrets::secrets_placeholder;
+pub use secrets::SecretFiles;
+pub(crate) use secrets::secrets_placeholders;
 
 /// Texts by their paths in a folder.
 type Files = BTreeMap<String, String>;
@@ -96,7 +97,7 @@ fn without_role(layers: &Layers<'_>, cluster: &ClusterFile) -> Result<Files> {
     if let Some(secrets) = layers.secrets() {
         files.insert("secrets.yaml".to_owned(), secrets.text(layers.release)?);
     }
-    let apps = environment.settings().apps.iter();
+    let apps = environment.settings().apps_in(region);
     for (name, app) in apps.filter(|(_, app)| !app.database) {
         let text = apps::text(layers, name, app, None)?;
         files.insert(format!("app-{name}.yaml"), text);

@@ -7,7 +7,7 @@ use inferadb_fleet::repository::tree::Tree;
 
 use crate::environment::Environment;
 use crate::names::HTTP_ISSUER;
-use crate::settings::{Alerts, App, Component, Region};
+use crate::settings::{Alerts, App, Component, Region, Settings};
 
 /// The conditions that hold in a cluster.
 #[derive(Clone)]
@@ -22,7 +22,12 @@ impl Parts {
     pub(super) fn new(environment: &Environment, region: &Region) -> Self {
         let settings = environment.settings();
         let profile = settings.profile;
-        let has_hosts = settings.apps_with_hosts().next().is_some();
+        let apps = || settings.apps_in(region).map(|(_, app)| app);
+        let hosts = || {
+            let apps = settings.apps_in(region);
+            apps.flat_map(|(name, app)| environment.served_hosts(region, name, app))
+        };
+        let has_health_checks = apps().any(|app| app.health().is_some());
         let has_inferadb = settings.has_inferadb();
         let receivers = settings.alerts.iter().flat_map(Alerts::receivers);
         let receivers: Vec<&str> = receivers.collect();
@@ -32,21 +37,21 @@ impl Parts {
             (profile.as_str(), true),
             ("cloud", profile.is_on_cloud()),
             ("full", profile.is_full()),
-            ("secret-store", needs_secret_store(environment)),
+            ("secret-store", needs_secret_store(settings)),
             ("unencrypted", !region.pod_encryption),
             ("domain", settings.domain.is_some()),
             (settings.issuer_of_inferadb(), has_inferadb),
             (
                 settings.issuer_of_apps(),
-                settings.hosts().any(|it| !settings.is_external(it)),
+                hosts().any(|it| !settings.is_external(&it)),
             ),
-            (HTTP_ISSUER, settings.has_external_hosts()),
-            ("apps", !settings.apps.is_empty()),
+            (HTTP_ISSUER, hosts().any(|it| settings.is_external(&it))),
+            ("apps", apps().next().is_some()),
             ("alerts", !receivers.is_empty()),
             (
                 "probes",
                 settings.has(Component::Monitoring)
-                    && (has_hosts || has_inferadb && profile.is_full()),
+                    && (has_health_checks || has_inferadb && profile.is_full()),
             ),
             (
                 "telemetry-buckets",
@@ -85,7 +90,9 @@ impl Parts {
         let mut parts = self.clone();
         for (name, holds) in [
             ("hosts", !app.hosts.is_empty()),
+            ("health-check", app.health().is_some()),
             ("database-client", app.database),
+            ("postgres-client", app.postgres),
         ] {
             parts.conditions.extend(holds.then(|| name.to_owned()));
         }
@@ -132,17 +139,11 @@ impl Parts {
     }
 }
 
-/// On Docker, the smallest platform has no secrets, so external-secrets waits for its first use.
-fn needs_secret_store(environment: &Environment) -> bool {
-    let settings = environment.settings();
-    let is_used_by = |app: &String| {
-        let store = format!("apps-{app}");
-        let folder = format!("apps/{}/{app}", environment.name());
-        let files = environment.tree.files_below(&folder).into_iter();
-        let mut texts = files.filter_map(|file| environment.tree.text(file).ok());
-        texts.any(|text| text.contains(&store) || text.contains("external-secrets.io"))
-    };
+/// On Docker, the smallest platform has no secrets. The plugin writes those of apps itself.
+fn needs_secret_store(settings: &Settings) -> bool {
     settings.profile.is_on_cloud()
-        || !settings.components.is_empty()
-        || settings.apps.keys().any(is_used_by)
+        || settings
+            .components
+            .iter()
+            .any(|it| *it != Component::Postgres)
 }

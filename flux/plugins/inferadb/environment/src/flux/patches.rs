@@ -8,8 +8,8 @@ use super::public_names;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::names::GATEWAY_NAMESPACE;
-use crate::settings::{App, Component, Profile, Region, listener_of, secret_of};
-use crate::yaml_edit;
+use crate::settings::{Component, Profile, Region, listener_of, secret_of};
+use crate::user_patches;
 
 /// Returns the patches of a layer that follow from the environment's file.
 pub(super) fn generated(environment: &Environment, region: &Region, layer: &str) -> Vec<Patches> {
@@ -26,9 +26,13 @@ pub(super) fn generated(environment: &Environment, region: &Region, layer: &str)
         let ports = region.options.ports.as_ref();
         let port = ports.and_then(|ports| ports.get("443")).copied();
         patches.push(Patches::new("The key `ports`", port.map(redirect)));
-        for (name, app) in settings.apps_with_hosts() {
+        for (name, app) in settings
+            .apps_in(region)
+            .filter(|(_, it)| !it.hosts.is_empty())
+        {
             let comment = format!("The listeners of the app {name}");
-            patches.push(Patches::new(comment, [listeners(name, app)]));
+            let hosts = environment.served_hosts(region, name, app);
+            patches.push(Patches::new(comment, [listeners(name, &hosts)]));
         }
     }
     let names = public_names::patches(&environment.overlap(&region.name).dns_record);
@@ -38,24 +42,14 @@ pub(super) fn generated(environment: &Environment, region: &Region, layer: &str)
     patches
 }
 
-/// Returns the patches in `patches/ENVIRONMENT/LAYER.yaml`.
+/// Returns the deployed patches of `patches/ENVIRONMENT/LAYER.yaml`. Fails if that file is invalid.
 pub(super) fn of_user(environment: &Environment, layer: &str) -> Result<Option<Patches>> {
-    let file = format!("patches/{}/{layer}.yaml", environment.name());
-    if !environment.tree.has_file(&file) {
-        return Ok(None);
+    let file = user_patches::file_of(environment.name(), layer);
+    if environment.tree.has_file(&file) {
+        user_patches::read(&environment.tree, &file)?;
     }
-    let list = yaml_edit::parse(&file, &environment.tree.text(&file)?)?;
-    let is_patch = |item: &Json| {
-        let mut keys = item.as_object().into_iter().flat_map(|it| it.keys());
-        item["patch"].is_string() && keys.all(|key| key == "patch" || key == "target")
-    };
-    match list.to_json() {
-        Json::Array(items) if items.iter().all(is_patch) => Ok(Some(Patches::new(file, items))),
-        _ => {
-            let message = "expected a list of patches. Give each only a `target` and a `patch`.";
-            Err(invalid(&file, message.to_owned()))
-        }
-    }
+    let deployed = environment.values[user_patches::KEY][layer].as_array();
+    Ok(deployed.map(|items| Patches::new(file, items.clone())))
 }
 
 /// Fails for a file of patches that neither one of these layers nor a Terraform root reads.
@@ -111,13 +105,13 @@ fn add(kind: &str, name: &str, path: &str, values: impl IntoIterator<Item = Json
 
 /// Gives the Gateway a listener for each host of an app. A listener only admits the routes of its
 /// app, and the routes of the health checks.
-fn listeners(name: &str, app: &App) -> Json {
+fn listeners(name: &str, hosts: &[String]) -> Json {
     let namespaces = json!({
         "key": "kubernetes.io/metadata.name",
         "operator": "In",
         "values": [name, GATEWAY_NAMESPACE],
     });
-    let listeners = app.hosts.iter().map(|host| {
+    let listeners = hosts.iter().map(|host| {
         json!({
             "name": listener_of(host),
             "protocol": "HTTPS",

@@ -25,6 +25,9 @@ pub(crate) trait HomeApi {
     /// Returns the home's region with a region's backups.
     fn backup_region<'a>(&self, region: &'a Region) -> Option<&'a str>;
 
+    /// Returns the home's region with the backups of a region's apps.
+    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str>;
+
     /// Returns the host that serves the S3 API in one of the home's regions.
     fn bucket_host(&self, region: &str) -> String;
 
@@ -221,12 +224,27 @@ pub(crate) struct HomeUsage {
 pub(crate) type CostRow = (&'static str, &'static str, &'static str, f64);
 
 /// Returns arguments that are outputs of the region's other modules.
-pub(super) fn from_cluster(arguments: Body, settings: &Settings, outputs: &[&str]) -> Body {
+pub(super) fn from_cluster(
+    arguments: Body,
+    settings: &Settings,
+    region: &Region,
+    outputs: &[&str],
+) -> Body {
     let mut arguments = outputs.iter().fold(arguments.gap(), |body, name| {
         body.expression(name, &format!("module.cluster.{name}"))
     });
     if settings.backup.is_some() {
         arguments = arguments.expression("backup_bucket", "module.backup.bucket");
+    }
+    let mut clients = settings
+        .apps_in(region)
+        .filter(|(_, app)| app.postgres)
+        .peekable();
+    if clients.peek().is_some() {
+        let buckets = clients.fold(Body::new(), |body, (app, _)| {
+            body.expression(app, &format!("module.backup_{app}.bucket"))
+        });
+        arguments = arguments.expression("postgres_buckets", &buckets.into_object());
     }
     // A component that leaves the file takes its bucket with it. `apply` asks before that.
     arguments.expression("force_destroy", "true")

@@ -54,6 +54,10 @@ impl HomeApi for Aws {
         region.aws_region()
     }
 
+    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
+        self.backup_region(region)
+    }
+
     fn bucket_host(&self, region: &str) -> String {
         format!("s3.{region}.{}", self.facts().bucket_domain)
     }
@@ -228,7 +232,12 @@ impl HomeApi for Aws {
             );
         Some(ModuleCall {
             module: "aws-services",
-            arguments: from_cluster(arguments, settings, &["oidc_provider_id", "oidc_documents"]),
+            arguments: from_cluster(
+                arguments,
+                settings,
+                region,
+                &["oidc_provider_id", "oidc_documents"],
+            ),
             outputs: with_telemetry_output(outputs, settings),
         })
     }

@@ -47,6 +47,13 @@ impl HomeApi for DigitalOcean {
         own.or_else(|| self.state_region(region))
     }
 
+    /// A region is one data center, so the backups go to another city if the data may go there.
+    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
+        let other = region.backup_region.as_deref();
+        let other = other.or_else(|| backup_region_of(&region.region));
+        other.or_else(|| self.state_region(region))
+    }
+
     fn bucket_host(&self, region: &str) -> String {
         format!("{region}.{}", self.facts().bucket_domain)
     }

@@ -54,6 +54,10 @@ impl HomeApi for Gcp {
         Some(&region.region)
     }
 
+    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
+        self.backup_region(region)
+    }
+
     fn bucket_host(&self, _: &str) -> String {
         format!("storage.{}", self.facts().bucket_domain)
     }
@@ -135,13 +139,14 @@ impl HomeApi for Gcp {
         settings: &Settings,
         region: &Region,
     ) -> Option<ModuleCall> {
+        let apps: Vec<&String> = settings.apps_in(region).map(|(name, _)| name).collect();
         let arguments = Body::of(&json!({
             "project": settings.gcp_project,
             "environment": environment,
             "region": region.name,
             "provider_region": region.region,
             "dns_challenges": settings.domain.is_some(),
-            "app_namespaces": (!settings.apps.is_empty()).then(|| settings.apps.keys().collect::<Vec<_>>()),
+            "app_namespaces": (!apps.is_empty()).then_some(apps),
             "bucket_prefix": self.bucket_prefix(settings),
             "observability_retention_days": settings.observability_retention_days,
         }));
@@ -152,7 +157,7 @@ impl HomeApi for Gcp {
         );
         Some(ModuleCall {
             module: "gcp-services",
-            arguments: from_cluster(arguments, settings, &["oidc_provider_id"]),
+            arguments: from_cluster(arguments, settings, region, &["oidc_provider_id"]),
             outputs: with_telemetry_output(outputs, settings),
         })
     }

@@ -4,6 +4,7 @@
 
 mod api;
 mod aws;
+mod bucket;
 mod digitalocean;
 mod gcp;
 
@@ -14,6 +15,8 @@ use clouds::ProviderType;
 use crate::settings::{Home, Region, Settings};
 pub use api::{Backend, Dns, HomeFacts, SecretCopies};
 pub(crate) use api::{CostRow, HomeApi, HomeUsage, NewPlace, Places};
+pub use bucket::Bucket;
+pub(crate) use bucket::app_bucket;
 
 impl Home {
     pub(crate) fn api(self) -> &'static dyn HomeApi {

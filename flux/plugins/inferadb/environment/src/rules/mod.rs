@@ -3,6 +3,7 @@
 mod active_regions;
 mod apps;
 mod generated_files;
+mod secret_files;
 
 use inferadb_fleet::GuardedSetting;
 use inferadb_fleet::checks::Rule;
@@ -36,5 +37,12 @@ pub static RULES: &[Rule] = &[
         requirement: "Files that `flux inferadb init` generates match `environments/ENVIRONMENT.yaml`",
         is_strict: false,
         check: generated_files::find_stale,
+    },
+    Rule {
+        id: "secret-file",
+        requirement: "Each file in `secrets` has only Secrets, and is encrypted for the people and \
+             the key that decrypts its folder",
+        is_strict: false,
+        check: secret_files::find_unfit,
     },
 ];

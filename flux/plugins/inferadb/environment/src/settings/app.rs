@@ -2,17 +2,19 @@
 
 use inferadb_environment_macros::keys;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
-use super::change::Change;
+use super::change::{Change, Order};
 use super::formats;
+use super::region::Region;
 
 /// The namespaces of the GitOps tree, besides those that start with `kube-`.
-pub(crate) const PLATFORM_NAMESPACES: &[&str] = &[
+pub const PLATFORM_NAMESPACES: &[&str] = &[
     "alloy",
     "cert-manager",
     "cilium-secrets",
     "cluster-autoscaler",
+    "cnpg-system",
     "default",
     "ebs-csi-driver",
     "envoy-gateway-system",
@@ -35,10 +37,17 @@ pub(crate) const PLATFORM_NAMESPACES: &[&str] = &[
     "trivy-system",
 ];
 
+/// The value of `health` for an app without an HTTP health check.
+pub(crate) const NO_HEALTH_CHECK: &str = "none";
+
 /// An app. Its namespace has its name, and Flux applies its manifests from `apps/ENVIRONMENT/NAME`.
 #[keys]
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are the keys of the file"
+)]
 pub struct App {
     /// Its host names, which are below `localhost` on Docker. Each gets a listener and a certificate,
     /// and within `domain` also a DNS record. Defaults to none.
@@ -46,13 +55,21 @@ pub struct App {
     #[schemars(inner(pattern(formats::HOST), length(max = 253)))]
     #[schemars(example = ["example.com", "*.example.com"])]
     #[schemars(extend("uniqueItems" = true))]
-    #[change(Free)]
+    #[change(Ordered(Order::Hosts))]
     pub hosts: Vec<String>,
-    /// Path that answers with 2xx within two seconds while the app works. Defaults to `/`.
-    #[serde(default = "default_health")]
-    #[schemars(pattern(formats::PATH), example = &"/ready")]
+    /// Regions that run it. Each has its own volumes and runs its own Jobs, so list several only for
+    /// an app without state. Removing a region deletes the app's data there. Required with several
+    /// regions, except with `database`.
+    #[schemars(inner(pattern(formats::NAME)), length(min = 1), example = ["nyc1"])]
+    #[schemars(extend("uniqueItems" = true))]
     #[change(Free)]
-    pub health: String,
+    pub regions: Option<Vec<String>>,
+    /// Path that answers with 2xx within two seconds while the app works, also through the app's own
+    /// route. `none` turns the health check off. Defaults to `/`.
+    #[serde(default = "default_health")]
+    #[schemars(pattern(formats::HEALTH), example = &"/ready")]
+    #[change(Free)]
+    health: String,
     /// Name of the Service that has this path. Defaults to the name of the app.
     #[schemars(pattern(formats::NAME), example = &"web")]
     #[change(Free)]
@@ -85,11 +102,110 @@ pub struct App {
     #[serde(default)]
     #[change(Free)]
     pub database: bool,
-    /// Whether Flux applies its manifests as a cluster administrator, as operators and Helm
-    /// releases need. The app can then change all others. Defaults to `false`.
+    /// Whether it uses the component `postgres`. It gets network policies for its `Cluster`, and in a
+    /// cloud a bucket for the backups. Defaults to `false`.
+    #[serde(default)]
+    #[change(Free)]
+    pub postgres: bool,
+    /// Days to which its PostgreSQL can be restored. Defaults to 14.
+    #[serde(default = "default_number::<14>")]
+    #[schemars(range(min = 1, max = 3650), example = 30)]
+    #[change(Free)]
+    pub backup_days: u32,
+    /// Variables that its Secret `env` must have. `bootstrap` and `apply` ask for the missing ones.
+    /// Defaults to none.
+    #[serde(default)]
+    #[schemars(inner(pattern(formats::VARIABLE)), example = ["SECRET_KEY"])]
+    #[schemars(extend("uniqueItems" = true))]
+    #[change(Ordered(Order::Secrets))]
+    pub secrets: Vec<String>,
+    /// Pod Security Standard of its namespace. `baseline` admits images that start as root. Defaults
+    /// to `restricted`.
+    #[serde(default)]
+    #[change(Free)]
+    pub pod_security: PodSecurity,
+    /// What all its pods and claims together may request in a region.
+    #[serde(default)]
+    #[change(Free)]
+    pub quota: Quota,
+    /// Whether Flux replaces each `${VARIABLE}` in its manifests with the cluster's setting, also in
+    /// scripts. Defaults to `false`.
+    #[serde(default)]
+    #[change(Free)]
+    pub substitute: bool,
+    /// Whether Flux applies its manifests as a cluster administrator, as operators need. The app can
+    /// then change all others. Defaults to `false`.
     #[serde(default)]
     #[change(Free)]
     pub cluster_admin: bool,
+}
+
+/// A level of Kubernetes' Pod Security Standards.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum PodSecurity {
+    /// No root and no capabilities
+    #[default]
+    Restricted,
+    /// Root in the container, but no access to the node
+    Baseline,
+}
+
+/// The ResourceQuota of an app's namespace.
+#[keys]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Quota {
+    /// CPU cores. Defaults to 4.
+    #[serde(default = "default_number::<4>")]
+    #[schemars(range(min = 1), example = 8)]
+    #[change(Free)]
+    pub cpu: u32,
+    /// Memory in GiB. Defaults to 8.
+    #[serde(default = "default_number::<8>")]
+    #[schemars(range(min = 1), example = 16)]
+    #[change(Free)]
+    pub memory_gib: u32,
+    /// Volumes in GiB. Defaults to 100.
+    #[serde(default = "default_number::<100>")]
+    #[schemars(example = 500)]
+    #[change(Free)]
+    pub storage_gib: u32,
+    /// Pods that have not ended. Defaults to 40.
+    #[serde(default = "default_number::<40>")]
+    #[schemars(range(min = 1), example = 100)]
+    #[change(Free)]
+    pub pods: u32,
+}
+
+impl Default for Quota {
+    fn default() -> Self {
+        Self {
+            cpu: 4,
+            memory_gib: 8,
+            storage_gib: 100,
+            pods: 40,
+        }
+    }
+}
+
+impl App {
+    /// Returns the path of its health check, if it has one.
+    pub fn health(&self) -> Option<&str> {
+        (self.health != NO_HEALTH_CHECK && !self.hosts.is_empty()).then_some(&self.health)
+    }
+
+    /// Returns whether a region has it. The role of a region decides about an app with `database`.
+    pub fn runs_in(&self, region: &Region) -> bool {
+        match &self.regions {
+            Some(names) => names.contains(&region.name),
+            None => self.database || !region.drill,
+        }
+    }
+}
+
+const fn default_number<const N: u32>() -> u32 {
+    N
 }
 
 fn default_health() -> String {

@@ -32,6 +32,8 @@ pub enum Change {
 pub enum Order {
     /// For `dns_record`.
     PublicName,
+    /// For the `hosts` of an app.
+    Hosts,
     /// For `git_url`.
     Source,
     /// For `image_repository`.
@@ -93,6 +95,7 @@ impl Order {
     const fn as_str(self) -> &'static str {
         match self {
             Self::PublicName => "the gateways serve both names until the new one works",
+            Self::Hosts => "a host gets its certificate before the host that it replaces goes",
             Self::Source => "Flux moves after its credentials have read the new URL",
             Self::Repository => "the old repository stays allowed until nothing uses it",
             Self::Signatures => "the images are checked first",

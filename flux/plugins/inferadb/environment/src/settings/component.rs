@@ -49,6 +49,8 @@ pub enum Component {
     RateLimits,
     /// Tailscale, which connects the regions, and people to private APIs
     Tailscale,
+    /// CloudNativePG, which runs and backs up the PostgreSQL of each app
+    Postgres,
     /// FoundationDB, with its nodes, backups and standbys
     #[serde(rename = "foundationdb")]
     #[value(name = "foundationdb")]
@@ -71,7 +73,7 @@ impl Component {
     /// Returns all components that it needs.
     pub const fn dependencies(self, profile: Profile) -> &'static [Self] {
         match self {
-            Self::Monitoring | Self::Policies | Self::Tailscale => &[],
+            Self::Monitoring | Self::Policies | Self::Tailscale | Self::Postgres => &[],
             Self::Logs | Self::Traces | Self::LongTermMetrics => {
                 &[Self::Monitoring, Self::Dashboards]
             }
@@ -109,6 +111,7 @@ impl Component {
             | Self::Policies
             | Self::Scans
             | Self::RateLimits
+            | Self::Postgres
             | Self::FoundationDb
             | Self::InferaDb => false,
         }

@@ -353,7 +353,7 @@ impl Settings {
     }
 
     /// Returns the health check that tells the gates of the database which region serves: that of
-    /// InferaDB, or else of the first app with the database and a host.
+    /// InferaDB, or else of the first app with the database and a health check.
     pub(crate) fn gate_url(&self) -> Option<String> {
         if self.has_inferadb() {
             return Some(format!(
@@ -363,7 +363,7 @@ impl Settings {
             ));
         }
         self.database_apps().find_map(|(name, app)| {
-            let host = name_for(app.hosts.first()?);
+            let host = name_for(app.health().and(app.hosts.first())?);
             Some(format!("https://{host}{}", health_path(name)))
         })
     }
@@ -374,9 +374,12 @@ impl Settings {
         self.domain.as_deref().or(on_docker)
     }
 
-    /// Returns the apps that clients can reach.
-    pub fn apps_with_hosts(&self) -> impl Iterator<Item = (&String, &App)> {
-        self.apps.iter().filter(|(_, app)| !app.hosts.is_empty())
+    /// Returns the apps of a region.
+    pub fn apps_in<'a>(
+        &'a self,
+        region: &'a Region,
+    ) -> impl Iterator<Item = (&'a String, &'a App)> {
+        self.apps.iter().filter(|(_, app)| app.runs_in(region))
     }
 
     /// Returns whether the user keeps the DNS record of a host, because it is outside of the zone.
@@ -395,12 +398,16 @@ impl Settings {
         self.apps.values().flat_map(|app| &app.hosts)
     }
 
-    /// Returns the name of each record of the apps in `domain`, with the path of its health check.
-    pub fn app_records(&self) -> impl Iterator<Item = (&str, String)> {
-        self.apps.iter().flat_map(move |(name, app)| {
+    /// Returns the name of each record in `domain` that a region serves, with the path of its health
+    /// check.
+    pub fn app_records<'a>(
+        &'a self,
+        region: &'a Region,
+    ) -> impl Iterator<Item = (&'a str, Option<String>)> {
+        self.apps_in(region).flat_map(move |(name, app)| {
             let record = move |host| record_name(host, self.domain.as_deref()?);
             let records = app.hosts.iter().map(String::as_str).filter_map(record);
-            records.map(|record| (record, health_path(name)))
+            records.map(|record| (record, app.health().map(|_| health_path(name))))
         })
     }
 

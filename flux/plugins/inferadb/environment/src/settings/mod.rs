@@ -26,7 +26,10 @@ mod scope;
 mod workload;
 
 pub use alerts::{Alerts, Email};
-pub use app::{App, health_path, listener_of, name_for, record_name, secret_of};
+pub use app::{
+    App, PLATFORM_NAMESPACES, PodSecurity, Quota, health_path, listener_of, name_for, record_name,
+    secret_of,
+};
 pub use attributes::Attributes;
 pub use change::{Change, Order, Way};
 pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionDays};
@@ -44,7 +47,7 @@ pub use schema::schema;
 pub use scope::Scope;
 pub use workload::{Database, ImageTags, KnownBug, Redundancy, ReplicaRange, Replicas};
 
-pub(crate) use app::{PLATFORM_NAMESPACES, hosts_overlap};
+pub(crate) use app::{NO_HEALTH_CHECK, hosts_overlap};
 pub(crate) use problem::{Checked, Problem, require};
 pub(crate) use region::{check_region_name, parse_cloud};
 pub(crate) use schema::schema_at;

@@ -82,8 +82,8 @@ pub struct Region {
     #[schemars(extend("x-scope" = [Scope::Full, Scope::FoundationDb, Scope::HomeAws]))]
     #[change(Never(Way::NewRegion))]
     pub drill: bool,
-    /// Whether a destroy also deletes volumes, backups, logs, traces and metrics. Defaults to
-    /// `false`.
+    /// Whether `terraform destroy` also deletes volumes and backups, and `flux inferadb destroy` the
+    /// volumes of apps. Defaults to `false`.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::Full, Scope::Permanent]))]
     #[change(Free)]

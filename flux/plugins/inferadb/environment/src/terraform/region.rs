@@ -35,6 +35,13 @@ pub(super) fn root(environment: &Environment, region: &Region) -> Body {
     if let Some(backup) = resources::backup(environment, region) {
         root = root.block(r#"module "backup""#, call("fdb-backup", backup));
     }
+    for (app, bucket) in environment.app_buckets(region) {
+        let backup = resources::app_backup(environment, region, app, &bucket);
+        root = root.block(
+            &format!(r#"module "backup_{app}""#),
+            call("fdb-backup", backup),
+        );
+    }
     let home = environment.home();
     let mut outputs = outputs(environment, region);
     if let Some(services) =
@@ -74,7 +81,8 @@ fn with_variables(mut root: Body, environment: &Environment, region: &Region) ->
         (
             "force_destroy",
             force_destroy,
-            environment.profile().is_on_cloud(),
+            environment.profile().is_on_cloud()
+                && (!environment.keeps_app_volumes(region) || environment.has_backups()),
         ),
         ("keep_backups", keep_backups, environment.has_backups()),
     ] {

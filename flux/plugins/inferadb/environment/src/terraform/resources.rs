@@ -8,7 +8,8 @@ use serde_json::{Value as Json, json};
 use super::registries;
 use crate::environment::Environment;
 use crate::hcl::Body;
-use crate::homes::Dns;
+use crate::homes::{Bucket, Dns};
+use crate::names::POSTGRES;
 use crate::settings::{Failover, Nat, Profile, Region, Settings, attributes};
 
 pub(super) fn region(environment: &Environment, region: &Region) -> Body {
@@ -83,9 +84,9 @@ fn dns(environment: &Environment, region: &Region) -> Option<Json> {
     // A trial has no second region, and each health check costs money.
     let is_checked = failover.is_some() || is_always_possible && settings.profile.is_full();
     let zone = settings.domain.as_ref()?;
-    let inferadb = (settings.dns_record.as_str(), "/healthz".to_owned());
+    let inferadb = (settings.dns_record.as_str(), Some("/healthz".to_owned()));
     let inferadb = settings.has_inferadb().then_some(inferadb);
-    let record = |(record, path): (&str, String)| {
+    let record = |(record, path): (&str, Option<String>)| {
         let health_check = json!({
             "path": path,
             "failure_threshold": failure_threshold,
@@ -95,11 +96,11 @@ fn dns(environment: &Environment, region: &Region) -> Option<Json> {
             "provider_type": home,
             "zone": zone,
             "record": record,
-            "failover": failover,
-            "health_check": is_checked.then_some(health_check),
+            "failover": path.as_ref().and(failover),
+            "health_check": (is_checked && path.is_some()).then_some(health_check),
         })
     };
-    let records = inferadb.into_iter().chain(settings.app_records());
+    let records = inferadb.into_iter().chain(settings.app_records(region));
     let records: Vec<Json> = records.map(record).collect();
     (!records.is_empty()).then(|| json!(records))
 }
@@ -180,7 +181,21 @@ fn cluster_options(environment: &Environment, region: &Region) -> Body {
             options["oidc_issuer_url"] = Json::Null;
             body = body.expression("oidc_issuer_url", "module.services.oidc_issuer_url");
         }
-        body = body.expression("delete_volumes", "var.force_destroy");
+        let keeps_volumes = environment.keeps_app_volumes(region);
+        let deletes_volumes = if keeps_volumes {
+            "false"
+        } else {
+            "var.force_destroy"
+        };
+        body = body.expression("delete_volumes", deletes_volumes);
+    }
+    // CloudNativePG moves a primary, and with it this budget, once its node is cordoned.
+    for (app, _) in settings.apps_in(region).filter(|(_, app)| app.postgres) {
+        let budgets = &mut options["unchecked_disruption_budgets"];
+        let others = budgets.as_array().into_iter().flatten().cloned();
+        *budgets = others
+            .chain([json!(format!("{app}/{POSTGRES}-primary"))])
+            .collect();
     }
     match region.cloud {
         ProviderType::Aws => {
@@ -222,6 +237,33 @@ pub(super) fn backup(environment: &Environment, region: &Region) -> Option<Body>
         .expression("force_destroy", "var.force_destroy")
         .expression("keep_backups", "var.keep_backups");
     Some(arguments)
+}
+
+/// The backups of an app's PostgreSQL outlive the app and the region. They need no protection
+/// besides that.
+pub(super) fn app_backup(
+    environment: &Environment,
+    region: &Region,
+    app: &str,
+    bucket: &Bucket,
+) -> Body {
+    let settings = environment.settings();
+    let home = environment
+        .home()
+        .filter(|it| (it.cloud(), &bucket.region) != (region.cloud, &region.region));
+    let place = json!({
+        "name": bucket.name,
+        "cloud_region": home.map(|home| format!("{home}/{}", bucket.region)),
+    });
+    let options = json!({
+        "noncurrent_days": settings.apps.get(app).map(|it| it.backup_days),
+        "keep_backups": true,
+        "tags": settings.tags,
+    });
+    Body::of(&place)
+        .expression("region_id", "module.region.id")
+        .gap()
+        .values(&options)
 }
 
 fn is_protected(environment: &Environment, region: &Region) -> bool {

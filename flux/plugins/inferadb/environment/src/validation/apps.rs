@@ -2,8 +2,10 @@
 
 use clouds::ProviderType;
 
+use crate::homes::app_bucket;
 use crate::settings::{
-    Checked, PLATFORM_NAMESPACES, Problem, Settings, hosts_overlap, record_name, require,
+    App, Checked, Component, PLATFORM_NAMESPACES, Problem, Settings, hosts_overlap, record_name,
+    require,
 };
 
 /// A Gateway has at most 64 listeners, and the platform needs up to four.
@@ -13,7 +15,10 @@ const MAX_HOSTS_OF_APP: usize = 31;
 /// Flux substitutes names without quotes, and YAML 1.1 reads no string in these.
 const YAML_WORDS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
-pub(super) fn check(settings: &Settings) -> Checked {
+/// Of S3, Spaces and Cloud Storage.
+const MAX_BUCKET_NAME: usize = 63;
+
+pub(super) fn check(environment: &str, settings: &Settings) -> Checked {
     let inferadb = settings.zone().filter(|_| settings.has_inferadb());
     let inferadb = inferadb.map(|zone| format!("{}.{zone}", settings.dns_record));
     let mut taken = Vec::from_iter(inferadb.as_deref().map(|host| ("inferadb", host)));
@@ -42,6 +47,26 @@ pub(super) fn check(settings: &Settings) -> Checked {
             &["apps", name],
             "the database needs the path `/healthz/epoch` on this app's hosts. Choose another name.",
         )?;
+        require(
+            !app.postgres || settings.has(Component::Postgres),
+            &["apps", name, "postgres"],
+            "the environment has no PostgreSQL operator. Add `postgres` to `components`, or pass \
+             `--with postgres` to `init`.",
+        )?;
+        check_regions(settings, name, app)
+            .map_err(|why| Problem::new(&["apps", name, "regions"], why))?;
+        let regions = settings.regions.iter();
+        for bucket in regions.filter_map(|it| app_bucket(environment, settings, it, name)) {
+            require(
+                bucket.name.len() <= MAX_BUCKET_NAME,
+                &["apps", name],
+                format!(
+                    "`{}` exceeds the limit of {MAX_BUCKET_NAME} characters for buckets. Choose a \
+                     shorter name for the app.",
+                    bucket.name
+                ),
+            )?;
+        }
         let path = ["apps", name, "hosts"];
         require(
             app.hosts.len() <= MAX_HOSTS_OF_APP,
@@ -49,7 +74,7 @@ pub(super) fn check(settings: &Settings) -> Checked {
             format!("an app can have at most {MAX_HOSTS_OF_APP} hosts. Use a wildcard for some."),
         )?;
         for host in &app.hosts {
-            check_zone(settings, host).map_err(|why| Problem::new(&path, why))?;
+            check_zone(settings, app, host).map_err(|why| Problem::new(&path, why))?;
             let mut others = taken.iter().filter(|(owner, _)| owner != name);
             if let Some((owner, other)) = others.find(|(_, other)| hosts_overlap(host, other)) {
                 let message = format!(
@@ -72,7 +97,7 @@ pub(super) fn check(settings: &Settings) -> Checked {
             settings.regions.len() == 1 || settings.gate_url().is_some(),
             &["apps", name],
             "after a failover, the old region learns of it through a public name, and no app with \
-             `database` has one. Give one of them `hosts`.",
+             `database` has one. Give one of them `hosts` and a `health` path.",
         )?;
     }
     require(
@@ -82,9 +107,52 @@ pub(super) fn check(settings: &Settings) -> Checked {
     )
 }
 
-fn check_zone(settings: &Settings, host: &str) -> Result<(), String> {
+/// A second region must not split an app's data unless the user asks for that.
+fn check_regions(settings: &Settings, name: &str, app: &App) -> Result<(), String> {
+    let permanent: Vec<&str> = settings
+        .permanent_regions()
+        .map(|it| it.name.as_str())
+        .collect();
+    let Some(regions) = &app.regions else {
+        return match permanent[..] {
+            [_, _, ..] if app.database && app.postgres => Err(
+                "an app with `database` follows a failover, but its PostgreSQL would not. Move one \
+                 of them into another app."
+                    .to_owned(),
+            ),
+            [first, _, ..] if !app.database => Err(format!(
+                "each region would run its own copy of `{name}`, with its own data and Jobs. Set \
+                 `apps.{name}.regions` to `[{first}]`. List several regions only for an app without state."
+            )),
+            _ => Ok(()),
+        };
+    };
+    if app.database {
+        return Err(
+            "an app with `database` runs in the active region. Remove `regions`.".to_owned(),
+        );
+    }
+    if let Some(unknown) = regions.iter().find(|it| !permanent.contains(&it.as_str())) {
+        return Err(format!(
+            "`{name}` runs in `{unknown}`, which is not a permanent region. Use one of: {}.",
+            permanent.join(", ")
+        ));
+    }
+    match regions.len() {
+        2.. if app.postgres => Err(format!(
+            "each region would have its own PostgreSQL, with other data. Keep `{name}` in one region."
+        )),
+        2.. if !app.hosts.is_empty() && app.health().is_none() => Err(format!(
+            "without a health check, DNS cannot choose a region. Set `apps.{name}.health`, or keep \
+             the app in one region."
+        )),
+        _ => Ok(()),
+    }
+}
+
+fn check_zone(settings: &Settings, app: &App, host: &str) -> Result<(), String> {
     if settings.is_external(host) {
-        return check_external(settings, host);
+        return check_external(settings, app, host);
     }
     let mut delegations = settings.delegations.keys();
     match delegations.find(|subdomain| record_name(host, subdomain).is_some()) {
@@ -96,20 +164,18 @@ fn check_zone(settings: &Settings, host: &str) -> Result<(), String> {
 }
 
 /// The user points such a host to one load balancer, and its certificate has an HTTP challenge.
-fn check_external(settings: &Settings, host: &str) -> Result<(), String> {
+fn check_external(settings: &Settings, app: &App, host: &str) -> Result<(), String> {
     if !settings.profile.is_on_cloud() {
         return Err(format!(
             "`{host}` is not within `localhost`, so nothing resolves it to this machine. Use a name \
              such as `www.localhost`."
         ));
     }
-    let is_on_aws = settings
-        .regions
-        .iter()
-        .any(|it| it.cloud == ProviderType::Aws);
+    let regions = || settings.regions.iter().filter(|it| app.runs_in(it));
+    let is_on_aws = regions().any(|it| it.cloud == ProviderType::Aws);
     let (reason, domain) = if let Some(parent) = host.strip_prefix("*.") {
         ("a wildcard's certificate needs a DNS challenge", parent)
-    } else if settings.regions.len() > 1 {
+    } else if regions().count() > 1 {
         ("its record must move between the regions", host)
     } else if is_on_aws && host.split('.').count() == 2 {
         (

@@ -90,7 +90,7 @@ pub(crate) fn missing_keys(file: &Json) -> Vec<&'static str> {
 
 pub(super) fn check(name: &str, settings: &Settings) -> Checked {
     components::check(settings)?;
-    apps::check(settings)?;
+    apps::check(name, settings)?;
     check_access(settings)?;
     check_home(settings)?;
     check_storage(name, settings)?;

@@ -74,6 +74,40 @@ pub(crate) struct Report {
     pub(crate) has_all_clusters: bool,
 }
 
+impl Report {
+    /// Adds what only the report of a later state of the same repository has.
+    pub(crate) fn add(&mut self, later: Self) {
+        for (own, others) in [
+            (&mut self.findings, later.findings),
+            (&mut self.waived, later.waived),
+            (&mut self.warnings, later.warnings),
+        ] {
+            for other in others {
+                // The line in a generated file can differ.
+                let is_same = |it: &Finding| {
+                    (it.rule, &it.object, &it.message)
+                        == (other.rule, &other.object, &other.message)
+                };
+                if !own.iter().any(is_same) {
+                    own.push(other);
+                }
+            }
+            own.sort_by(|one, other| one.location.cmp(&other.location));
+        }
+        for other in later.not_checked {
+            let is_same = |it: &NotChecked| (it.rule, &it.object) == (other.rule, &other.object);
+            if !self.not_checked.iter().any(is_same) {
+                self.not_checked.push(other);
+            }
+        }
+        self.kinds_without_schema.extend(later.kinds_without_schema);
+        self.unsupported_crd_rules
+            .extend(later.unsupported_crd_rules);
+        self.unavailable_charts.extend(later.unavailable_charts);
+        self.objects = self.objects.max(later.objects);
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Findings(Vec<Finding>);
 

@@ -35,7 +35,9 @@ use std::rc::Rc;
 use inferadb_go_compat::field_path::PathSegment;
 
 use crate::analysis::locator::Locator;
-pub use crate::analysis::network::admits_ingress;
+pub use crate::analysis::network::{
+    admits_api_server, admits_ingress, reaches_api_server, selects_pods,
+};
 use crate::analysis::unreached::Unreached;
 use crate::builder::{Applier, Cluster};
 use crate::helm::Charts;

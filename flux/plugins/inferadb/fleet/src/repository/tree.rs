@@ -118,6 +118,27 @@ impl Tree {
         tree
     }
 
+    /// Returns the tree with other texts for some paths, and without other paths.
+    #[must_use]
+    pub fn edited(
+        &self,
+        texts: impl Iterator<Item = (String, String)>,
+        deleted: &[String],
+    ) -> Self {
+        let mut tree = Tree::default();
+        for (path, content) in self
+            .files
+            .iter()
+            .filter(|(path, _)| !deleted.contains(path))
+        {
+            tree.insert(path.clone(), content.clone());
+        }
+        for (path, text) in texts {
+            tree.insert(path, Content::Memory(text.as_bytes().into()));
+        }
+        tree
+    }
+
     /// Returns all files below a folder, including those that git ignores.
     pub(crate) fn from_all_files(root: &Path) -> Result<Self> {
         let mut paths = walk(root)?;

@@ -28,8 +28,8 @@ enum Kind {
 /// Add an app to an environment's file, and write its manifests.
 ///
 /// The manifests go into `apps/ENVIRONMENT/NAME`. They are yours, and no command changes them again.
-/// They pass the cluster's policies, and have a Canary if the environment has the component
-/// canaries. The app gets its namespace, names and certificate with `bootstrap` or `apply`.
+/// They pass the cluster's policies. The app gets its namespace, names and certificate with
+/// `bootstrap` or `apply`.
 ///
 /// Exit codes: 0 for success, 2 if a value is invalid, or if the app exists.
 #[derive(Args, Debug)]
@@ -40,7 +40,11 @@ enum Kind {
 
   # Serve the bare domain and www in production
   flux inferadb create app shop --env production --image ghcr.io/example/shop:1.0.0 --port 8080 \\
-    --host example.com --host www.example.com")]
+    --host example.com --host www.example.com
+
+  # Give an app a database and a secret
+  flux inferadb create app shop --image ghcr.io/example/shop:1.0.0 --port 8000 --host example.com \\
+    --postgres --secret SECRET_KEY")]
 struct AppArgs {
     #[command(flatten)]
     app: NewApp,

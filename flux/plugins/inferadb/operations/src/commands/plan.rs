@@ -22,8 +22,11 @@ use crate::process::blocking;
 /// It works on any branch, changes nothing, and takes no lock on a state. Terraform runs the
 /// branch's code with your credentials, so only plan branches that you trust, or use `--offline`.
 ///
-/// Exit codes: 0 for success, 1 if a changed object is predicted to fail, or if there are changes
-/// and `--exit-code` is set, 2 if the command fails, or if objects were not compared without
+/// With `--base`, as in the check of a pull request, it fails for a change that may lose data. A
+/// line `Accept-Data-Loss: NAMESPACE/NAME` in the message of a commit accepts that for one object.
+///
+/// Exit codes: 0 for success, 1 if a changed object is predicted to fail or to lose data, or if
+/// there are changes and `--exit-code` is set, 2 if the command fails, or if objects were not compared without
 /// `--offline`, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
@@ -180,6 +183,12 @@ async fn report(
             "{base} has commits that this checkout lacks, so the plan undoes them. Merge it first."
         ));
     }
+    // Without `--base`, a person or an approval decides before the apply.
+    let loss = match args.base {
+        Some(_) => preview::unaccepted_loss(root, &preview).await?,
+        None => None,
+    };
+    preview.notes.extend(loss.clone());
     if let Some(file) = &args.out {
         tokio::fs::write(file, preview::render(&preview, Format::Json)?)
             .await
@@ -192,7 +201,7 @@ async fn report(
         comment(environment.name(), text, is_news).await?;
     }
     // An offline report always lists what it has not compared.
-    Ok(if preview.fails() {
+    Ok(if preview.fails() || loss.is_some() {
         Status::Findings
     } else if !preview.is_complete() && !preview.is_offline {
         Status::Failure

@@ -74,6 +74,11 @@ fn writes_to(cluster: &Cluster, bucket: &str) -> bool {
 }
 
 fn no_backups(cluster: &Cluster) -> Error {
+    if !cluster.has_database() {
+        return Error::new(format!("{} does not run FoundationDB", cluster.name)).next(
+            "`flux inferadb status` shows the backups of PostgreSQL. Nothing backs up other volumes.",
+        );
+    }
     Error::new(format!("{} has no backups", cluster.name))
         .next("Only staging and production back up their database.")
 }

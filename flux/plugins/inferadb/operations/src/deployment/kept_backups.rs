@@ -33,6 +33,11 @@ pub(crate) fn check_plan(plan: &Plan, environment: &str) -> Result<()> {
     )))
 }
 
+/// Returns whether a bucket has backups of FoundationDB, and not those of an app's PostgreSQL.
+pub(crate) fn is_of_foundationdb(bucket: &str) -> bool {
+    !bucket.contains("-pg-") || bucket.ends_with("-fdb-backup")
+}
+
 /// Returns the cloud and the region of each bucket by its name, for one region or for all. It asks
 /// the cloud, because the environment's file may no longer have a region, or backups at all.
 pub(crate) async fn list(

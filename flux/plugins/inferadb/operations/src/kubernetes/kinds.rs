@@ -115,6 +115,8 @@ pub const FOUNDATIONDB_CLUSTER: Kind = Kind::new(
     "FoundationDBCluster",
     "foundationdbclusters",
 );
+pub const OBJECT_STORE: Kind = Kind::new("barmancloud.cnpg.io/v1", "ObjectStore", "objectstores");
+pub const POSTGRES_CLUSTER: Kind = Kind::new("postgresql.cnpg.io/v1", "Cluster", "clusters");
 pub const GATEWAY: Kind = Kind::new("gateway.networking.k8s.io/v1", "Gateway", "gateways");
 pub const HTTP_ROUTE: Kind = Kind::new("gateway.networking.k8s.io/v1", "HTTPRoute", "httproutes");
 pub const GRPC_ROUTE: Kind = Kind::new("gateway.networking.k8s.io/v1", "GRPCRoute", "grpcroutes");

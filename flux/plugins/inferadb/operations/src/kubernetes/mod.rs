@@ -194,6 +194,15 @@ impl Kubernetes {
             .await
     }
 
+    /// Creates a namespace without labels, unless it exists.
+    pub(crate) async fn create_namespace(&self, name: &str) -> Result<()> {
+        let namespace =
+            json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
+        self.apply(kinds::NAMESPACE, &Object(namespace))
+            .await
+            .map(drop)
+    }
+
     /// Asks Flux to reconcile an object now. Returns what its `lastHandledReconcileAt` then
     /// becomes.
     pub(crate) async fn reconcile(

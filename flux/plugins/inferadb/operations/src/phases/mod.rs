@@ -5,6 +5,7 @@
 //! second run changes nothing.
 
 pub(crate) mod agent_image;
+mod app_secrets;
 pub(crate) mod checks;
 mod delegation;
 mod docker_host;

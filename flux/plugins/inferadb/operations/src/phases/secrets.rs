@@ -1,14 +1,13 @@
 //! The phase `secrets`. Values are collected before the question, and only stored for keys that do
 //! not exist.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use inferadb_environment::settings::Alerts;
 use inferadb_environment::{Component, Profile};
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
+use super::app_secrets::{AppSecrets, value_of, variable_for};
 use super::run::{Phase, Run};
 use crate::deployment::kept_backups;
 use crate::inventory::Cluster;
@@ -16,7 +15,7 @@ use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::progress::Step;
 use crate::prompt;
 use crate::secret_store::catalog::{self, Entry, SECRETS};
-use crate::secret_store::{GitStore, Properties, SecretStore};
+use crate::secret_store::{GitStore, Properties, SecretStore, manifest};
 
 /// The namespace that is the store on Docker.
 const STORE_NAMESPACE: &str = "secret-store";
@@ -29,6 +28,7 @@ pub(crate) struct Secrets {
     is_written: bool,
     existing: Vec<&'static str>,
     new: Vec<(&'static str, Properties)>,
+    of_apps: AppSecrets,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -95,6 +95,10 @@ pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
             }
         }
     }
+    if run.includes(Phase::Secrets) {
+        secrets.of_apps = Box::pin(AppSecrets::collect(run, Some(&store))).await?;
+    }
+    unset.append(&mut secrets.of_apps.unset);
     check_all_are_set(&unset)?;
     Ok(Secrets {
         store: Some(store),
@@ -103,7 +107,7 @@ pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
     })
 }
 
-/// Gets the secrets of the receivers. On Docker, the cluster is the store, and generates all others.
+/// Gets the secrets of the receivers and the apps. On Docker, the cluster is the store, and generates all others.
 async fn prepare_on_docker(run: &Run<'_>) -> Result<Secrets> {
     let alerts = run.deployment.settings().alerts.iter();
     let receivers: Vec<&str> = alerts.flat_map(Alerts::receivers).collect();
@@ -127,6 +131,8 @@ async fn prepare_on_docker(run: &Run<'_>) -> Result<Secrets> {
             Collected::Unset(variables) => unset.push((entry.key.to_owned(), variables)),
         }
     }
+    secrets.of_apps = Box::pin(AppSecrets::collect(run, None)).await?;
+    unset.append(&mut secrets.of_apps.unset);
     check_all_are_set(&unset)?;
     Ok(secrets)
 }
@@ -162,7 +168,7 @@ pub(super) fn unset_variables(run: &Run<'_>) -> Vec<String> {
     };
     let variables = SECRETS.iter().filter(is_required).flat_map(|entry| {
         let properties = asked(run, entry).iter();
-        properties.map(|property| variable_for(entry, property))
+        properties.map(|property| variable_for(entry.key, property))
     });
     variables.filter(|it| value_of(it).is_none()).collect()
 }
@@ -176,15 +182,6 @@ fn asked(run: &Run<'_>, entry: &Entry) -> &'static [&'static str] {
     }
 }
 
-fn variable_for(entry: &Entry, property: &str) -> String {
-    let name = format!("INFERADB_SECRET_{}_{property}", entry.key);
-    name.replace('-', "_").to_uppercase()
-}
-
-fn value_of(variable: &str) -> Option<String> {
-    std::env::var(variable).ok().filter(|it| !it.is_empty())
-}
-
 /// Fails if a cluster has a master key that the store has lost, because external-secrets would
 /// overwrite that last copy with a new key. Also fails if kept backups need the lost key.
 async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
@@ -192,7 +189,11 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
     let deployment = run.deployment;
     let name = store.name("control");
     let clusters = deployment.clusters()?;
-    if let Some(bucket) = kept_backups::list(deployment, None).await?.keys().next() {
+    let buckets = kept_backups::list(deployment, None).await?;
+    if let Some(bucket) = buckets
+        .keys()
+        .find(|it| kept_backups::is_of_foundationdb(it))
+    {
         return Err(Error::new(format!(
             "`{name}` does not exist, but the backups in `{bucket}` need its master key"
         ))
@@ -286,7 +287,7 @@ async fn collect(run: &Run<'_>, entry: &Entry, asked: &[&str], need: Need) -> Re
     let mut properties = catalog::generate(entry.key)?;
     let mut unset = Vec::new();
     for (index, property) in asked.iter().enumerate() {
-        let variable = variable_for(entry, property);
+        let variable = variable_for(entry.key, property);
         let can_skip = need == Need::Optional && index == 0;
         let value = match value_of(&variable) {
             Some(value) => Some(value.into()),
@@ -320,8 +321,9 @@ impl Secrets {
         }
     }
 
-    pub(crate) fn new_keys(&self) -> Vec<&'static str> {
-        self.new.iter().map(|(key, _)| *key).collect()
+    pub(crate) fn new_keys(&self) -> Vec<String> {
+        let keys = self.new.iter().map(|(key, _)| (*key).to_owned());
+        keys.chain(self.of_apps.new_keys()).collect()
     }
 
     /// Encrypts the secrets in Git for the people in the file. It comes before any other write to
@@ -335,26 +337,17 @@ impl Secrets {
 
     /// Stores the new secrets of a cluster on Docker.
     pub(crate) async fn store_in(&self, kubernetes: &Kubernetes) -> Result<()> {
-        let object = |kind: &str, metadata: Json| {
-            Object(json!({ "apiVersion": "v1", "kind": kind, "metadata": metadata }))
-        };
         for (key, properties) in &self.new {
             if is_in_cluster(kubernetes, key).await? {
                 continue;
             }
             // Flux creates it too, but only after the controllers.
-            let namespace = object("Namespace", json!({ "name": STORE_NAMESPACE }));
-            kubernetes.apply(kinds::NAMESPACE, &namespace).await?;
-            let mut secret = object(
-                "Secret",
-                json!({ "name": key, "namespace": STORE_NAMESPACE }),
-            );
-            for (property, value) in properties {
-                secret.0["data"][property] = STANDARD.encode(value.expose()).into();
-            }
+            kubernetes.create_namespace(STORE_NAMESPACE).await?;
+            let metadata = json!({ "name": key, "namespace": STORE_NAMESPACE });
+            let secret = Object(manifest(&metadata, properties));
             kubernetes.apply(kinds::SECRET, &secret).await?;
         }
-        Ok(())
+        self.of_apps.store_in(kubernetes).await
     }
 
     pub(crate) async fn store(&self) -> Result<()> {
@@ -364,11 +357,15 @@ impl Secrets {
         let step = Step::start("Storing the secrets");
         // If another run was faster, its value stays.
         let created = store.create(&self.new).await?;
+        let mut created: Vec<String> = created.into_iter().map(str::to_owned).collect();
         // Existing keys are distributed too. An earlier run may have stopped here, or the
         // environment may have a new region.
-        store
-            .distribute(&[self.existing.clone(), self.new_keys()].concat())
-            .await?;
+        let mut keys = self.existing.clone();
+        keys.extend(self.new.iter().map(|(key, _)| *key));
+        keys.extend(self.of_apps.existing.iter().map(String::as_str));
+        store.distribute(&keys).await?;
+        Box::pin(self.of_apps.store(store)).await?;
+        created.extend(self.of_apps.new_keys());
         step.finish(if created.is_empty() {
             "All secrets exist".to_owned()
         } else {

@@ -1,6 +1,7 @@
 //! What a change would do to an environment: to its keys, `resources`, `objects` and cost.
 //! `gather` builds the `report` with its `notes`, and `text` shows it.
 
+mod data_loss;
 mod gather;
 mod notes;
 mod objects;
@@ -8,6 +9,7 @@ mod report;
 mod resources;
 mod text;
 
+pub(crate) use data_loss::unaccepted_loss;
 pub(crate) use gather::{Request, gather, inputs_digest};
 pub(crate) use notes::{PAGES_NOBODY, exposure, lost_access, removals};
 pub(crate) use report::{Format, Preview, RegionChanges};

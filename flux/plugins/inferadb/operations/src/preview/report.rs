@@ -151,4 +151,17 @@ impl ObjectChanges {
             .flatten()
             .any(|object| object["mayLoseData"] != false)
     }
+
+    /// Returns the objects whose data may be lost, as `NAMESPACE/NAME` or `NAME`.
+    pub(super) fn objects_at_risk(&self) -> impl Iterator<Item = String> {
+        let objects = self
+            .clusters
+            .iter()
+            .filter_map(|it| it["objects"].as_array());
+        let at_risk = objects.flatten().filter(|it| it["mayLoseData"] != false);
+        at_risk.map(|object| {
+            let parts = ["namespace", "name"].map(|key| object[key].as_str().unwrap_or_default());
+            parts.join("/").trim_start_matches('/').to_owned()
+        })
+    }
 }

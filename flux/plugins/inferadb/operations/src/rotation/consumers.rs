@@ -152,6 +152,19 @@ impl Inventory {
         consumers
     }
 
+    /// Returns the workloads that read a Secret.
+    pub(super) fn readers(&self, namespace: &str, secret: &str) -> Consumers<'_> {
+        let secrets = [(Some(namespace), secret)];
+        let of_kind = |kind| {
+            self.objects(kind)
+                .filter_map(move |it| self.workload(kind, it, &secrets))
+        };
+        Consumers {
+            workloads: WORKLOADS.into_iter().flat_map(of_kind).collect(),
+            ..Consumers::default()
+        }
+    }
+
     fn workload<'a>(
         &'a self,
         kind: Kind,

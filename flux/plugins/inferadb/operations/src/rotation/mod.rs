@@ -1,7 +1,8 @@
 //! Brings a new version of a secret into a cluster. `consumers` finds what reads it, `delivery`
 //! waits for external-secrets and cert-manager, and `restart` replaces the pods. `authority` has
-//! the versions through which the database's CA goes.
+//! the versions through which the database's CA goes, and `app_secret` the steps for an app.
 
+pub(crate) mod app_secret;
 pub(crate) mod authority;
 mod consumers;
 mod delivery;
@@ -23,7 +24,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(45);
 pub(crate) struct Site<'a> {
     pub(crate) cluster: &'a Cluster,
     pub(crate) inventory: Inventory,
-    api: Kubernetes,
+    pub(crate) api: Kubernetes,
 }
 
 impl<'a> Site<'a> {

@@ -105,7 +105,16 @@ impl CloudStore {
 
     /// Returns the cloud's name of a key.
     pub fn name(&self, key: &str) -> String {
-        format!("{}{key}", self.prefix)
+        format!("{}{}", self.prefix, key.replace('/', self.separator()))
+    }
+
+    /// Returns what the cloud has for the slashes in the key of an app's secret.
+    fn separator(&self) -> &'static str {
+        if matches!(self.home, Home::Gcp) {
+            "_"
+        } else {
+            "/"
+        }
     }
 
     async fn ask<R: Request<Target = CloudRegion>>(&self, request: R) -> Result<R::Answer> {
@@ -143,8 +152,10 @@ impl CloudStore {
         let prefix = self.prefix.clone();
         let secrets = self.provider.ask(target, ListSecrets { prefix }).await?;
         let keys = secrets.into_iter().filter_map(|secret| {
+            let name = secret.name.strip_prefix(&self.prefix)?;
+            let is_of_app = name.starts_with(&format!("apps{}", self.separator()));
             Some(StoredKey {
-                key: secret.name.strip_prefix(&self.prefix)?.to_owned(),
+                key: name.replacen(self.separator(), "/", if is_of_app { 2 } else { 0 }),
                 changed: secret
                     .changed
                     .map(|time| OffsetDateTime::from(time).truncate_to_second()),

@@ -16,8 +16,8 @@ use crate::inventory::Fleet;
 use crate::provider::Provider;
 pub use cloud::CloudStore;
 pub use git::GitStore;
-pub(crate) use values::expose;
 pub use values::{Properties, StoredKey, VersionId};
+pub(crate) use values::{app_metadata, app_of_key, expose, key_of_app, manifest};
 
 /// The store of an environment.
 pub enum SecretStore {
@@ -125,6 +125,29 @@ impl SecretStore {
             Self::Cloud(store) => store.put(key, properties, replaces).await,
             Self::Git(store) => store.put(key, properties, replaces).await,
         }
+    }
+
+    /// Changes the properties of a key, which need not exist, and returns them all.
+    pub(crate) async fn edit(
+        &self,
+        key: &str,
+        edit: impl Fn(&mut Properties),
+    ) -> Result<Properties> {
+        let store = match self {
+            Self::Cloud(store) => store,
+            Self::Git(store) => return store.edit(key, edit).await,
+        };
+        let (before, version) = store.get_for_update(key).await?.unzip();
+        let mut after = before.clone().unwrap_or_default();
+        edit(&mut after);
+        match version {
+            Some(_) if before.as_ref() == Some(&after) => {}
+            Some(version) => drop(store.put(key, &after, &version).await?),
+            None if store.create(key, &after).await? => {}
+            None => return Err(values::changed_meanwhile(&store.name(key))),
+        }
+        store.replicate(key).await?;
+        Ok(after)
     }
 
     /// Makes sure that every region, or every recipient, can read these keys.

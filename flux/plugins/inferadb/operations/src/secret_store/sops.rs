@@ -5,72 +5,123 @@ use std::collections::BTreeSet;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_environment::SecretFiles;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::process::find_on_path;
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
-use super::values::{Properties, VersionId, expose};
+use super::values::{Properties, VersionId, manifest};
 use crate::process::Program;
 use crate::secret::Secret;
 
-/// The annotation for what can be read without a key.
-const NOTE: &str = "inferadb.com/note";
+/// The only property of a file that is not one Secret with text, such as an app's keystore. It has
+/// the decrypted file.
+pub(super) const DOCUMENT: &str = "sops/document";
+const VALUES: &str = "^(data|stringData)$";
 
 /// The text of a file.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Encrypted(pub(super) String);
 
 impl Encrypted {
+    /// Encrypts a Secret of the store's namespace.
     pub(super) async fn new(
         name: &str,
         properties: &Properties,
         note: Option<&str>,
         recipients: &BTreeSet<String>,
     ) -> Result<Self> {
-        let data: Properties = properties
-            .iter()
-            .map(|(name, value)| (name.clone(), STANDARD.encode(value.expose()).into()))
-            .collect();
         let mut metadata = json!({ "name": name, "namespace": "secret-store" });
         if let Some(note) = note {
-            metadata["annotations"] = json!({ NOTE: note });
+            metadata["annotations"] = json!({ SecretFiles::NOTE: note });
         }
-        let secret = json!({
-            "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": expose(&data),
-        });
+        Self::with_metadata(&metadata, properties, recipients).await
+    }
+
+    pub(super) async fn with_metadata(
+        metadata: &Json,
+        properties: &Properties,
+        recipients: &BTreeSet<String>,
+    ) -> Result<Self> {
+        match properties.get(DOCUMENT) {
+            Some(document) => Self::encrypt(document.clone(), "yaml", recipients).await,
+            None => {
+                Self::encrypt(
+                    manifest(metadata, properties).to_string().into(),
+                    "json",
+                    recipients,
+                )
+                .await
+            }
+        }
+    }
+
+    async fn encrypt(text: Secret, format: &str, recipients: &BTreeSet<String>) -> Result<Self> {
         let recipients: Vec<&str> = recipients.iter().map(String::as_str).collect();
-        let recipients = recipients.join(",");
         let text = sops()?
             .args([
                 "--encrypt",
                 "--encrypted-regex",
-                "^data$",
+                VALUES,
                 "--age",
-                &recipients,
+                &recipients.join(","),
             ])
             .args([
                 "--input-type",
-                "json",
+                format,
                 "--output-type",
                 "yaml",
                 "/dev/stdin",
             ])
-            .input(secret.to_string().into())
+            .input(text)
             .output()
             .await?;
         Ok(Self(text.expose().to_owned()))
     }
 
-    /// Uses the user's age keys, wherever `sops` finds them.
+    /// Returns the same file for other recipients, whatever its values are.
+    pub(super) async fn for_recipients(
+        &self,
+        path: &str,
+        recipients: &BTreeSet<String>,
+    ) -> Result<Self> {
+        Self::encrypt(self.plain_text(path).await?, "yaml", recipients).await
+    }
+
     pub(super) async fn decrypt(&self, path: &str) -> Result<Properties> {
         #[derive(Deserialize)]
+        #[serde(deny_unknown_fields)]
         struct Decrypted {
+            #[serde(rename = "apiVersion")]
+            _version: IgnoredAny,
+            #[serde(rename = "kind")]
+            _kind: IgnoredAny,
+            metadata: Json,
             data: Properties,
         }
-        let text = sops()?
-            .args(["--decrypt", "--input-type", "yaml", "--output-type", "json"])
+        let text = self.plain_text(path).await?;
+        let decode = |(name, value): (String, Secret)| {
+            let value = String::from_utf8(STANDARD.decode(value.expose()).ok()?).ok()?;
+            Some((name, Secret::from(value).conceal()))
+        };
+        let is_named_as_file = |it: &Decrypted| {
+            let name = it.metadata["name"].as_str().unwrap_or_default();
+            !path.contains(".apps/") || path.ends_with(&format!("/{name}.yaml"))
+        };
+        let secret = serde_saphyr::from_str(text.expose())
+            .ok()
+            .filter(is_named_as_file);
+        let properties = secret.and_then(|it| it.data.into_iter().map(decode).collect());
+        Ok(properties.unwrap_or_else(|| Properties::from([(DOCUMENT.to_owned(), text)])))
+    }
+
+    /// Uses the user's age keys, wherever `sops` finds them.
+    async fn plain_text(&self, path: &str) -> Result<Secret> {
+        sops()?
+            .args(["--decrypt", "--input-type", "yaml", "--output-type", "yaml"])
             .arg("/dev/stdin")
             .input(self.0.clone().into())
             .output()
@@ -80,18 +131,6 @@ impl Encrypted {
                     "Set `SOPS_AGE_KEY_FILE` to the file with one of the keys in \
                      `secret_recipients`.",
                 )
-            })?;
-        let decode = |(name, value): (String, Secret)| {
-            let value = String::from_utf8(STANDARD.decode(value.expose()).ok()?).ok()?;
-            Some((name, Secret::from(value).conceal()))
-        };
-        // The parser's message would quote the value.
-        serde_json::from_str(text.expose())
-            .ok()
-            .and_then(|secret: Decrypted| secret.data.into_iter().map(decode).collect())
-            .ok_or_else(|| {
-                Error::new(format!("`{path}` is not a Secret with text in `data`"))
-                    .next("Restore it from Git's history.")
             })
     }
 
@@ -100,7 +139,7 @@ impl Encrypted {
     }
 
     pub(super) fn note(&self) -> Option<String> {
-        let note = &self.outline()["metadata"]["annotations"][NOTE];
+        let note = &self.outline()["metadata"]["annotations"][SecretFiles::NOTE];
         note.as_str().map(str::to_owned)
     }
 
@@ -114,7 +153,8 @@ impl Encrypted {
 
     /// A damaged file has no note and no recipients, and fails when it is decrypted.
     fn outline(&self) -> Json {
-        serde_saphyr::from_str(&self.0).unwrap_or_default()
+        let documents: Vec<Json> = serde_saphyr::from_multiple(&self.0).unwrap_or_default();
+        documents.into_iter().next().unwrap_or_default()
     }
 }
 

@@ -2,7 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use inferadb_environment::APP_SECRET;
 use inferadb_terminal::error::Error;
+use serde_json::{Value as Json, json};
 use time::OffsetDateTime;
 
 use crate::secret::Secret;
@@ -39,6 +43,31 @@ pub(crate) fn expose(properties: &Properties) -> BTreeMap<&str, &str> {
         .iter()
         .map(|(name, value)| (name.as_str(), value.expose()))
         .collect()
+}
+
+/// Returns the key with an app's variables.
+pub(crate) fn key_of_app(app: &str) -> String {
+    format!("apps/{app}/{APP_SECRET}")
+}
+
+/// Returns the app and the name of a key that belongs to an app.
+pub(crate) fn app_of_key(key: &str) -> Option<(&str, &str)> {
+    key.strip_prefix("apps/")?.split_once('/')
+}
+
+/// Returns the `metadata` of an app's Secret. A revoked password cannot wait for a canary, so Flagger
+/// must not copy it.
+pub(crate) fn app_metadata(app: &str, name: &str) -> Json {
+    let annotations = json!({ "flagger.app/config-tracking": "disabled" });
+    json!({ "name": name, "namespace": app, "annotations": annotations })
+}
+
+/// Returns a Kubernetes Secret.
+pub(crate) fn manifest(metadata: &Json, properties: &Properties) -> Json {
+    let encode =
+        |(name, value): (&String, &Secret)| (name.clone(), STANDARD.encode(value.expose()));
+    let data: Json = properties.iter().map(encode).collect();
+    json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data })
 }
 
 /// The error of a write whose version is no longer the current one.

@@ -10,6 +10,7 @@ mod model;
 mod monitoring;
 mod pending;
 mod pod_watch;
+mod postgres;
 mod recovery;
 mod revision;
 mod snapshot;
@@ -78,6 +79,7 @@ impl<'a> Monitor<'a> {
         match observed {
             Ok((api, snapshot)) => {
                 diagnosis::diagnose(cluster, &snapshot, &health, &mut status);
+                postgres::diagnose(&api, &snapshot, end, &mut status).await;
                 credentials::diagnose_git(cluster, &snapshot, &mut status);
                 recovery::observe(self.cluster, &snapshot, &mut status);
                 let has_messages = !status.problems.is_empty();

@@ -37,6 +37,8 @@ pub(crate) struct ClusterStatus {
     pub(crate) kubernetes_versions: Vec<String>,
     pub(crate) revision: Option<Revision>,
     pub(crate) database: Option<Database>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) postgres: Vec<Postgres>,
     /// The certificate that expires first.
     pub(crate) certificate: Option<Certificate>,
     /// The share that is left, by SLO. It is negative if the objective is missed.
@@ -108,6 +110,19 @@ pub(crate) struct Database {
     pub(crate) replication_path: Option<ReplicationPath>,
     /// What a standby lacks to serve requests.
     pub(crate) standby_gaps: Option<Vec<Gap>>,
+}
+
+/// A `Cluster` of CloudNativePG.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Postgres {
+    /// `NAMESPACE/NAME`.
+    pub(crate) name: String,
+    pub(crate) instances: Ratio,
+    /// The end of the oldest backup. `None` without a backup.
+    pub(crate) restorable_from: Option<String>,
+    /// When the newest backup or WAL file was stored.
+    pub(crate) restorable_until: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

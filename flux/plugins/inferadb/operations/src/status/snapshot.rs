@@ -42,6 +42,8 @@ const LISTED: &[Kind] = &[
     kinds::CLIENT_TRAFFIC_POLICY,
     kinds::SECURITY_POLICY,
     kinds::FOUNDATIONDB_CLUSTER,
+    kinds::POSTGRES_CLUSTER,
+    kinds::OBJECT_STORE,
 ];
 
 pub(super) struct Snapshot {

@@ -24,6 +24,7 @@ const HEADINGS: &[&str] = &[
     "CERTS",
 ];
 const COPY_HEADINGS: &[&str] = &["CLUSTER", "IDENTITY", "EPOCH", "PATH", "SERVICES"];
+const POSTGRES_HEADINGS: &[&str] = &["CLUSTER", "POSTGRESQL", "READY", "RESTORABLE FROM", "UNTIL"];
 const BUDGET_HEADINGS: &[&str] = &["CLUSTER", "REMAINING ERROR BUDGETS"];
 const MAX_PROBLEMS: usize = 8;
 pub(super) const MAX_CAUSE: usize = 700;
@@ -36,6 +37,7 @@ impl Report for FleetStatus {
         }
         let mut text = table.text();
         text += &section(COPY_HEADINGS, self.clusters.iter().filter_map(copy));
+        text += &section(POSTGRES_HEADINGS, self.clusters.iter().flat_map(postgres));
         text += &section(
             BUDGET_HEADINGS,
             self.clusters.iter().filter_map(error_budgets),
@@ -109,6 +111,22 @@ fn copy(cluster: &ClusterStatus) -> Option<Vec<String>> {
     cells.iter().any(Option::is_some).then(|| {
         let cells = cells.map(|cell| cell.unwrap_or("-").to_owned());
         std::iter::once(cluster.name.clone()).chain(cells).collect()
+    })
+}
+
+fn postgres(cluster: &ClusterStatus) -> impl Iterator<Item = Vec<String>> {
+    cluster.postgres.iter().map(|it| {
+        vec![
+            cluster.name.clone(),
+            it.name.clone(),
+            ratio(it.instances),
+            it.restorable_from
+                .clone()
+                .unwrap_or_else(|| "no backup".to_owned()),
+            it.restorable_until
+                .clone()
+                .unwrap_or_else(|| "-".to_owned()),
+        ]
     })
 }
 

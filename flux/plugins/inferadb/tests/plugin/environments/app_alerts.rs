@@ -10,7 +10,7 @@ use crate::repo::Ran;
 const RESPONSES: &str = "envoy_cluster_upstream_rq";
 
 /// `values` is in promtool's notation, with a sample every 30 seconds.
-fn series(name: &str, labels: &str, values: &str) -> Value {
+pub(super) fn series(name: &str, labels: &str, values: &str) -> Value {
     json!({ "series": format!("{name}{{{labels}}}"), "values": values })
 }
 
@@ -98,6 +98,18 @@ fn cases() -> Vec<Value> {
         latency("+Inf", "0+300x240"),
         latency("1000.0", "0+200x240"),
     ];
+    let burning = [
+        healthy(),
+        usual(),
+        responses("shop", 200, "0+288x240"),
+        responses("shop", 500, "0+12x240"),
+    ];
+    let mut forged = all_symptoms.to_vec();
+    for series in &mut forged {
+        let selector = series["series"].as_str().unwrap();
+        series["series"] = json!(selector.replacen('{', r#"{namespace="shop-2", "#, 1));
+    }
+    forged.push(healthy());
     vec![
         case("no clients", &[healthy()], 100, &[]),
         case(
@@ -122,6 +134,8 @@ fn cases() -> Vec<Value> {
         case("after the repair", &repaired, 70, &[]),
         case("slow", &slow, 30, &["AppSlow"]),
         case("no probe", &[], 35, &["AppNotProbed"]),
+        case("4% fail", &burning, 60, &["AppErrorBudgetBurning"]),
+        case("another app forges them", &forged, 70, &[]),
     ]
 }
 
@@ -135,15 +149,20 @@ fn an_outage_fires_one_alert_that_names_its_app() {
         "digitalocean",
         &format!("--components monitoring {apps}"),
     );
+    let files = ["app-shop", "app-shop-2", "probes-shop", "probes-shop-2"];
+    assert_rules(&user, &files, &cases());
+}
+
+/// Runs promtool's tests on the PrometheusRules with these names.
+pub(super) fn assert_rules(user: &User, files: &[&str], cases: &[Value]) {
     let objects = user.objects("qa-fra1");
-    let files = ["app-shop", "app-shop-2"];
     for name in files {
         user.repo.write(
             name,
             &objects.get("PrometheusRule", name)["spec"].to_string(),
         );
     }
-    let tests = json!({ "rule_files": files, "evaluation_interval": "30s", "tests": cases() });
+    let tests = json!({ "rule_files": files, "evaluation_interval": "30s", "tests": cases });
     user.repo.write("tests.json", &tests.to_string());
     let mut promtool = Command::new("promtool");
     promtool

@@ -40,6 +40,7 @@ const fn marks(component: Component) -> &'static [&'static str] {
             "operator-oauth",
             "cluster-secrets",
         ],
+        Component::Postgres => &["cnpg", "cloudnative-pg"],
         Component::FoundationDb => &["fdb", "foundationdb", " inferadb/"],
         Component::InferaDb => &["engine", "inferadb-control", "master-key", "pushgateway"],
     }
@@ -277,9 +278,9 @@ fn a_component_brings_its_bucket_and_takes_it_along() {
 #[test]
 #[ignore = "needs kustomize"]
 fn one_app_with_a_certificate_and_paging_is_affordable() {
-    for (profile, components, limit) in [
-        ("trial", "monitoring", 110.0),
-        ("production", "monitoring,canaries", 300.0),
+    for (profile, components, options, limit) in [
+        ("trial", "monitoring", "", 110.0),
+        ("production", "monitoring,canaries", "--postgres", 300.0),
     ] {
         let user = User::new();
         user.init_for_apps(
@@ -287,7 +288,7 @@ fn one_app_with_a_certificate_and_paging_is_affordable() {
             "digitalocean",
             &format!("--components {components} {EMAIL}"),
         );
-        user.succeeds(APP);
+        user.succeeds(&format!("{APP} {options}"));
         assert_fits(&user, &user.objects("qa-fra1"));
         let plan = user.succeeds("plan qa --offline --base HEAD");
         let cost = plan

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::user::{Objects, User};
 
 const CREATE: &str =
-    "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com --database";
+    "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com --database --canary --user 1000";
 const REPORT: &str = "\
 apiVersion: batch/v1
 kind: CronJob
@@ -52,9 +52,7 @@ fn has(objects: &Objects, kind: &str, name: &str) -> bool {
 fn an_app_gets_the_database_and_follows_the_active_region() {
     let user = production();
     user.validates();
-    user.repo.write("apps/qa/shop/report.yaml", REPORT);
-    let list = "apps/qa/shop/kustomization.yaml";
-    user.edit(list, "resources:\n", "resources:\n  - report.yaml\n");
+    user.add_manifests("shop", "report.yaml", REPORT);
 
     let active = user.objects("qa-fra1");
     let job = &active.get("CronJob", "report")["spec"]["jobTemplate"];

@@ -1,10 +1,12 @@
 # For a key whose schema gives no other valid value: edits to try, each with the keys that must change with it. `.` is the key itself.
 values:
   release: &release [{ .: { version: 0.2.0, git: "https://git.example.com/deploy.git", commit: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa } }]
-  components: [{ .: [monitoring, dashboards, logs, traces, long-term-metrics, canaries, policies, rate-limits, tailscale, foundationdb, inferadb] }]
-  apps: [{ .: { other: { hosts: [other.example.com] } } }]
+  components: [{ .: [monitoring, dashboards, logs, traces, long-term-metrics, canaries, policies, rate-limits, tailscale, postgres, foundationdb, inferadb] }]
+  apps: [{ .: { other: { hosts: [other.example.com], regions: [fra1] } } }]
   domain: [{ .: example.org, apps.shop.hosts: [shop.example.org] }]
   apps.*.hosts: [{ .: [www.example.com] }]
+  apps.*.regions: [{ .: [fra1, par1] }, { .: [fra1, ams1] }]
+  apps.*.database: [{ .: true, apps.shop.regions: null }]
   alerts.email.smtp_port: [{ .: 2525 }]
   alerts.email.smtp_host: [{ .: smtp.example.org }]
   alerts.email.from: [{ .: a@example.org }]

@@ -23,7 +23,7 @@ const NOT_BUILT: [&str; 4] = [
     "flux/templates",
 ];
 const IN_EVERY_PROFILE: &str =
-    "monitoring,dashboards,canaries,policies,scans,rate-limits,foundationdb,inferadb";
+    "monitoring,dashboards,canaries,policies,scans,rate-limits,postgres,foundationdb,inferadb";
 const ONLY_IN_FULL: &str = "logs,traces,long-term-metrics,network-flows,costs,tailscale";
 const ALERTS: &str = r#"--set alerts.webhook=true --set alerts.email={"to":"a@example.com","from":"b@example.com","smtp_host":"smtp.example.com","smtp_port":2587,"smtp_username":"b"}"#;
 
@@ -38,7 +38,7 @@ fn user_with_mistakes() -> User {
 }
 
 fn app_with_host(host: &str) -> String {
-    format!(r#"--set apps.shop={{"hosts":["{host}"],"database":true}}"#)
+    format!(r#"--set apps.shop={{"hosts":["{host}"],"database":true,"postgres":true}}"#)
 }
 
 /// Returns the folders that the Kustomizations of a repository's clusters name.

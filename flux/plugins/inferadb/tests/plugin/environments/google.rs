@@ -12,7 +12,7 @@ fn options(user: &User, profile: &str) -> String {
         ""
     } else {
         "--domain example.com --image-signer https://github.com/acme/sign \
-         --set apps.shop.port=80"
+         --set apps.shop.regions=[fra1]"
     };
     format!(
         "--profile {profile} --cloud gcp --region europe-west3 --set release={} \

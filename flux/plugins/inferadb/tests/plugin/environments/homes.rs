@@ -11,7 +11,8 @@ fn options(user: &User, profile: &str, people: &[&str]) -> String {
     let full = if profile == "trial" {
         ""
     } else {
-        "--domain example.com --image-signer https://github.com/acme/sign --set apps.shop.port=80"
+        "--domain example.com --image-signer https://github.com/acme/sign \
+         --set apps.shop.regions=[fra1]"
     };
     format!(
         "--profile {profile} --cloud digitalocean --region fra1 --set release={} \

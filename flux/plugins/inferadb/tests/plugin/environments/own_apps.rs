@@ -198,9 +198,10 @@ fn validate_finds_what_breaks_the_manifests_of_create_app() {
         "digitalocean",
         "--components monitoring,canaries",
     );
-    user.succeeds(&format!("{CREATE} --host example.com"));
+    user.succeeds(&format!("{CREATE} --host example.com --user 101 --canary"));
     let policy = "apps/qa/shop/network-policy.yaml";
-    user.edit(policy, "io/part-of: shop", "io/name: shop");
+    let selector = "podSelector: { matchLabels: { app.kubernetes.io/name: shop } }";
+    user.edit(policy, "podSelector: {}", selector);
     user.repo.write(
         policy,
         &(user.read(policy) + include_str!("app-mistakes.yaml")),
@@ -263,7 +264,10 @@ fn a_host_outside_of_the_domain_gets_an_http_challenge() {
     assert!(solver["http01"].is_object() && solver["dns01"].is_null());
     let root = user.read("terraform/environments/qa/fra1/main.tf");
     assert!(!root.contains("example.org"), "{root}");
-    user.refuses("qa --region eu-west-1", "must move between the regions");
+    user.refuses(
+        "qa --region eu-west-1 --set apps.shop.regions=[fra1,dub1]",
+        "must move between the regions",
+    );
 }
 
 #[test]

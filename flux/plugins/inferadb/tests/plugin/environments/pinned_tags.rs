@@ -13,7 +13,7 @@ fn a_patch_pins_the_tag_of_one_service_in_staging() {
     let user = User::with("staging");
     user.repo
         .write("patches/qa/apps.yaml", block.split_once("```").unwrap().0);
-    user.init("qa");
+    user.deploy();
     let objects = user.objects("qa-fra1");
     let pattern = |service| {
         let provider = objects.get("ResourceSetInputProvider", service);

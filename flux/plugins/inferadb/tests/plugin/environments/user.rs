@@ -17,13 +17,13 @@ const RELEASE_URL: &str = "https://git.example.com/product.git";
 const ON_CLOUD: &str = "--account 123456789012 --git-url https://github.com/acme/deploy.git \
                         --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com";
 
-pub(super) struct User {
-    pub(super) repo: Repo,
-    pub(super) product: Repo,
+pub(crate) struct User {
+    pub(crate) repo: Repo,
+    pub(crate) product: Repo,
 }
 
 impl User {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let product = Repo::new(&[]);
         let script = r#"tar -c --exclude flux/plugins --exclude flux/clusters \
             .sourceignore flux terraform/prices.yaml | tar -x -C "$0""#;
@@ -37,7 +37,7 @@ impl User {
     }
 
     /// Returns a user with the environment `qa`, whose region on a cloud is `fra1`.
-    pub(super) fn with(profile: &str) -> Self {
+    pub(crate) fn with(profile: &str) -> Self {
         let user = Self::new();
         let region = if profile == "dev" {
             ""
@@ -50,7 +50,7 @@ impl User {
     }
 
     /// Returns the newest commit of the product, as the value of `release`.
-    pub(super) fn release(&self) -> Value {
+    pub(crate) fn release(&self) -> Value {
         let mut git = Command::new("git");
         git.args(["rev-parse", "HEAD"])
             .current_dir(self.product.path());
@@ -59,7 +59,7 @@ impl User {
     }
 
     /// Returns the options that a new environment needs.
-    pub(super) fn answers(&self, profile: &str) -> String {
+    pub(crate) fn answers(&self, profile: &str) -> String {
         let more = match profile {
             "dev" => String::new(),
             "trial" => format!("{ON_CLOUD} --admin-cidrs 203.0.113.7/32"),
@@ -74,7 +74,7 @@ impl User {
     }
 
     /// Creates `qa` without InferaDB's images. Its region is `fra1`, and its domain `example.com`.
-    pub(super) fn init_for_apps(&self, profile: &str, home: &str, options: &str) -> String {
+    pub(crate) fn init_for_apps(&self, profile: &str, home: &str, options: &str) -> String {
         let account = match home {
             "aws" => {
                 "--region eu-central-1 --account 123456789012 --email a@example.com".to_owned()
@@ -113,25 +113,25 @@ impl User {
         command
     }
 
-    pub(super) fn run(&self, line: &str) -> Ran {
+    pub(crate) fn run(&self, line: &str) -> Ran {
         Ran::new(&self.command(line).output().unwrap())
     }
 
     #[track_caller]
-    pub(super) fn succeeds(&self, line: &str) -> String {
+    pub(crate) fn succeeds(&self, line: &str) -> String {
         let ran = self.run(line);
         assert_eq!(ran.code, 0, "{line}\n{}{}", ran.out, ran.err);
         ran.out
     }
 
     #[track_caller]
-    pub(super) fn init(&self, arguments: &str) -> String {
+    pub(crate) fn init(&self, arguments: &str) -> String {
         self.succeeds(&format!("init --no-lock {arguments}"))
     }
 
     /// Asserts that `init` fails with a message, and writes nothing.
     #[track_caller]
-    pub(super) fn refuses(&self, arguments: &str, message: &str) {
+    pub(crate) fn refuses(&self, arguments: &str, message: &str) {
         let before = self.files();
         let ran = self.run(&format!("init --no-lock {arguments}"));
         assert!(
@@ -143,17 +143,33 @@ impl User {
 
     /// Asserts that all rules hold, with the schemas of this machine in place of downloads.
     #[track_caller]
-    pub(super) fn validates(&self) {
+    pub(crate) fn validates(&self) {
         let ran = self.validate();
         assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
     }
 
-    pub(super) fn validate(&self) -> Ran {
+    /// Asserts that `validate` fails with a message.
+    #[track_caller]
+    pub(crate) fn finds(&self, message: &str) {
+        let ran = self.validate();
+        assert!(
+            ran.code == 1 && ran.out.contains(message),
+            "expected {message}: {}{}",
+            ran.out,
+            ran.err
+        );
+    }
+
+    pub(crate) fn validate(&self) -> Ran {
+        self.validate_with("--releases never")
+    }
+
+    pub(crate) fn validate_with(&self, options: &str) -> Ran {
         let gateway = entries(&charts())
             .into_iter()
             .find(|path| path.to_string_lossy().contains("/gateway-helm-"))
             .unwrap();
-        let mut validate = self.command("validate --releases never --crd-location");
+        let mut validate = self.command(&format!("validate {options} --crd-location"));
         validate
             .arg(gateway.join("charts/crds/crds/generated"))
             .env("INFERADB_SCHEMA_DIR", test_support::schemas());
@@ -161,32 +177,41 @@ impl User {
     }
 
     /// Returns the objects of a cluster.
-    pub(super) fn objects(&self, cluster: &str) -> Objects {
+    pub(crate) fn objects(&self, cluster: &str) -> Objects {
         let text = self.succeeds(&format!("build {cluster} --releases never"));
         Objects(serde_saphyr::from_multiple(&text).unwrap())
     }
 
     /// Changes the files as `failover` does.
-    pub(super) fn fail_over(&self, region: &str) {
+    pub(crate) fn fail_over(&self, region: &str) {
         for file in Environment::with_active_region(self.repo.path(), "qa", region).unwrap() {
             file.write(self.repo.path()).unwrap();
         }
     }
 
     /// Lets each region of `qa` follow the file, as `apply` does in the end.
-    pub(super) fn deploy(&self) {
-        let file = self.read("environments/qa.yaml");
+    pub(crate) fn deploy(&self) {
+        let mut file = self.read("environments/qa.yaml");
+        let files = self.files().into_keys();
+        let patches = files.filter_map(|path| {
+            let layer = path.strip_prefix("patches/qa/")?.strip_suffix(".yaml")?;
+            (!layer.contains('/')).then(|| (layer.to_owned(), self.yaml(&path)))
+        });
+        let patches: Value = patches.collect();
+        if patches != json!({}) {
+            file = format!("{file}patches: {patches}\n");
+        }
         for (_, deployed) in self.environment().deployed_regions() {
             self.repo.write(&deployed, &file);
         }
         self.init("qa");
     }
 
-    pub(super) fn environment(&self) -> Environment {
+    pub(crate) fn environment(&self) -> Environment {
         Environment::open(self.repo.path(), "qa").unwrap()
     }
 
-    pub(super) fn files(&self) -> BTreeMap<String, String> {
+    pub(crate) fn files(&self) -> BTreeMap<String, String> {
         let tree = Tree::from_folder(self.repo.path()).unwrap();
         let files = tree.files_below("").into_iter();
         files
@@ -194,31 +219,38 @@ impl User {
             .collect()
     }
 
-    pub(super) fn read(&self, path: &str) -> String {
+    pub(crate) fn read(&self, path: &str) -> String {
         fs::read_to_string(self.repo.path().join(path)).unwrap()
     }
 
-    pub(super) fn yaml(&self, path: &str) -> Value {
+    pub(crate) fn yaml(&self, path: &str) -> Value {
         serde_saphyr::from_str(&self.read(path)).unwrap()
     }
 
-    pub(super) fn settings(&self, cluster: &str) -> Value {
+    pub(crate) fn settings(&self, cluster: &str) -> Value {
         settings::merged(|file| self.yaml(&format!("flux/clusters/{cluster}/{file}")))["data"]
             .take()
     }
 
+    /// Adds a file to an app of `qa`.
+    pub(crate) fn add_manifests(&self, app: &str, file: &str, text: &str) {
+        self.repo.write(&format!("apps/qa/{app}/{file}"), text);
+        let list = format!("apps/qa/{app}/kustomization.yaml");
+        self.edit(&list, "resources:\n", &format!("resources:\n  - {file}\n"));
+    }
+
     #[track_caller]
-    pub(super) fn edit(&self, path: &str, old: &str, new: &str) {
+    pub(crate) fn edit(&self, path: &str, old: &str, new: &str) {
         let text = self.read(path);
         assert!(text.contains(old), "{path} has no `{old}`");
         self.repo.write(path, &text.replacen(old, new, 1));
     }
 }
 
-pub(super) struct Objects(pub(super) Vec<Value>);
+pub(crate) struct Objects(pub(crate) Vec<Value>);
 
 impl Objects {
-    pub(super) fn of_kind(&self, kind: &str) -> Vec<&Value> {
+    pub(crate) fn of_kind(&self, kind: &str) -> Vec<&Value> {
         self.0
             .iter()
             .filter(|object| object["kind"] == kind)
@@ -226,7 +258,7 @@ impl Objects {
     }
 
     #[track_caller]
-    pub(super) fn get(&self, kind: &str, name: &str) -> &Value {
+    pub(crate) fn get(&self, kind: &str, name: &str) -> &Value {
         let mut objects = self.of_kind(kind).into_iter();
         objects
             .find(|object| object["metadata"]["name"] == name)

@@ -1,11 +1,16 @@
 //! Rule `app`. It says why the manifests of one of the user's apps would not run, or get no
 //! requests. What the platform demands is read from the cluster's own objects.
 
+mod operators;
 mod pods;
 mod policies;
+mod quota;
+mod scheduling;
 mod traffic;
+mod workloads;
 
 use inferadb_fleet::checks::{Checker, Subject, Violation};
+use inferadb_fleet::kubernetes::object::Object;
 use inferadb_go_compat::field_path::parse_path;
 use serde_json::Value as Json;
 
@@ -38,6 +43,15 @@ pub(super) fn find_obstacles<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
             obstacles.extend(pods::obstacles(&app));
             obstacles.extend(policies::obstacles(&app));
             obstacles.extend(traffic::obstacles(&app));
+            obstacles.extend(scheduling::obstacles(&app));
+            obstacles.extend(quota::obstacles(&app));
+            obstacles.extend(workloads::obstacles(&app));
+            obstacles.extend(operators::obstacles(&app));
+            for release in app.unrendered_releases() {
+                let reason = "its chart is not rendered, so its pods and routes are not checked. Add \
+                              `--releases auto --download`";
+                checker.not_checked("app", cluster, release.object, reason);
+            }
         }
     }
     let violation = |(subject, path, message): Obstacle<'c>| {
@@ -62,11 +76,46 @@ impl<'c, 'a> App<'c, 'a> {
         })
     }
 
-    /// Returns the objects of its manifests.
+    /// Returns the objects of its manifests, and of its rendered charts.
     fn objects(&self) -> impl Iterator<Item = Subject<'c>> + use<'c, 'a> {
-        let layer = self.layer.object;
-        let subjects = self.cluster.iter().copied();
-        subjects.filter(move |subject| subject.applied_by() == layer)
+        let (layer, subjects) = (self.layer.object, self.cluster.iter().copied());
+        let own = subjects.clone().filter(move |it| it.applied_by() == layer);
+        let releases: Vec<&Object> = own
+            .clone()
+            .map(|it| it.object)
+            .filter(|it| it.kind() == "HelmRelease")
+            .collect();
+        own.chain(subjects.filter(move |it| releases.contains(&it.applied_by())))
+    }
+
+    /// Returns its objects with pods, each with their template and the start of its fields' paths.
+    fn workloads(
+        &self,
+    ) -> impl Iterator<Item = (Subject<'c>, &'c Json, &'static str)> + use<'c, 'a> {
+        let name = self.name;
+        let objects = self
+            .objects()
+            .filter(move |it| it.object.namespace() == name);
+        objects.filter_map(|it| {
+            pod_template(&it.object.0).map(|(template, start)| (it, template, start))
+        })
+    }
+
+    fn unrendered_releases(&self) -> impl Iterator<Item = Subject<'c>> + use<'c, 'a> {
+        let cluster = self.cluster;
+        let releases = self
+            .objects()
+            .filter(|it| it.object.kind() == "HelmRelease");
+        releases.filter(move |release| cluster.iter().all(|it| it.applied_by() != release.object))
+    }
+
+    /// Returns whether it lacks `cluster_admin`.
+    fn is_tenant(&self) -> bool {
+        self.layer.object.0["spec"]["serviceAccountName"].is_string()
+    }
+
+    fn cluster_objects(&self) -> Vec<&'c Object> {
+        self.cluster.iter().map(|subject| subject.object).collect()
     }
 
     /// Returns the objects of a kind in its namespace, also those that it does not apply itself.
@@ -85,19 +134,24 @@ impl<'c, 'a> App<'c, 'a> {
 
     fn forbidden_kinds(&self) -> Vec<Obstacle<'c>> {
         let role = self.platform("ClusterRole", "app-deployer");
-        let is_limited = self.layer.object.0["spec"]["serviceAccountName"].is_string();
-        let role = role.filter(|_| is_limited);
+        let role = role.filter(|_| self.is_tenant());
         let obstacle = |subject: Subject<'c>| {
             let (group, kind) = (subject.object.group(), subject.object.kind());
             let needed = match group {
                 "flagger.app" => Some(("flagger", "canaries")),
                 "monitoring.coreos.com" => Some(("kube-prometheus-stack", "monitoring")),
+                "barmancloud.cnpg.io" | "postgresql.cnpg.io" if self.is_tenant() => {
+                    Some(("cloudnative-pg", "postgres"))
+                }
                 _ => None,
             };
             let missing =
                 needed.filter(|(release, _)| self.platform("HelmRelease", release).is_none());
             let message = if let Some((_, component)) = missing {
                 format!("the cluster has no kind {kind}. Add `{component}` to `components`.")
+            } else if (group, kind) == ("networking.k8s.io", "Ingress") {
+                "nothing serves an Ingress. Turn it off, and attach an HTTPRoute to the gateway."
+                    .to_owned()
             } else if role.is_some_and(|role| !allows(role, group, kind)) {
                 format!(
                     "an app may not deploy a {kind}, with which it could affect other apps. If you \
@@ -127,6 +181,10 @@ fn allows(role: &Json, group: &str, kind: &str) -> bool {
 
 fn items(list: &Json) -> impl Iterator<Item = &Json> {
     list.as_array().into_iter().flatten()
+}
+
+fn containers(pod: &Json) -> impl Iterator<Item = &Json> {
+    items(&pod["initContainers"]).chain(items(&pod["containers"]))
 }
 
 /// Returns the template of a workload's pods, and the start of the paths of its fields.

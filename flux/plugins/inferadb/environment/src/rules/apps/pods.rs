@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use super::{App, Obstacle, items, pod_template};
+use super::{App, Obstacle, containers, items};
 
 /// The volume types of the Pod Security Standard `restricted`.
 const VOLUMES: [&str; 9] = [
@@ -17,6 +17,23 @@ const VOLUMES: [&str; 9] = [
     "secret",
 ];
 
+/// The capabilities that the Pod Security Standard `baseline` lets a container add.
+const CAPABILITIES: [&str; 13] = [
+    "AUDIT_WRITE",
+    "CHOWN",
+    "DAC_OVERRIDE",
+    "FOWNER",
+    "FSETID",
+    "KILL",
+    "MKNOD",
+    "NET_BIND_SERVICE",
+    "SETFCAP",
+    "SETGID",
+    "SETPCAP",
+    "SETUID",
+    "SYS_CHROOT",
+];
+
 pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
     let enforced = |name| {
         let policy = app.platform("ValidatingPolicy", name);
@@ -24,20 +41,14 @@ pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
     };
     let prefixes = enforced("allowed-registries").map(allowed_prefixes);
     let mut obstacles = Vec::new();
-    for subject in app.objects().filter(|it| it.object.namespace() == app.name) {
-        let Some((template, start)) = pod_template(&subject.object.0) else {
-            continue;
-        };
+    for (subject, template, start) in app.workloads() {
         let mut report =
             |path: &str, message| obstacles.push((subject, format!("{start}{path}"), message));
-        let steps = steps_to_restricted(&template["spec"]);
-        if !steps.is_empty() {
-            let message = format!(
-                "the namespace enforces the Pod Security Standard `restricted`, so no pod would \
-                 start. {}.",
-                steps.join(". ")
-            );
+        if let Some(message) = pod_security(app, &template["spec"]) {
             report("spec", message);
+        }
+        if let Some(message) = missing_pull_secret(app, &template["spec"]) {
+            report("spec.containers", message);
         }
         let images = containers(&template["spec"]).filter_map(|it| it["image"].as_str());
         for image in images {
@@ -81,6 +92,47 @@ pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
     obstacles
 }
 
+fn pod_security(app: &App<'_, '_>, pod: &Json) -> Option<String> {
+    let labels = &app.platform("Namespace", app.name)?["metadata"]["labels"];
+    let level = labels["pod-security.kubernetes.io/enforce"].as_str()?;
+    let (baseline, mut steps) = (steps_to_baseline(pod), Vec::new());
+    let mut alternative = String::new();
+    if level == "restricted" {
+        steps = steps_to_restricted(pod);
+        if baseline.is_empty() {
+            alternative = format!(
+                " If the image needs root, set `apps.{}.pod_security` to `baseline` instead.",
+                app.name
+            );
+        }
+    }
+    steps.extend(baseline);
+    (!steps.is_empty()).then(|| {
+        format!(
+            "the namespace enforces the Pod Security Standard `{level}`, so no pod would start. {}.{alternative}",
+            steps.join(". ")
+        )
+    })
+}
+
+fn missing_pull_secret(app: &App<'_, '_>, pod: &Json) -> Option<String> {
+    let settings = &app.platform("ConfigMap", "cluster-settings")?["data"];
+    let prefix = format!("{}/", settings["IMAGE_REPOSITORY"].as_str()?);
+    let mut images = containers(pod).filter_map(|it| it["image"].as_str());
+    let image = images.find(|image| image.starts_with(&prefix))?;
+    let mut accounts = app.in_namespace("ServiceAccount").map(|it| &it.object.0);
+    let account = accounts.find(|it| {
+        it["metadata"]["name"] == pod["serviceAccountName"].as_str().unwrap_or("default")
+    });
+    let has_secret = [pod]
+        .into_iter()
+        .chain(account)
+        .any(|it| it["imagePullSecrets"][0].is_object());
+    (settings["REGISTRY_ACCESS"] == "private" && !has_secret).then(|| {
+        format!("`{image}` is private. Set `imagePullSecrets` to `[{{ name: registry }}]`.")
+    })
+}
+
 /// Returns the strings in the policy's variable `allowed`, which is a list in CEL.
 fn allowed_prefixes(policy: &Json) -> Vec<&str> {
     let allowed = items(&policy["spec"]["variables"]).filter(|it| it["name"] == "allowed");
@@ -90,11 +142,50 @@ fn allowed_prefixes(policy: &Json) -> Vec<&str> {
         .collect()
 }
 
-fn containers(pod: &Json) -> impl Iterator<Item = &Json> {
-    items(&pod["initContainers"]).chain(items(&pod["containers"]))
+/// Returns what a pod must change. It has the common checks of `k8s.io/pod-security-admission`.
+fn steps_to_baseline(pod: &Json) -> Vec<&'static str> {
+    let contexts = || containers(pod).map(|it| &it["securityContext"]);
+    let mut added = contexts().flat_map(|it| items(&it["capabilities"]["add"]));
+    let mut ports = containers(pod).flat_map(|it| items(&it["ports"]));
+    let mut profiles = contexts().chain([&pod["securityContext"]]);
+    failed([
+        (
+            added.any(|name| !CAPABILITIES.iter().any(|it| name == it)),
+            "Add no capability that a container lacks by default",
+        ),
+        (
+            profiles.any(|it| it["seccompProfile"]["type"] == "Unconfined"),
+            "Remove the seccomp profile `Unconfined`",
+        ),
+        (
+            contexts().any(|it| it["privileged"] == true),
+            "Remove `privileged`",
+        ),
+        (
+            ["hostNetwork", "hostPID", "hostIPC"]
+                .iter()
+                .any(|key| pod[key] == true),
+            "Remove `hostNetwork`, `hostPID` and `hostIPC`",
+        ),
+        (
+            ports.any(|port| port["hostPort"].as_u64() > Some(0)),
+            "Remove `hostPort`",
+        ),
+        (
+            items(&pod["volumes"]).any(|it| !it["hostPath"].is_null()),
+            "Replace `hostPath` with a claim",
+        ),
+    ])
 }
 
-/// Returns what a pod must change. It has the common checks of `k8s.io/pod-security-admission`.
+fn failed(checks: impl IntoIterator<Item = (bool, &'static str)>) -> Vec<&'static str> {
+    let checks = checks.into_iter();
+    checks
+        .filter_map(|(fails, step)| fails.then_some(step))
+        .collect()
+}
+
+/// Returns what `restricted` asks for besides that.
 fn steps_to_restricted(pod: &Json) -> Vec<&'static str> {
     let any =
         |fails: &dyn Fn(&Json) -> bool| containers(pod).any(|it| fails(&it["securityContext"]));
@@ -109,10 +200,8 @@ fn steps_to_restricted(pod: &Json) -> Vec<&'static str> {
             .into_iter()
             .flatten()
             .map(|(key, _)| key.as_str());
-        keys.all(|key| key == "name" || VOLUMES.contains(&key))
+        keys.all(|key| key == "name" || key == "hostPath" || VOLUMES.contains(&key))
     };
-    let has_host_port =
-        |it: &Json| items(&it["ports"]).any(|port| port["hostPort"].as_u64() > Some(0));
     let checks = [
         (
             any_value("/runAsNonRoot", &|it| it != true),
@@ -140,21 +229,10 @@ fn steps_to_restricted(pod: &Json) -> Vec<&'static str> {
             any(&|it| items(&it["capabilities"]["add"]).any(|name| name != "NET_BIND_SERVICE")),
             "Add no capability but `NET_BIND_SERVICE`",
         ),
-        (any(&|it| it["privileged"] == true), "Remove `privileged`"),
-        (
-            ["hostNetwork", "hostPID", "hostIPC"]
-                .iter()
-                .any(|key| pod[key] == true),
-            "Remove `hostNetwork`, `hostPID` and `hostIPC`",
-        ),
-        (containers(pod).any(has_host_port), "Remove `hostPort`"),
         (
             !items(&pod["volumes"]).all(has_type),
-            "Replace volumes such as `hostPath` and `nfs` with claims",
+            "Replace volumes such as `nfs` with claims",
         ),
     ];
-    checks
-        .into_iter()
-        .filter_map(|(fails, step)| fails.then_some(step))
-        .collect()
+    failed(checks)
 }

@@ -4,9 +4,11 @@ use inferadb_fleet::checks::Subject;
 use serde_json::Value as Json;
 
 use super::{App, Obstacle, items};
+use crate::names::POSTGRES;
 
 /// As in `flux/optional/apps/controllers/admission-policies.yaml`.
 const BYPASS: &str = "inferadb.com/bypass-allow-list";
+const BUILT_IN_ROLES: [&str; 4] = ["admin", "cluster-admin", "edit", "view"];
 
 pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
     let obstacle = |subject: Subject<'c>| {
@@ -48,9 +50,32 @@ fn problem(app: &App<'_, '_>, object: &Json) -> Option<(&'static str, String)> {
              `spec.mergeType` to `StrategicMerge`, or set `spec.timeout.http.requestTimeout`."
                 .to_owned(),
         ),
+        "RoleBinding" if app.is_tenant() && object["roleRef"]["kind"] == "ClusterRole" => {
+            let role = object["roleRef"]["name"].as_str()?;
+            BUILT_IN_ROLES.contains(&role).then_some(())?;
+            let message = format!(
+                "an app may not grant `{role}`, which has rights that the app lacks. Bind a Role of its own."
+            );
+            ("roleRef", message)
+        }
+        "HelmRelease" if app.is_tenant() => return release_problem(app, object),
+        "Cluster" if object["apiVersion"] == "postgresql.cnpg.io/v1" && app.is_tenant() => {
+            return database_problem(app, object);
+        }
         "ExternalSecret" if spec["secretStoreRef"]["kind"] == "ClusterSecretStore" => {
             let name = spec["secretStoreRef"]["name"].as_str()?;
-            let conditions = &app.platform("ClusterSecretStore", name)?["spec"]["conditions"];
+            let own = format!("apps-{}", app.name);
+            let home = &app.platform("ConfigMap", "cluster-settings")?["data"]["HOME_CLOUD"];
+            let advice = if *home == "aws" || *home == "gcp" {
+                format!("Use `{own}`.")
+            } else {
+                "Use `flux inferadb secrets set`, and the Secret `env`.".to_owned()
+            };
+            let Some(store) = app.platform("ClusterSecretStore", name) else {
+                let message = format!("the cluster has no store `{name}`. {advice}");
+                return (name == own).then_some(("spec.secretStoreRef.name", message));
+            };
+            let conditions = &store["spec"]["conditions"];
             // It may admit the app with a selector or a pattern.
             let lists_others = |condition: &Json| {
                 condition.as_object().is_some_and(|fields| fields.len() == 1)
@@ -60,9 +85,68 @@ fn problem(app: &App<'_, '_>, object: &Json) -> Option<(&'static str, String)> {
             if !conditions.as_array()?.iter().all(lists_others) {
                 return None;
             }
-            let message = format!("the store `{name}` refuses this app. Use `apps-{}`.", app.name);
+            let message = format!("the store `{name}` refuses this app. {advice}");
             ("spec.secretStoreRef.name", message)
         }
         _ => return None,
+    })
+}
+
+/// As in the policy `app-helm-releases`.
+fn release_problem(app: &App<'_, '_>, release: &Json) -> Option<(&'static str, String)> {
+    let spec = &release["spec"];
+    if spec["serviceAccountName"]
+        .as_str()
+        .is_none_or(str::is_empty)
+        || !spec["kubeConfig"].is_null()
+    {
+        let message = "the cluster refuses a release with other rights than those of the app. Set \
+                       `spec.serviceAccountName` to `helm`, and no `spec.kubeConfig`.";
+        return Some(("spec", message.to_owned()));
+    }
+    let source = spec
+        .get("chartRef")
+        .unwrap_or(&spec["chart"]["spec"]["sourceRef"]);
+    let namespace = source["namespace"].as_str().filter(|it| *it != app.name)?;
+    let is_repository = source["kind"] == "GitRepository"
+        && namespace == "flux-system"
+        && source["name"] == "flux-system";
+    let advice = match (is_repository, release["metadata"]["name"] == app.name) {
+        (true, true) => return None,
+        (true, false) => format!(
+            "For a chart in your repository, name the release `{}`.",
+            app.name
+        ),
+        (false, _) => "Add an OCIRepository or a HelmRepository to the app.".to_owned(),
+    };
+    Some((
+        "spec",
+        format!("the cluster refuses a chart from `{namespace}`. {advice}"),
+    ))
+}
+
+fn database_problem(app: &App<'_, '_>, cluster: &Json) -> Option<(&'static str, String)> {
+    let mut policies = app.in_namespace("CiliumNetworkPolicy");
+    if !policies.any(|it| it.object.name() == POSTGRES) {
+        let message = format!(
+            "no network policy lets the operator manage this database. Set `apps.{}.postgres`.",
+            app.name
+        );
+        return Some(("kind", message));
+    }
+    let mut plugins = items(&cluster["spec"]["plugins"]);
+    let has_backups = plugins.any(|it| it["parameters"]["barmanObjectName"] == "backups");
+    if has_backups
+        && app
+            .in_namespace("ObjectStore")
+            .all(|it| it.object.name() != "backups")
+    {
+        let message = "this environment has no bucket for backups. Remove `spec.plugins`, and the ScheduledBackup.";
+        return Some(("spec.plugins", message.to_owned()));
+    }
+    (has_backups && cluster["metadata"]["name"] != POSTGRES).then(|| {
+        let message =
+            format!("only the Cluster `{POSTGRES}` can use the app's bucket. Give it that name.");
+        ("metadata.name", message)
     })
 }

@@ -4,7 +4,7 @@ use inferadb_fleet::checks::{Subject, admits_ingress};
 use inferadb_fleet::kubernetes::object::Object;
 use serde_json::{Value as Json, json};
 
-use super::{App, Obstacle, items, pod_template};
+use super::{App, Obstacle, containers, items, pod_template};
 use crate::names::GATEWAY_NAMESPACE;
 use crate::settings::hosts_overlap;
 
@@ -45,17 +45,20 @@ pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
             _ => {}
         }
     }
-    let Some(health) = app.platform("HTTPRoute", &format!("health-{}", app.name)) else {
-        return obstacles;
-    };
-    // A Helm release can have the route and the Service, and is not always rendered.
-    if app.objects().any(|it| it.object.kind() == "HelmRelease") {
+    let has_hosts = app
+        .platform("NetworkPolicy", &format!("app-{}", app.name))
+        .is_some();
+    // A chart can have the route and the Service.
+    if !has_hosts || app.unrendered_releases().next().is_some() {
         return obstacles;
     }
     let mut report = |message| obstacles.push((app.layer, "spec.path".to_owned(), message));
     if !has_route {
         report("the app has `hosts`, but no route. Add an HTTPRoute or a Canary.".to_owned());
     }
+    let Some(health) = app.platform("HTTPRoute", &format!("health-{}", app.name)) else {
+        return obstacles;
+    };
     let backend = &health["spec"]["rules"][0]["backendRefs"][0];
     if backend_of(app, backend).is_none() {
         report(format!(
@@ -138,6 +141,9 @@ fn unreachable(app: &App<'_, '_>, backend: &Json) -> Option<String> {
     }
     let name = backend["name"].as_str().unwrap_or_default();
     let Some((workloads, port)) = backend_of(app, backend) else {
+        if app.unrendered_releases().next().is_some() {
+            return None;
+        }
         return Some(format!(
             "no Service `{name}` with the port {} selects pods of the app. Correct the route or \
              the Service.",
@@ -162,7 +168,7 @@ fn unreachable(app: &App<'_, '_>, backend: &Json) -> Option<String> {
         },
         "spec": { "containers": [] },
     }));
-    let objects: Vec<&Object> = app.cluster.iter().map(|subject| subject.object).collect();
+    let objects = app.cluster_objects();
     let primaries: Vec<Object> = workloads
         .iter()
         .filter_map(|it| primary_of(app, it.object))
@@ -182,8 +188,7 @@ fn unreachable(app: &App<'_, '_>, backend: &Json) -> Option<String> {
 /// A container can listen on a number without declaring any port.
 fn may_listen(workload: &Json, port: &Json) -> bool {
     let pod = pod_template(workload).map_or(&Json::Null, |(template, _)| &template["spec"]);
-    let containers = items(&pod["initContainers"]).chain(items(&pod["containers"]));
-    let declared: Vec<&Json> = containers.flat_map(|it| items(&it["ports"])).collect();
+    let declared: Vec<&Json> = containers(pod).flat_map(|it| items(&it["ports"])).collect();
     declared.is_empty() && port.is_number()
         || declared
             .iter()
@@ -210,7 +215,10 @@ fn primary_of(app: &App<'_, '_>, target: &Object) -> Option<Object> {
 
 /// Returns the workloads behind a Service's port, and the name or number of their own port. Flagger
 /// creates the Service of a Canary.
-fn backend_of<'c>(app: &App<'c, '_>, backend: &Json) -> Option<(Vec<Subject<'c>>, &'c Json)> {
+pub(super) fn backend_of<'c>(
+    app: &App<'c, '_>,
+    backend: &Json,
+) -> Option<(Vec<Subject<'c>>, &'c Json)> {
     let workloads = |is_selected: &dyn Fn(&Object, &Json) -> bool| -> Vec<Subject<'c>> {
         let matches = |it: &Subject<'c>| {
             pod_template(&it.object.0).is_some_and(|(template, _)| is_selected(it.object, template))
@@ -239,7 +247,7 @@ fn backend_of<'c>(app: &App<'c, '_>, backend: &Json) -> Option<(Vec<Subject<'c>>
             (workloads(&has_labels), port)
         };
     // Operators and Helm releases create pods that no manifest shows.
-    let may_have_others = app.layer.object.0["spec"]["serviceAccountName"].is_null();
+    let may_have_others = !app.is_tenant() || app.unrendered_releases().next().is_some();
     (may_have_others || !workloads.is_empty()).then(|| (workloads, target(port)))
 }
 

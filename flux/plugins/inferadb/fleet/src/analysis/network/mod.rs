@@ -8,13 +8,13 @@ mod access;
 mod cilium;
 mod default_deny;
 mod endpoints;
-mod ingress;
 mod inventory;
 mod kinds;
 mod kubernetes;
 mod policy;
 mod ports;
 mod problem;
+mod queries;
 mod selector;
 mod summary;
 mod workloads;
@@ -28,8 +28,8 @@ use crate::kubernetes::object::{Object, ObjectId};
 use access::Group;
 pub(crate) use default_deny::DefaultDeny;
 use endpoints::Endpoint;
-pub use ingress::admits_ingress;
 use inventory::Inventory;
+pub use queries::{admits_api_server, admits_ingress, reaches_api_server, selects_pods};
 
 /// Lines of a summary for each effect.
 const MAX_LINES: usize = 20;

@@ -25,7 +25,7 @@ pub(super) fn is_tolerated(object: &Object, pointer: &str) -> bool {
 fn is_quantity(pointer: &str) -> bool {
     matches!(
         pointer.rsplit('/').take(2).collect::<Vec<_>>()[..],
-        [_, "limits" | "overhead" | "requests"]
+        [_, "hard" | "limits" | "overhead" | "requests"]
             | ["averageValue" | "divisor" | "sizeLimit" | "tolerance", _]
             | ["value", "target"]
     )

@@ -221,6 +221,8 @@ pub(super) struct ClusterChanges {
     pub(super) network: network::Report,
     /// Changes that are not those of one object.
     pub(super) notes: Vec<String>,
+    /// How many of `notes` are about a workload that loses all its pods.
+    pub(super) workloads_without_pods: usize,
 }
 
 impl ClusterChanges {
@@ -265,6 +267,13 @@ impl Report {
         let counts = [
             (findings.count(), "new finding"),
             (rejections.count(), "rejected update"),
+            (
+                self.clusters
+                    .iter()
+                    .map(|it| it.workloads_without_pods)
+                    .sum(),
+                "stopped workload",
+            ),
         ];
         let counts = counts.into_iter().filter(|(number, _)| *number > 0);
         let counts: Vec<String> = counts.map(|(number, noun)| count(number, noun)).collect();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::canaries;
 use super::changes::{Change, ChangeKind, ClusterChanges, Failure, NotCompared};
 use super::deletions::{DataKinds, Deletions, Verdict, Verdicts};
 use super::guarded_settings::GuardedSetting;
@@ -89,6 +90,9 @@ impl Comparison<'_> {
                 .notes
                 .extend(guarded.filter_map(|setting| setting.check(before, after)));
             changes.notes.extend(unapplied::notes(before, after));
+            let without_pods = canaries::workloads_without_pods(before, after);
+            changes.workloads_without_pods = without_pods.len();
+            changes.notes.extend(without_pods);
             self.add_resumed(&mut changes);
             self.add_redirection(&mut changes);
             self.add_conflicts(&mut changes);

@@ -4,6 +4,7 @@
 //! `rejections` for what Flux and the API server make of them. `new_findings` checks both sides.
 //! `inputs` accounts for each changed file whose effect they do not show. `formats` prints the result.
 
+mod canaries;
 mod changes;
 mod cluster_pairs;
 mod comment;

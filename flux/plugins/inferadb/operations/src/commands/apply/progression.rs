@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use inferadb_environment::cluster_file::ClusterFile;
-use inferadb_environment::{Environment, Stage, Step};
+use inferadb_environment::settings::Order;
+use inferadb_environment::{Environment, SecretFiles, Stage, Step};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_note, print_warning};
 
@@ -85,7 +86,9 @@ impl<'a> Progression<'a> {
         keys.extend(&in_store);
         if let Some(note) = preview::lost_access(deployment.name(), &keys) {
             let stored = store.list().await?;
-            let keys: Vec<&str> = stored.iter().map(|it| it.key.as_str()).collect();
+            let mut keys: Vec<&str> = stored.iter().map(|it| it.key.as_str()).collect();
+            // The age keys of the apps are new.
+            keys.retain(|key| !key.starts_with(&SecretFiles::key_of("")));
             print_warning(&format!("{note} They are {}.", keys.join(", ")));
         }
         // Until a cluster has the new key, it keeps the secrets that it has. A new cluster gets the
@@ -172,7 +175,8 @@ impl<'a> Progression<'a> {
         // succeed. A revert has neither, and must not wait for it.
         let runs_terraform = planned.as_ref().is_some_and(|it| !it.plan.is_empty());
         let mut keys = changes.iter().flat_map(|it| &it.keys);
-        let needs_preparation = runs_terraform || keys.any(|it| it.key() == "dns_record");
+        let needs_preparation = runs_terraform
+            || keys.any(|it| it.has_order(Order::PublicName) || it.has_order(Order::Hosts));
         if let Some(baseline) = unfinished.take_if(|it| it.is_preparation && needs_preparation) {
             let branch = self.deployment().fetch_branch().await?;
             if let stopped @ Verdict::Stopped(..) = self.verify(cluster, &baseline, &branch).await {
@@ -252,6 +256,11 @@ impl<'a> Progression<'a> {
                 let unused = deployment.unused_in_home(cluster).await?;
                 unused.delete_records(deployment).await?;
                 unused.delete_keys_and_telemetry(deployment).await?;
+                // Terraform has created an app's bucket, or an app has left its earlier region.
+                let mut changes = self.environment.changes(&cluster.region).into_iter();
+                if changes.any(|it| it.key().starts_with("apps")) {
+                    Box::pin(deployment.complete_regions()).await?;
+                }
                 format!("Apply the changes of {name}")
             }
             Stage::CleanUp => {

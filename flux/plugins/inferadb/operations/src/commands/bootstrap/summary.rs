@@ -31,7 +31,7 @@ pub(super) struct Summary {
     /// Whether the infrastructure can only be planned later, when the DNS zone exists.
     awaits_zone: bool,
     dns_warnings: Vec<String>,
-    new_secrets: Vec<&'static str>,
+    new_secrets: Vec<String>,
     installs_flux: Vec<String>,
     /// The costs of the whole environment in US dollars, by item.
     monthly_costs: Vec<Cost>,

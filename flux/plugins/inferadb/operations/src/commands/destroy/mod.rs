@@ -2,6 +2,7 @@
 
 mod outcome;
 mod region;
+mod volumes;
 
 use clap::Args;
 use inferadb_terminal::Status;
@@ -16,12 +17,14 @@ use crate::progress::Step;
 use crate::prompt;
 use outcome::Outcome;
 use region::Deletion;
+use volumes::Volumes;
 
 /// Delete the clusters of an environment, keep its backups, and list what remains.
 ///
-/// Shows what it deletes, and asks you to type the environment's name. Volumes, logs and metrics
-/// are deleted too. The backups, the secrets with their master key, the state buckets and the DNS
-/// zone remain, and `bootstrap` uses them again. If the command is interrupted, run it again.
+/// Shows what it deletes, and asks you to type the environment's name. Logs, metrics and the
+/// platform's volumes are deleted too. The backups, the secrets with their master key, the state
+/// buckets and the DNS zone remain, and `bootstrap` uses them again. In a cloud, the volumes of your
+/// apps remain as well. If the command is interrupted, run it again.
 ///
 /// It only deletes a single region while another one serves the same or newer data. It first ends
 /// the replication to that region, and saves data that only that region has.
@@ -51,6 +54,9 @@ pub struct DestroyArgs {
     /// Also delete the backups, and their replicas in the same account
     #[arg(long)]
     delete_backups: bool,
+    /// Also delete the volumes of your apps
+    #[arg(long)]
+    delete_volumes: bool,
     /// Delete the region even if its database cannot be read, and may have newer data
     #[arg(long, requires = "region")]
     lost: bool,
@@ -89,6 +95,10 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     for cluster in &clusters {
         deletions.extend(Deletion::plan(&deployment, cluster, &step).await?);
     }
+    let mut volumes = Vec::new();
+    for cluster in &clusters {
+        volumes.push(Box::pin(Volumes::find(&deployment, cluster, args.delete_volumes)).await?);
+    }
     let at_home = deployment.leftovers(&clusters).await?;
     drop(step);
 
@@ -96,25 +106,15 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
         at_home.objects().len() + deletions.iter().map(Deletion::resources).sum::<usize>();
     let is_on_docker = deployment.is_on_docker();
     if resources > 0
+        || volumes.iter().any(Volumes::has_deletions)
         || retirement.as_ref().is_some_and(Retirement::has_changes)
         || (is_on_docker && dev_registry::has_leftovers(&deployment).await?)
     {
-        let names: Vec<&str> = clusters
+        print_message(&describe(&deployment, &clusters, resources, args));
+        volumes
             .iter()
-            .map(|cluster| cluster.name.as_str())
-            .collect();
-        let data = if deployment.settings().has_database() {
-            "the database and all volumes"
-        } else {
-            "all volumes"
-        };
-        print_message(&format!(
-            "This deletes {} {}: {}, with {data}.{}",
-            names.join(" and "),
-            deployment.place(&clusters),
-            count(resources, "resource"),
-            describe_backups(&deployment, args)
-        ));
+            .flat_map(Volumes::lines)
+            .for_each(|line| print_message(&line));
         retirement.iter().for_each(Retirement::show);
         confirm(name, args.confirm.as_deref()).await?;
         if is_on_docker {
@@ -124,6 +124,9 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             at_home.delete_records(&deployment).await?;
             for deletion in deletions {
                 deletion.apply(&deployment, args.delete_backups).await?;
+            }
+            for volumes in &volumes {
+                volumes.delete(&deployment).await?;
             }
             Ok(())
         });
@@ -148,7 +151,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     if args.delete_backups {
         kept_backups::delete(&deployment, region).await?;
     }
-    let outcome = Outcome::read(&deployment, &clusters, region, resources).await?;
+    let outcome = Outcome::read(&deployment, &clusters, &volumes, region, resources).await?;
     args.output.print(&outcome)?;
     if is_on_docker && let Some(advice) = dev_registry::cache_advice().await? {
         print_note(&advice);
@@ -179,8 +182,43 @@ async fn select<'a>(deployment: &'a Deployment, region: Option<&str>) -> Result<
     Ok(vec![cluster])
 }
 
+fn describe(
+    deployment: &Deployment,
+    clusters: &[&Cluster],
+    resources: usize,
+    args: &DestroyArgs,
+) -> String {
+    let names: Vec<&str> = clusters.iter().map(|it| it.name.as_str()).collect();
+    let has_apps = !deployment.settings().apps.is_empty() && !deployment.is_on_docker();
+    let volumes = if has_apps {
+        "the platform's volumes"
+    } else {
+        "all volumes"
+    };
+    let database = if deployment.settings().has_database() {
+        "the database and "
+    } else {
+        ""
+    };
+    format!(
+        "This deletes {} {}: {}, with {database}{volumes}.{}",
+        names.join(" and "),
+        deployment.place(clusters),
+        count(resources, "resource"),
+        describe_backups(deployment, args)
+    )
+}
+
 fn describe_backups(deployment: &Deployment, args: &DestroyArgs) -> &'static str {
-    match (deployment.environment.has_backups(), args.delete_backups) {
+    let environment = &deployment.environment;
+    let mut of_apps = environment
+        .regions()
+        .iter()
+        .flat_map(|it| environment.app_buckets(it));
+    match (
+        environment.has_backups() || of_apps.next().is_some(),
+        args.delete_backups,
+    ) {
         (false, _) => " It has no backups.",
         (true, false) => " It keeps the backups and the secrets.",
         (true, true) if deployment.settings().lost_regions.is_empty() => {

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use inferadb_terminal::error::Result;
 use serde::Serialize;
 
+use super::volumes::Volumes;
 use crate::deployment::{Deployment, Remainder, kept_backups};
 use crate::inventory::Cluster;
 use crate::output::{Report, Table};
@@ -32,6 +33,7 @@ impl Outcome {
     pub(super) async fn read(
         deployment: &Deployment,
         clusters: &[&Cluster],
+        volumes: &[Volumes<'_>],
         region: Option<&str>,
         deleted: usize,
     ) -> Result<Self> {
@@ -51,6 +53,9 @@ impl Outcome {
                     });
                 }
             }
+        }
+        for volumes in volumes {
+            remaining.extend(volumes.remainders(deployment).await?);
         }
         if region.is_none() {
             remaining.extend(deployment.shared_remainders().await?);
@@ -117,15 +122,28 @@ impl Report for Outcome {
                 table.text()
             )
         };
+        if self.remaining.iter().any(|it| it.kind == "volume") {
+            let _ = writeln!(
+                text,
+                "\nTo delete the volumes, run `flux inferadb destroy {name} --delete-volumes`."
+            );
+        }
         if !self.kept_backups.is_empty() {
+            let mut buckets = self.kept_backups.iter();
+            let has_database = buckets.any(|it| kept_backups::is_of_foundationdb(it));
             let _ = writeln!(
                 text,
                 "\nThe backups in {} remain too{}. They do not expire, and are \
-                 billed by size. They need the secret `control`. To delete them, run `flux \
+                 billed by size.{} To delete them, run `flux \
                  inferadb destroy {name} --delete-backups`.",
                 self.kept_backups.join(" and "),
-                if self.has_replicas {
+                if self.has_replicas && has_database {
                     ", with their replicas"
+                } else {
+                    ""
+                },
+                if has_database {
+                    " They need the secret `control`."
                 } else {
                     ""
                 }

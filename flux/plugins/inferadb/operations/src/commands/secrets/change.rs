@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use inferadb_environment::SecretFiles;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::rotation::authority;
 use crate::secret::Secret;
-use crate::secret_store::Properties;
 use crate::secret_store::catalog::{self, Entry, SECRETS};
+use crate::secret_store::{Properties, app_of_key};
 
 const MASTER_KEY: &str = "master_key";
 
@@ -16,6 +17,19 @@ pub(super) fn entry(key: &str) -> Result<&'static Entry> {
     // People know the master key by several names, such as that of its Secret.
     if key.to_lowercase().contains("master") {
         return Err(refuse_master_key());
+    }
+    if let Some((app, _)) = app_of_key(key) {
+        return Err(
+            Error::new(format!("`{key}` belongs to an app")).next(format!(
+                "Run `flux inferadb secrets set ENV {app} VARIABLE`."
+            )),
+        );
+    }
+    if key.starts_with(&SecretFiles::key_of("")) {
+        return Err(
+            Error::new(format!("`{key}` only decrypts the files of an app"))
+                .next("`apply` replaces it when a person leaves `secret_recipients`."),
+        );
     }
     SECRETS
         .iter()

@@ -1,6 +1,6 @@
 //! `flux inferadb secrets export`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -16,11 +16,12 @@ use crate::output::{OutputArgs, Report};
 use crate::process::Program;
 use crate::process::blocking;
 use crate::provider::Provider;
+use crate::rotation::authority;
 use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;
-use crate::secret_store::{Properties, SecretStore, export_marker, expose};
+use crate::secret_store::{Properties, SecretStore, app_of_key, export_marker, expose, key_of_app};
 
-/// Write the secrets of an environment to a file that only the recipients can decrypt.
+/// Write the secrets of an environment and its apps to a file that only the recipients can decrypt.
 ///
 /// Backups are useless without control's master key, so keep this file outside the cloud account. The
 /// command needs the program `age`, and never replaces that file. It notes the time in
@@ -63,14 +64,20 @@ struct Exported<'a> {
 
 pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
     let store = open_store(&args.repository, &args.environment).await?;
+    let fleet = Fleet::open(&args.repository)?;
+    let clusters = fleet.environment(&args.environment)?;
     let mut secrets = BTreeMap::new();
     for entry in SECRETS {
         let properties = store.get(entry.key).await?.unwrap_or_default();
+        let is_needed = clusters.iter().any(|cluster| match entry.key {
+            authority::KEY => cluster.has_database(),
+            _ => cluster.has_inferadb(),
+        });
         // Nobody would notice an incomplete export until the account is lost.
         if let Some(missing) = entry
             .generated
             .iter()
-            .find(|name| !properties.contains_key(**name))
+            .find(|name| is_needed && !properties.contains_key(**name))
         {
             return Err(Error::new(format!(
                 "the store has no `{missing}` in `{}`",
@@ -84,6 +91,18 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
         if !properties.is_empty() {
             secrets.insert(entry.key, properties);
         }
+    }
+    // A cloud's list can lack the newest keys.
+    let apps = clusters.iter().flat_map(|cluster| cluster.apps.keys());
+    let listed = store.list().await?.into_iter().map(|stored| stored.key);
+    let of_apps: BTreeSet<String> = apps.map(|app| key_of_app(app)).chain(listed).collect();
+    for key in of_apps.iter().filter(|key| app_of_key(key).is_some()) {
+        secrets.extend(store.get(key).await?.map(|it| (key.as_str(), it)));
+    }
+    if secrets.is_empty() {
+        return Err(
+            Error::new(format!("{} has no secrets", args.environment)).next("Nothing was written.")
+        );
     }
     let encrypted = encrypt(args, &secrets).await?;
     let file = args.file.clone();

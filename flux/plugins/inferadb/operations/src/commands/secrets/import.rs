@@ -13,8 +13,8 @@ use crate::inventory::RepositoryArgs;
 use crate::output::{OutputArgs, Report};
 use crate::process::blocking;
 use crate::secret::Secret;
-use crate::secret_store::Properties;
 use crate::secret_store::catalog::SECRETS;
+use crate::secret_store::{Properties, app_of_key};
 
 /// Create the secrets that the store does not have, from a decrypted export on standard input.
 ///
@@ -99,7 +99,13 @@ fn read_export() -> Option<Export<Properties>> {
     }
     let text = Secret::from(std::io::read_to_string(input).ok()?);
     let export: Export<Properties> = serde_json::from_str(text.expose()).ok()?;
-    let is_known = |key: &String| SECRETS.iter().any(|entry| entry.key == key);
+    let is_known = |key: &String| match app_of_key(key) {
+        // They become paths.
+        Some(names) => <[&str; 2]>::from(names)
+            .iter()
+            .all(|it| !it.is_empty() && !it.starts_with('.') && !it.contains('/')),
+        None => SECRETS.iter().any(|entry| entry.key == key),
+    };
     // Only an environment with InferaDB has these two.
     let is_complete = match export.secrets.get("control") {
         Some(control) => control.contains_key("master_key"),

@@ -5,14 +5,16 @@ mod export;
 mod import;
 mod list;
 mod rotate;
+mod set;
 
 use clap::{Args, Subcommand};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 
-/// List, rotate, export and import the secrets in an environment's store.
+/// Set an app's secrets, and list, rotate, export and import those of an environment.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
+  flux inferadb secrets set production shop SECRET_KEY
   flux inferadb secrets list
   flux inferadb secrets rotate staging engine")]
 pub struct SecretsArgs {
@@ -28,6 +30,7 @@ impl SecretsArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
+    Set(set::SetArgs),
     List(list::ListArgs),
     Rotate(Box<rotate::RotateArgs>),
     Export(export::ExportArgs),
@@ -36,6 +39,7 @@ enum Action {
 
 pub(crate) async fn run(args: &SecretsArgs) -> Result<Status> {
     match &args.action {
+        Action::Set(args) => Box::pin(set::run(args)).await,
         Action::List(args) => Box::pin(list::run(args)).await,
         Action::Rotate(args) => Box::pin(rotate::run(args)).await,
         Action::Export(args) => Box::pin(export::run(args)).await,

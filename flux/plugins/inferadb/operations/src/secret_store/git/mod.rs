@@ -13,7 +13,7 @@ use tokio::sync::Mutex;
 
 use self::files::Files;
 use super::age;
-use super::sops::Encrypted;
+use super::sops::{DOCUMENT, Encrypted};
 use super::values::{Properties, StoredKey, VersionId, changed_meanwhile};
 use crate::git::{BRANCH, Branch, Checkout, Draft, check_origin};
 use crate::process::{Program, blocking};
@@ -100,8 +100,7 @@ impl GitStore {
     ) -> Result<Vec<&'a str>> {
         let message = format!("Add secrets of {}", self.environment);
         let add = async |files: &mut Files| {
-            // Flux needs the clusters' key, even if there is no secret yet.
-            files.recipients().await?;
+            files.create_keys().await?;
             for (key, properties) in entries {
                 if !files.secrets.contains_key(*key) {
                     files.set(key, properties, None).await?;
@@ -114,6 +113,40 @@ impl GitStore {
         Ok(keys
             .filter(|key| !before.secrets.contains_key(*key))
             .collect())
+    }
+
+    pub(super) async fn edit(
+        &self,
+        key: &str,
+        edit: impl Fn(&mut Properties),
+    ) -> Result<Properties> {
+        let message = format!("Change {key} of {}", self.environment);
+        let set = async |files: &mut Files| {
+            let path = files.path(key);
+            let before = match files.secrets.get(key) {
+                Some(file) => file.decrypt(&path).await?,
+                None => Properties::new(),
+            };
+            if before.contains_key(DOCUMENT) {
+                return Err(
+                    Error::new(format!("`{path}` is not one Secret with text in `data`")).next(
+                        "Move its other values to another file, or change it with `sops edit`.",
+                    ),
+                );
+            }
+            let mut after = before.clone();
+            edit(&mut after);
+            if after != before {
+                files.set(key, &after, None).await?;
+            }
+            Ok(())
+        };
+        self.change(&message, true, set).await?;
+        Ok(self
+            .get_for_update(key)
+            .await?
+            .map(|(it, _)| it)
+            .unwrap_or_default())
     }
 
     /// Creates or replaces keys in one commit, each with a note that is not encrypted.

@@ -11,6 +11,8 @@ use serde_json::Value;
 /// A client for the proxy's socket.
 pub(crate) struct Api {
     socket: PathBuf,
+    /// A header line, or nothing for the administrator.
+    impersonation: String,
     /// The resource lists of API versions.
     resources: RefCell<HashMap<String, Value>>,
 }
@@ -47,7 +49,16 @@ impl Api {
     pub(crate) fn new(socket: PathBuf) -> Self {
         Self {
             socket,
+            impersonation: String::new(),
             resources: RefCell::default(),
+        }
+    }
+
+    /// Returns a client with the rights of the service account `NAMESPACE:NAME`.
+    pub(crate) fn as_account(&self, account: &str) -> Self {
+        Self {
+            impersonation: format!("Impersonate-User: system:serviceaccount:{account}\r\n"),
+            ..Self::new(self.socket.clone())
         }
     }
 
@@ -156,7 +167,8 @@ impl Api {
     ) -> Result<Response, String> {
         let head = format!(
             "{method} {path} HTTP/1.0\r\nHost: localhost\r\nAccept: application/json\r\n\
-             Content-Type: {content}\r\n"
+             Content-Type: {content}\r\n{}",
+            self.impersonation
         );
         let mut response = String::new();
         let mut exchange = || {

@@ -17,4 +17,5 @@ mod objects;
 mod pod_security;
 mod pod_templates;
 mod server;
+mod tenants;
 mod variants;

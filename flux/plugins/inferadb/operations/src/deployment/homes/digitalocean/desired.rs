@@ -6,6 +6,7 @@ use clouds::{BucketSpec, Grants};
 use inferadb_environment::settings::RetentionDays;
 use inferadb_environment::terraform::region_backend;
 use inferadb_environment::{Environment, Home, Region};
+use inferadb_terminal::error::Result;
 use serde_json::{Value as Json, json};
 
 use crate::deployment::Deployment;
@@ -123,6 +124,10 @@ pub(super) fn keys(
             ))
         });
     let mut keys: Vec<Key> = telemetry.collect();
+    let of_apps = environment
+        .app_buckets(region)
+        .filter(|(_, it)| exists(&it.name));
+    keys.extend(of_apps.map(|(app, bucket)| key(&format!("pg-{app}"), bucket.name)));
     let store_of = |region| {
         environment
             .backup_bucket(region)
@@ -141,13 +146,36 @@ pub(super) fn keys(
     keys
 }
 
-/// Returns the records that should point to the active region. InferaDB's has its deployed name,
+/// Returns the records of the names that a cluster should serve. InferaDB's has its deployed name,
 /// because a new one must wait until the gateways serve it.
-pub(super) fn records<'a>(deployment: &Deployment, cluster: &'a Cluster) -> Vec<DnsRecord<'a>> {
-    let apps = deployment.settings().app_records();
+pub(super) fn records_of<'a>(
+    deployment: &Deployment,
+    cluster: &'a Cluster,
+) -> Result<Vec<DnsRecord<'a>>> {
+    let apps = deployment
+        .settings()
+        .app_records(deployment.region(cluster)?);
     let apps = apps.filter_map(|(name, _)| DnsRecord::named(cluster, name));
-    DnsRecord::of_inferadb(cluster)
+    Ok(DnsRecord::of_inferadb(cluster)
         .into_iter()
         .chain(apps)
-        .collect()
+        .collect())
+}
+
+/// Returns all records, each with the cluster to which it should point. That is the active one,
+/// unless only other regions have the app.
+pub(super) fn records(deployment: &Deployment) -> Result<Vec<DnsRecord<'_>>> {
+    let mut records = records_of(deployment, deployment.fleet.active(deployment.name())?)?;
+    for cluster in deployment.clusters()? {
+        let mut own = records_of(deployment, cluster)?;
+        own.retain(|it| {
+            cluster
+                .inferadb
+                .as_ref()
+                .is_none_or(|services| services.dns_record != it.name())
+        });
+        own.retain(|it| records.iter().all(|other| other.name() != it.name()));
+        records.extend(own);
+    }
+    Ok(records)
 }

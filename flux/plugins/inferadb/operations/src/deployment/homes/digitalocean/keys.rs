@@ -1,5 +1,7 @@
 //! Compares the Spaces keys with the secret store, and creates what is missing.
 
+use std::collections::BTreeSet;
+
 use clouds::BucketKey;
 use inferadb_environment::Home;
 use inferadb_terminal::error::Result;
@@ -25,8 +27,11 @@ impl KeyPlan {
         } = deployment;
         let regions = || environment.regions().iter();
         let mut buckets = Vec::new();
-        for store in regions().filter_map(|region| environment.backup_bucket(region)) {
-            let cloud = HomeRegion::new(provider, Home::DigitalOcean, &store.region);
+        let of_apps = regions().flat_map(|region| environment.app_buckets(region));
+        let stores = regions().filter_map(|region| environment.backup_bucket(region));
+        let stores = stores.chain(of_apps.map(|(_, bucket)| bucket));
+        for place in stores.map(|it| it.region).collect::<BTreeSet<_>>() {
+            let cloud = HomeRegion::new(provider, Home::DigitalOcean, &place);
             buckets.extend(cloud.buckets().await?);
         }
         let exists = |name: &str| buckets.iter().any(|it| it == name);

@@ -35,8 +35,8 @@ impl<'a> Leftovers<'a> {
             key_names.extend(keys.into_iter().map(|key| key.name));
             found.add_telemetry(deployment, cluster, |_| true).await?;
             // An apply creates the records of new apps before a region has deployed them.
-            let mut records = desired::records(deployment, cluster);
-            records.extend(removed_records(deployment, cluster));
+            let mut records = desired::records_of(deployment, cluster)?;
+            records.extend(removed_records(deployment, cluster)?);
             found.add_records(deployment, records).await?;
         }
         found.with_keys(deployment, key_names).await
@@ -48,9 +48,21 @@ impl<'a> Leftovers<'a> {
         let has_left = |component| !deployment.settings().has(component);
         found.add_telemetry(deployment, cluster, has_left).await?;
         found
-            .add_records(deployment, removed_records(deployment, cluster))
+            .add_records(deployment, removed_records(deployment, cluster)?)
             .await?;
-        found.with_keys(deployment, Vec::new()).await
+        // The backups of an app stay, but nothing writes to them any more.
+        let kept: Vec<_> = deployment
+            .environment
+            .app_buckets(deployment.region(cluster)?)
+            .collect();
+        let deployed = cluster
+            .apps
+            .values()
+            .filter_map(|app| app.backup_bucket.as_ref());
+        let left = deployed.filter(|bucket| kept.iter().all(|(_, it)| it.name != bucket.name));
+        found
+            .with_keys(deployment, left.map(|it| it.name.clone()).collect())
+            .await
     }
 
     async fn add_telemetry(
@@ -140,14 +152,18 @@ fn place_of<'d>(deployment: &'d Deployment, bucket: &Bucket) -> HomeRegion<'d> {
     HomeRegion::new(&deployment.provider, Home::DigitalOcean, &bucket.region)
 }
 
-/// Returns the records of the hosts that a cluster has deployed, and the file no longer has.
-fn removed_records<'a>(deployment: &Deployment, cluster: &'a Cluster) -> Vec<DnsRecord<'a>> {
+/// Returns the records of the hosts that a cluster has deployed, and the file no longer gives it.
+fn removed_records<'a>(
+    deployment: &Deployment,
+    cluster: &'a Cluster,
+) -> Result<Vec<DnsRecord<'a>>> {
+    let region = deployment.region(cluster)?;
     let mut records = DnsRecord::of_apps(cluster);
     let settings = deployment.settings();
     let is_kept = |name: &str| {
-        settings.app_records().any(|(kept, _)| kept == name)
+        settings.app_records(region).any(|(kept, _)| kept == name)
             || settings.has_inferadb() && settings.dns_record == name
     };
     records.retain(|record| !is_kept(record.name()));
-    records
+    Ok(records)
 }

@@ -63,19 +63,18 @@ impl HomePlan {
 
     async fn compare_dns(&mut self, deployment: &Deployment) -> Result<()> {
         let provider = &deployment.provider;
-        let active = deployment.fleet.active(deployment.name())?;
         if deployment.zone().await?.is_none() {
             self.zone = deployment.domain().map(str::to_owned);
         }
-        for record in desired::records(deployment, active) {
+        for record in desired::records(deployment)? {
             match record.target(provider).await? {
                 Target::Cluster => {}
                 Target::Missing => self.records.push(record.fqdn()),
                 Target::Other(value) => self.warnings.push(format!(
                     "{} points to {value}, which is not the ingress of {}. Run `git pull`. If that \
-                 region is still the active one, delete the record and apply again.",
+                 region should still serve the name, delete the record and apply again.",
                     record.fqdn(),
-                    active.name
+                    record.cluster.name
                 )),
             }
         }
@@ -157,9 +156,9 @@ fn cannot_lock(bucket: &Bucket, problem: &str) -> Error {
     )
 }
 
-/// Creates the public records that are missing, if the active region exists.
+/// Creates the public records that are missing, if their regions exist.
 pub(super) async fn create_records(deployment: &Deployment) -> Result<()> {
-    for record in desired::records(deployment, deployment.fleet.active(deployment.name())?) {
+    for record in desired::records(deployment)? {
         record.create(&deployment.provider).await?;
     }
     Ok(())

@@ -1,0 +1,8 @@
+from django.db import models
+
+
+class Note(models.Model):
+    key = models.TextField(unique=True)
+    text = models.TextField()
+    words = models.IntegerField(null=True)
+    release = models.TextField(null=True, default="1.1.0")

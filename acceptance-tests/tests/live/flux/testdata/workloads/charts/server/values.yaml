@@ -1,0 +1,2 @@
+podSecurityContext: {}
+securityContext: {}

@@ -1,0 +1,5 @@
+# For an app with `hosts`, unless its `health` is `none`.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - route.yaml

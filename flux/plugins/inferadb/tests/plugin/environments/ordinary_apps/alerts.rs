@@ -1,0 +1,146 @@
+//! Prometheus evaluates the rules for the volumes, Jobs and databases of apps.
+
+use serde_json::{Value, json};
+
+use super::shop;
+use crate::environments::app_alerts::{assert_rules, series};
+use crate::environments::user::User;
+
+const LAST_BACKUP: &str = "barman_cloud_cloudnative_pg_io_last_available_backup_timestamp";
+const LAST_FAILURE: &str = "barman_cloud_cloudnative_pg_io_last_failed_backup_timestamp";
+
+/// Each series has a name, further labels and values. `alert` is the only one that fires in `minute`.
+fn case(name: &str, inputs: &[(&str, &str, &str)], minute: u32, alert: Option<&str>) -> Value {
+    let inputs = inputs.iter().map(|(name, labels, values)| {
+        series(name, &format!(r#"namespace="shop", {labels}"#), values)
+    });
+    let firing = alert.iter().map(|alert| {
+        let labels = format!(r#"{{alertname="{alert}", namespace="shop", severity="critical"}}"#);
+        json!({ "labels": labels, "value": 1 })
+    });
+    json!({
+        "name": name,
+        "interval": "1m",
+        "input_series": inputs.collect::<Value>(),
+        "promql_expr_test": [{
+            "expr": r#"count by (alertname, namespace, severity) (ALERTS{alertstate="firing"})"#,
+            "eval_time": format!("{minute}m"),
+            "exp_samples": firing.collect::<Value>(),
+        }],
+    })
+}
+
+fn volumes_and_jobs() -> Vec<Value> {
+    let claim = r#"persistentvolumeclaim="data""#;
+    let volume = |free| {
+        [
+            ("kubelet_volume_stats_capacity_bytes", claim, "100x60"),
+            ("kubelet_volume_stats_available_bytes", claim, free),
+        ]
+    };
+    let failed = ("kube_job_failed", r#"job_name="a", condition="true""#, "1x60");
+    let owner = r#"job_name="a", owner_kind="CronJob", owner_name="report""#;
+    let of_cron_job = |last_success| {
+        let time = "kube_cronjob_status_last_successful_time";
+        [
+            failed,
+            ("kube_job_owner", owner, "1x60"),
+            ("kube_job_created", r#"job_name="a""#, "100x60"),
+            (time, r#"cronjob="report""#, last_success),
+        ]
+    };
+    vec![
+        case("enough space", &volume("11x60"), 30, None),
+        case("filling", &volume("9x60"), 30, Some("AppVolumeFilling")),
+        case("a migration", &[failed], 30, Some("AppJobFailed")),
+        case("last run", &of_cron_job("50x60"), 30, Some("AppJobFailed")),
+        case("an earlier run", &of_cron_job("200x60"), 30, None),
+    ]
+}
+
+fn databases() -> Vec<Value> {
+    let pod = r#"pod="postgres-1""#;
+    let up = ("cnpg_collector_up", pod, "1x1700");
+    let backups = |failure| [up, (LAST_BACKUP, pod, "60x1700"), (LAST_FAILURE, pod, failure)];
+    let archive = |count| {
+        let waiting = r#"pod="postgres-1", value="ready""#;
+        [
+            ("cnpg_collector_pg_wal_archive_status", waiting, "3x60"),
+            ("cnpg_pg_stat_archiver_archived_count", pod, count),
+        ]
+    };
+    let (old, stalled) = (Some("PostgresBackupOld"), Some("PostgresArchivingStalled"));
+    vec![
+        case("an earlier failure", &backups("30x1700"), 26 * 60, None),
+        case("failed", &backups("90x60"), 30, Some("PostgresBackupFailed")),
+        case("no schedule", &backups("0x1700"), 28 * 60, old),
+        case("no plugin", &[up], 70, old),
+        case("a busy archiver", &archive("0+1x60"), 30, None),
+        case("a stuck archiver", &archive("7x60"), 30, stalled),
+    ]
+}
+
+#[test]
+#[ignore = "needs kustomize, promtool"]
+fn a_risk_to_the_data_of_an_app_pages() {
+    let cases = [volumes_and_jobs(), databases()].concat();
+    assert_rules(&shop("--postgres"), &["apps", "postgres"], &cases);
+}
+
+/// Otherwise, Prometheus would give all its series the namespace of the object.
+#[test]
+#[ignore = "needs kustomize"]
+fn only_the_monitors_of_apps_are_confined_to_their_namespace() {
+    for home in ["aws", "digitalocean", "gcp"] {
+        let user = User::new();
+        let options = "--image-repository ghcr.io/acme --image-signer https://github.com/acme/sign \
+                       --with tailscale,postgres --set apps.shop.hosts=[example.com]";
+        user.init_for_apps("production", home, options);
+        let objects = user.objects("qa-fra1");
+        let values = &objects.get("HelmRelease", "kube-prometheus-stack")["spec"]["values"];
+        let spec = &values["prometheus"]["prometheusSpec"];
+        assert_eq!(spec["enforcedNamespaceLabel"], "namespace");
+        let excluded = spec["excludedFromEnforcement"].as_array().unwrap();
+        for kind in ["PodMonitor", "Probe", "PrometheusRule", "ServiceMonitor"] {
+            for object in objects.of_kind(kind) {
+                let entry = json!({
+                    "group": "monitoring.coreos.com",
+                    "resource": format!("{}s", kind.to_lowercase()),
+                    "namespace": object["metadata"]["namespace"],
+                });
+                assert!(excluded.contains(&entry), "{home}: {entry}");
+            }
+        }
+    }
+}
+
+/// Alertmanager gives an alert to the receiver of its route, or else to that of the root.
+#[test]
+#[ignore = "needs kustomize"]
+fn every_alert_has_a_recipient_with_each_kind_of_receiver() {
+    let email = r#"{"to":"a@example.com","from":"b@example.com","smtp_host":"smtp.example.com","smtp_port":2587,"smtp_username":"b"}"#;
+    for (kind, value) in [
+        ("webhook", "true"),
+        ("slack", "true"),
+        ("pagerduty", "true"),
+        ("email", email),
+    ] {
+        let user = User::new();
+        let options = format!("--components monitoring --set alerts.{kind}={value}");
+        user.init_for_apps("production", "digitalocean", &options);
+        let objects = user.objects("qa-fra1");
+        let values = &objects.get("HelmRelease", "kube-prometheus-stack")["spec"]["values"];
+        let config = &values["alertmanager"]["config"];
+        let root = &config["route"];
+        for route in root["routes"].as_array().unwrap().iter().chain([root]) {
+            let name = route.get("receiver").unwrap_or(&root["receiver"]);
+            let mut receivers = config["receivers"].as_array().unwrap().iter();
+            let receiver = receivers.find(|it| it["name"] == *name).unwrap();
+            assert!(
+                receiver[format!("{kind}_configs")][0].is_object()
+                    || route["matchers"] == json!([r#"alertname = "Watchdog""#]),
+                "{kind}: {route}"
+            );
+        }
+    }
+}

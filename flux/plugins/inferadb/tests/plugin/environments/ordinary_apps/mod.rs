@@ -1,0 +1,23 @@
+//! Apps as people write them, on the README's production.
+
+mod alerts;
+mod findings;
+mod manifests;
+mod pull_requests;
+
+use super::user::User;
+
+const SHOP: &str =
+    "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8000 --user 1000 --host example.com";
+
+/// Returns the README's production, with an app that has these further options.
+fn shop(options: &str) -> User {
+    let user = User::new();
+    user.init_for_apps(
+        "production",
+        "digitalocean",
+        "--components monitoring,canaries",
+    );
+    user.succeeds(&format!("{SHOP} {options}"));
+    user
+}

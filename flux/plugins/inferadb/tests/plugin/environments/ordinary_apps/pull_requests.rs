@@ -1,0 +1,58 @@
+//! The check of a pull request fails for a change that loses data or all pods.
+
+use super::shop;
+use crate::environments::user::User;
+
+/// Commits the files, and returns the output of the failed check.
+#[track_caller]
+fn failed_check(user: &User) -> String {
+    user.repo.commit();
+    let ran = user.run("plan qa --offline --base HEAD^");
+    assert_eq!(ran.code, 1, "{ran:?}");
+    ran.out + &ran.err
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn deleting_data_needs_a_line_in_a_commit() {
+    let user = shop("--postgres");
+    user.repo.commit();
+    user.edit("apps/qa/shop/kustomization.yaml", "  - postgres.yaml\n", "");
+    let report = failed_check(&user);
+    let (_, line) = report.split_once("`Accept-Data-Loss:").unwrap();
+    let line = format!("Accept-Data-Loss:{}", line.split('`').next().unwrap());
+    for (line, code) in [("Accept-Data-Loss: other/postgres", 1), (&line, 0)] {
+        user.repo
+            .git(&["commit", "--amend", "-m", "Remove it", "-m", line]);
+        let ran = user.run("plan qa --offline --base HEAD^");
+        assert_eq!(ran.code, code, "{line}: {ran:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn removing_a_region_of_an_app_deletes_its_data() {
+    let user = shop("--volume /data");
+    user.init("qa --region lon1");
+    user.init("qa --set apps.shop.regions=[fra1,lon1]");
+    user.deploy();
+    user.repo.commit();
+    user.init("qa --set apps.shop.regions=[fra1]");
+    assert!(failed_check(&user).contains("Accept-Data-Loss: shop/data"));
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn removing_a_canary_must_leave_pods() {
+    let user = shop("--canary");
+    user.repo.commit();
+    let route = shop("").read("apps/qa/shop/route.yaml");
+    user.repo.write("apps/qa/shop/canary.yaml", &route);
+    let deployment = "apps/qa/shop/deployment.yaml";
+    user.edit(deployment, "name: shop-primary", "name: shop");
+    let report = failed_check(&user);
+    assert!(report.contains("no pods"), "{report}");
+
+    user.edit(deployment, "spec:\n", "spec:\n  replicas: 2\n");
+    user.succeeds("plan qa --offline --base HEAD^");
+}
