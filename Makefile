@@ -119,17 +119,19 @@ drill-programs:
 	@mkdir -p .build/drill
 	cp .build/bin/helm target/debug/terraform-provider-inferadb target/debug/flux-inferadb .build/drill
 
-BENCH := startup configs upgrade scale fleet
+BENCH := startup configs upgrade scale fleet bootstrap
 PEERS_startup := terraform-provider-time
 PEERS_configs := machinery
 PEERS_fleet := kustomize kubectl flate
+PEERS_bootstrap := terraform helm kustomize machinery gpg unzip age sops
 PEERS = $(strip $(foreach name,$(BENCH),$(PEERS_$(name))))
 # `startup` measures the provider with all clouds, and `upgrade` runs on AWS. The others need no cloud's SDK.
 BENCH_FEATURES = $(if $(filter startup upgrade,$(BENCH)),,--no-default-features --features terraform-provider-inferadb/digitalocean)
 
 bench: ## Measure the speed of the provider and the Flux plugin; the first build takes 80 CPU minutes (BENCH=scale runs one)
 	@$(if $(PEERS),$(XTASK) tools --optimized $(PEERS))
-	$(if $(filter startup upgrade scale,$(BENCH)),$(BUILD) --release $(BENCH_FEATURES) --bin terraform-provider-inferadb)
+	$(if $(filter startup upgrade scale bootstrap,$(BENCH)),$(BUILD) --release $(BENCH_FEATURES) --bin terraform-provider-inferadb \
+		$(if $(filter bootstrap,$(BENCH)),--bin flux-inferadb --bin xtask))
 	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --no-fail-fast $(BENCH_FEATURES) $(addprefix --bench=,$(BENCH))
 
 release: ## Package both programs for this platform, the modules and the GitOps tree into .build/release; needs 12 GB of memory

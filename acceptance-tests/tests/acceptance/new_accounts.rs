@@ -8,6 +8,7 @@ use provider_requests::cluster::Inspect;
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::TALOS;
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
@@ -46,6 +47,12 @@ fn private_with_public_endpoint(world: &World) -> Configuration {
 async fn a_plan_names_the_limits_of_a_new_team(kind: Kind) {
     let world = World::start().await;
     world.limit_to_new_account();
+    let limit_balancers = |limit| {
+        world
+            .digitalocean()
+            .configure(|it| it.load_balancer_limit = limit);
+    };
+    limit_balancers(1);
     let workspace = world.workspace(kind, &world.cluster());
     workspace
         .plan()
@@ -53,7 +60,9 @@ async fn a_plan_names_the_limits_of_a_new_team(kind: Kind) {
         .unwrap()
         .fails()
         .says(&["`large` does not exist", "(s-4vcpu-8gb) or another", "tier"])
-        .warns(&["\"Droplet limit\" is 3, but must be 6: 0 in use, 5 new, 1 for a spare node"]);
+        .warns(&["\"Droplet limit\" is 3, but must be 6: 0 in use, 5 new, 1 for a spare node"])
+        .warns(&["\"Load balancer limit\" is 1, but must be 2"]);
+    limit_balancers(4);
     let footprint = Footprint {
         nodes: vec![nodes("small", 3, 50), nodes("large", 7, 50)],
         ..Footprint::default()
@@ -235,6 +244,27 @@ async fn the_refusals_of_a_new_aws_account_say_what_to_do(kind: Kind) {
 }
 
 #[acceptance(aws)]
+async fn a_plan_names_the_instances_that_the_free_plan_excludes(kind: Kind) {
+    let world = World::start().await;
+    world.aws().aws().report_free_plan();
+    let workspace = world.workspace(kind, &world.two_nodes(""));
+    let outcome = workspace.plan().await.unwrap().has_changes();
+    outcome.warns(&["Billing console)\" is 0, but must be 2"]);
+
+    // `bootstrap` ends at a quota that is too low.
+    let footprint = Footprint {
+        nodes: vec![nodes("t3.micro", 2, 50), nodes("large", 1, 50)],
+        ..Footprint::default()
+    };
+    let mut quotas = account(&workspace, "aws/us-east-1", footprint).await.quotas;
+    quotas.retain(clouds::Quota::is_too_low);
+    assert_eq!(
+        quotas.iter().map(|it| it.need.needed).collect::<Vec<_>>(),
+        [1]
+    );
+}
+
+#[acceptance(aws)]
 async fn gpus_storage_and_load_balancers_have_quotas(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
@@ -289,6 +319,45 @@ async fn an_apply_waits_for_a_late_network_load_balancer(kind: Kind) {
     let world = World::start_with(config).await;
     let workspace = world.workspace(kind, &private_with_public_endpoint(&world));
     workspace.apply().await.unwrap().succeeds();
+}
+
+#[acceptance(digitalocean)]
+async fn the_image_is_imported_while_the_load_balancer_starts(kind: Kind) {
+    const NEVER: &[(&str, Duration)] = &[("load_balancer", Duration::from_hours(24))];
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.region());
+    workspace.apply().await.unwrap().succeeds();
+    world
+        .digitalocean()
+        .configure(|it| it.creation_times = NEVER);
+    let cluster = world.two_nodes("").hcl();
+    workspace.write("main.tf", &cluster).unwrap();
+    let _apply = workspace.start(&["apply", "-auto-approve"]).unwrap();
+    let import = Matcher::action("POST /v2/images");
+    let requested = world.ledger().wait_answered(&import, 1, workspace.limit());
+    requested.await.unwrap();
+}
+
+#[acceptance(every_cloud)]
+async fn cilium_uses_the_private_address(kind: Kind) {
+    let world = World::start().await;
+    let folder = test_support::repository().join("terraform/talos/patches");
+    let patches = ["common/cilium.yaml", "since-v1.14/common/no-flannel.yaml"];
+    let patches = patches.map(|file| format!("file({:?})", folder.join(file).to_str().unwrap()));
+    let configuration = world.two_nodes("").with_cluster(|it| {
+        it.talos_version = TALOS.into();
+        it.control_plane_extra = format!("config_patches = [{}]", patches.join(", "));
+        it.workers = 0;
+    });
+    let workspace = world.workspace(kind, &configuration);
+    workspace.apply().await.unwrap().succeeds();
+    let node = &assertions::cluster(&workspace).await["nodes"]["control-plane-0"];
+    let private = node["private_ip"].as_str().unwrap().parse().ok();
+    let id = node["instance_id"].as_str().unwrap();
+    assert_eq!(
+        world.nodes().unwrap().chosen_addresses(id),
+        ["kubelet", "etcd", "cilium", "node ports"].map(|program| (program, private))
+    );
 }
 
 #[acceptance(every_cloud)]

@@ -13,6 +13,10 @@ use crate::harness::world::World;
 const LIMIT: Duration = Duration::from_mins(20);
 
 fn start(world: &World, workspace: &Workspace, account: &str) -> Run {
+    start_with(world, workspace, account, "--ingress-seconds=600")
+}
+
+fn start_with(world: &World, workspace: &Workspace, account: &str, option: &str) -> Run {
     let cloud = world.region().provider_type;
     let cidr = world.cidr();
     let arguments = [
@@ -23,10 +27,18 @@ fn start(world: &World, workspace: &Workspace, account: &str) -> Run {
         &cidr,
         "--account",
         account,
+        option,
     ];
     workspace
         .start_program(&test_support::built("test-cloud"), &arguments)
         .unwrap()
+}
+
+fn denial() -> Injection {
+    Injection::Fault(Fault::Refuse {
+        code: "forbidden".to_owned(),
+        message: "denied".to_owned(),
+    })
 }
 
 async fn finish(run: Run, code: i32, words: &str) -> Outcome {
@@ -59,7 +71,7 @@ async fn ask(world: &World, kind: Kind) -> (Workspace, String) {
     )
 }
 
-#[acceptance(every_cloud, slow)]
+#[acceptance(every_cloud, slow, needs = "root")]
 async fn passes_and_leaves_nothing(kind: Kind) {
     let world = World::start().await;
     let (workspace, account) = ask(&world, kind).await;
@@ -67,12 +79,38 @@ async fn passes_and_leaves_nothing(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(digitalocean, slow)]
+#[acceptance(digitalocean, slow, needs = "root")]
 async fn fits_a_new_team(kind: Kind) {
     let world = World::start().await;
     world.limit_to_new_account();
     let (workspace, account) = ask(&world, kind).await;
     finish(start(&world, &workspace, &account), 0, "All steps passed").await;
+    world.assert_empty().await;
+}
+
+#[acceptance(digitalocean, slow, needs = "root")]
+async fn reports_every_probe_and_a_broken_pod_network(kind: Kind) {
+    let world = World::start().await;
+    world.limit_to_new_account();
+    let (workspace, account) = ask(&world, kind).await;
+    for action in ["GET /v2/account/resource_limits", "POST /v2/spaces/keys"] {
+        world
+            .ledger()
+            .inject(Matcher::action(action), denial(), None);
+    }
+    world.nodes().unwrap().drop_pod_traffic();
+    let run = start_with(&world, &workspace, &account, "--ingress-seconds=20");
+    let outcome = finish(run, 1, "does not reach the pod on another node").await;
+    let lines = outcome.stdout.lines().filter_map(|it| it.split_once(": "));
+    let results = lines
+        .map(|(it, _)| it)
+        .filter(|it| ["ok", "FAILED"].contains(it));
+    assert_eq!(
+        results.collect::<Vec<_>>(),
+        ["FAILED", "ok", "ok", "FAILED", "ok", "ok"],
+        "{}",
+        outcome.stdout
+    );
     world.assert_empty().await;
 }
 
@@ -92,13 +130,9 @@ async fn cleans_up_after_a_hangup_and_after_a_failed_destroy(kind: Kind) {
     world.assert_unchanged_since(0);
     world.limit_to_new_account();
     let action = "DELETE /v2/vpcs/{vpc_id}";
-    let denied = Fault::Refuse {
-        code: "forbidden".to_owned(),
-        message: "denied".to_owned(),
-    };
     world
         .ledger()
-        .inject(Matcher::action(action), Injection::Fault(denied), None);
+        .inject(Matcher::action(action), denial(), None);
     let run = start(&world, &workspace, &account);
     world
         .ledger()

@@ -15,10 +15,10 @@ fn main() -> ExitCode {
         aws: None,
         #[cfg(feature = "digitalocean")]
         digitalocean: Some(|cloud_region, settings| {
-            Box::pin(std::future::ready(clouds_digitalocean::connect(
+            Box::pin(clouds_digitalocean::connect(
                 &cloud_region.provider_region,
                 settings,
-            )))
+            ))
         }),
         #[cfg(not(feature = "digitalocean"))]
         digitalocean: None,

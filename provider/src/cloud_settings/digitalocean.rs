@@ -12,7 +12,8 @@ pub(crate) struct DigitalOcean {
     /// API token. Defaults to `DIGITALOCEAN_TOKEN`, then to `DIGITALOCEAN_ACCESS_TOKEN`.
     #[attr(optional, sensitive)]
     pub(crate) token: Value<String>,
-    /// ID of a Spaces access key with full access. Defaults to `SPACES_ACCESS_KEY_ID`.
+    /// ID of a Spaces access key with full access. Defaults to `SPACES_ACCESS_KEY_ID`, then to the
+    /// key that `flux inferadb bootstrap` has created for the team.
     #[attr(optional)]
     pub(crate) spaces_access_id: Value<String>,
     /// Secret of the Spaces access key. Defaults to `SPACES_SECRET_ACCESS_KEY`.

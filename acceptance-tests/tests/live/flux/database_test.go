@@ -7,8 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -61,7 +59,7 @@ func TestDatabase(t *testing.T) {
 	c.rebootOnRequest(nodes)
 	c.standIn("PersistentVolumeClaim", c.provision)
 	c.standIn("ResourceSet.fluxcd.controlplane.io", c.copyConfigMaps)
-	c.startLoadBalancer()
+	c.startLoadBalancer("443", "")
 	c.serveOperatorSource()
 	ca := newAuthority()
 	account := object{"api_key": bucketKey, "secret": c.startBucket(c.settings.text("FDB_BACKUP_BUCKET"), c.region.text("backup_region"))}
@@ -70,7 +68,7 @@ func TestDatabase(t *testing.T) {
 		"bucket-nyc1-backup": {"credentials": encode(object{"accounts": object{"@" + bucketHost: account}})},
 	})
 	c.bootstrapWithSecrets(root, clusterKey)
-	c.startACME(notesHost)
+	c.startACME([]string{notesHost})
 	c.deployAndTest(root)
 }
 
@@ -101,28 +99,6 @@ func (c *cluster) copyConfigMaps(set object) (err error) {
 	}
 	ready := merged(condition("Ready", "ReconciliationSucceeded", "ReconciliationFailed", err), object{"observedGeneration": set.generation()})
 	return errors.Join(err, c.setStatus(set, object{"conditions": []object{ready}}))
-}
-
-// startLoadBalancer forwards the public name to the gateway, for the region's gate and the plugin.
-func (c *cluster) startLoadBalancer() {
-	addAddress(loadBalancerAddress)
-	listener := must(net.Listen("tcp", loadBalancerAddress+":443"))
-	c.t.Cleanup(func() { listener.Close() })
-	forward := func(to, from net.Conn) {
-		_, _ = io.Copy(to, from)
-		to.Close()
-	}
-	go func() {
-		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
-			gateway, err := net.DialTimeout("tcp", nodeAddress+":30443", batch)
-			if err != nil {
-				client.Close()
-				continue
-			}
-			go forward(gateway, client)
-			go forward(client, gateway)
-		}
-	}()
 }
 
 // serveOperatorSource plays GitHub, so that Flux assembles the operator's chart from its two sources.

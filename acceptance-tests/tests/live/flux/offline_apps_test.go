@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,11 +22,14 @@ const (
 	acmeRootAddress   = "127.0.0.1:14002"
 )
 
+// The server of the zone in testdata/node/Corefile. Pods and cert-manager ask the resolver on the node.
+const nameServerAddress = "10.5.0.1"
+
 // With testdata/apps/host.yaml, cert-manager renews each certificate after two minutes, and so throughout all scenarios.
 const certificateLifetime = time.Hour
 
 var hostsOfApps = map[string][]string{
-	"shop": {"shop.localhost", "www.shop.localhost"},
+	"shop": {"shop.localhost", "store.localhost"},
 	"blog": {"*.blog.localhost"},
 }
 
@@ -58,22 +62,24 @@ func (c *cluster) generateRepository(prepare func(tree string), commands ...[]st
 
 func (c *cluster) generateApps() string {
 	commands := [][]string{{"init", "dev", "--components=monitoring,canaries", "--no-lock"}} // it proposes the CIDR blocks of our dev
+	commands = append(commands, initCloudEnvironment)
 	for app, hosts := range hostsOfApps {
 		args := []string{"create", "app", app, "--image=example.com/caddy:1", "--port=8080", "--health=/ready", "--user=65532", "--canary"}
 		for _, host := range hosts {
 			args = append(args, "--host", host)
 		}
-		commands = append(commands, args)
+		commands = append(commands, append(slices.Clone(args), "--env=dev"), append(args, "--env=trial"))
 	}
 	root := c.generateRepository(func(tree string) { prepareTree(tree, "paging", "offline", "stand-ins", "apps", "pebble") }, commands...)
+	useCertificatesOfCloud(root)
 	for _, path := range yamlFiles(filepath.Join(root, "apps")) {
 		write(path, []byte(shortened(read(path))))
 	}
 	return root
 }
 
-// startACME starts Pebble and cert-manager. It plays the DNS provider acme-dns, and Pebble verifies each challenge at CoreDNS.
-func (c *cluster) startACME(hosts ...string) {
+// startACME starts Pebble, and cert-manager with the values of its release and of these patches. It plays the DNS provider acme-dns.
+func (c *cluster) startACME(hosts []string, patches ...string) {
 	accounts := object{}
 	for _, host := range hosts {
 		name := strings.TrimPrefix(host, "*.")
@@ -84,28 +90,51 @@ func (c *cluster) startACME(hosts ...string) {
 	serveHTTP(c.t, challengesAddress, func(w http.ResponseWriter, r *http.Request) {
 		var challenge struct{ Subdomain, Txt string }
 		check(json.NewDecoder(r.Body).Decode(&challenge))
-		mutex.Lock()
-		defer mutex.Unlock()
-		records = append(records, fmt.Sprintf("_acme-challenge.%s. 1 TXT %q\n", challenge.Subdomain, challenge.Txt))
-		c.writeChallenges(records)
+		// The name server is late, so cert-manager's first check finds nothing.
+		time.AfterFunc(3*time.Second, func() {
+			mutex.Lock()
+			defer mutex.Unlock()
+			if c.ctx.Err() == nil {
+				records = append(records, fmt.Sprintf("_acme-challenge.%s. 1 TXT %q\n", challenge.Subdomain, challenge.Txt))
+				c.writeChallenges(records)
+			}
+		})
 	})
 
 	certificate, key := authority.files("127.0.0.1")
 	config := object{
-		"listenAddress": acmeAddress, "managementListenAddress": acmeRootAddress,
+		"listenAddress": acmeAddress, "managementListenAddress": acmeRootAddress, "httpPort": 80,
 		"certificate": write(c.path("pebble.crt"), certificate), "privateKey": write(c.path("pebble.key"), key),
 		"profiles": object{"default": object{"validityPeriod": certificateLifetime.Seconds()}},
 	}
-	c.serve("pebble", "-config", write(c.path("pebble.json"), encode(object{"pebble": config})), "-dnsserver", nodeAddress+":53")
+	c.serve("pebble", "-config", write(c.path("pebble.json"), encode(object{"pebble": config})), "-dnsserver", nameServerAddress+":53")
 
 	c.install("kubectl", newObject("v1", "Namespace", "", "cert-manager", nil),
 		newObject("v1", "Secret", "cert-manager", "acme-dns", object{"data": object{"accounts": encode(accounts)}}))
-	c.serve("cert-manager", "-kubeconfig=kubeconfig", "-nameserver", nodeAddress+":53")
+
+	var release object
+	for _, file := range append([]string{"infrastructure/base/controllers/cert-manager/helmrelease.yaml"}, patches...) {
+		release = merged(release, parse(read(*repository, "flux", file))[0].at("spec"))
+	}
+	values := release.at("values")
+	start := sync.OnceFunc(func() {
+		c.serve("cert-manager", "-kubeconfig=kubeconfig", "-nameserver", nodeAddress+":53", "-config", write(c.path("cert-manager.json"), encode(values.at("config"))),
+			fmt.Sprint("-dns01-recursive-nameservers-only=", values["dns01RecursiveNameserversOnly"] == true))
+	})
+	c.standIn("Node", func(object) error {
+		for _, other := range release.list("dependsOn") {
+			if c.need(releaseKind, other.text("namespace"), other.text("name"), "Ready") != nil {
+				return nil
+			}
+		}
+		start()
+		return nil
+	})
 }
 
 // writeChallenges replaces the zone of testdata/node/Corefile. CoreDNS loads it when its serial number changes.
 func (c *cluster) writeChallenges(records []string) {
-	zone := fmt.Sprintf("@ 1 SOA @ @ %d 1 1 1 1\n%s", 1+len(records), strings.Join(records, ""))
+	zone := fmt.Sprintf("@ 1 SOA @ @ %d 1 1 1 1\n@ 1 NS ns\nns 1 A %s\n%s", 1+len(records), nameServerAddress, strings.Join(records, ""))
 	check(os.Rename(write(c.path("challenges.new"), []byte(zone)), c.path("challenges.zone")))
 }
 

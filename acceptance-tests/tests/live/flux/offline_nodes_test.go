@@ -45,8 +45,8 @@ func addAddress(address string) {
 
 func (c *cluster) startRealNode(name, address string, flags ...string) *realNode {
 	plugins := filepath.Join(must(filepath.EvalSymlinks(filepath.Join(*build, "bin/cnitool"))), "../../lib/cni")
-	variables := strings.NewReplacer("$DIRECTORY", c.dir, "$NAME", name, "$PLUGINS", plugins, "$NODE", nodeAddress, "$REGISTRY", registryAddress,
-		"$POD_CIDR", c.settings.text("POD_CIDR"), "$DNS_ZONE", c.settings.text("DNS_ZONE"))
+	variables := strings.NewReplacer("$DIRECTORY", c.dir, "$NAME_SERVER", nameServerAddress, "$NAME", name, "$PLUGINS", plugins, "$NODE", nodeAddress,
+		"$REGISTRY", registryAddress, "$POD_CIDR", c.settings.text("POD_CIDR"), "$DNS_ZONE", c.settings.text("DNS_ZONE"))
 	for _, file := range must(filepath.Glob(testdata("node/*"))) {
 		write(c.path(name, filepath.Base(file)), []byte(variables.Replace(read(file))))
 	}

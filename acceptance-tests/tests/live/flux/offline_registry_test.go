@@ -38,10 +38,13 @@ func trafficImages() map[string]image {
 		return image{entrypoint: []string{path}, programs: map[string]string{path: tool(name)}}
 	}
 	standIn := image{entrypoint: []string{"tini", "--", "stand-in"}, programs: map[string]string{"/bin/stand-in": *standInProgram}}
+	solver := only("/bin/acmesolver", "cert-manager")
+	solver.user = "1000"
 	return map[string]image{
 		"engine":                     standIn,
 		"control":                    standIn,
 		"dashboard":                  standIn,
+		"cert-manager-acmesolver":    solver,
 		"alertmanager":               only("/bin/alertmanager", "alertmanager"),
 		"blackbox-exporter":          only("/bin/blackbox_exporter", "blackbox_exporter"),
 		"envoy":                      only("/bin/envoy", "envoy"),

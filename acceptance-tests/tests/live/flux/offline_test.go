@@ -5,9 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"maps"
 	"net"
-	"slices"
 	"testing"
 
 	"k8s.io/klog/v2"
@@ -37,7 +35,8 @@ func TestOffline(t *testing.T) {
 	c.startExternalSecrets()
 	if *ownApps {
 		c.bootstrap(root)
-		c.startACME(slices.Concat(slices.Collect(maps.Values(hostsOfApps))...)...)
+		c.startACME(hostsOfApps["blog"], "optional/http-challenge/controllers/cert-manager.yaml")
+		c.pointHostsToGateway()
 	} else {
 		c.startCertManager()
 		c.standIn(databaseKind, c.reportDatabase)

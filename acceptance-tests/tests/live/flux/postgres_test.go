@@ -72,7 +72,7 @@ func TestPostgres(t *testing.T) {
 		"--age="+person+","+string(must(c.run("age-keygen", "-y", "app.age"))[:len(person)]), write(c.path("secret.json"), encode(env)))))
 
 	c.bootstrapWithSecrets(root, clusterKey)
-	c.startACME(shopHost)
+	c.startACME([]string{shopHost})
 	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=1s")
 	c.awaitReady("")
 	s := newScenario(t, root, c.path("kubeconfig"), nodeAddress+":30443", "")

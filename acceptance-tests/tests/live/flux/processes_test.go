@@ -23,6 +23,7 @@ func (c *cluster) command(ctx context.Context, name string, args ...string) *exe
 		"PATH=" + filepath.Join(*build, "bin") + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + c.dir, "TMPDIR=" + c.dir, "KUBECONFIG=" + c.path("kubeconfig"),
 		"HELM_PLUGINS=" + c.path("helm-plugins"),
+		"PEBBLE_AUTHZREUSE=0", // each renewal needs a challenge
 		"GOGC=400", "GOMEMLIMIT=3GiB", // less CPU time for more memory
 	}
 	cmd.Cancel = must(cmd.StdinPipe()).Close

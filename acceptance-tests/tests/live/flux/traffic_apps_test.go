@@ -35,6 +35,7 @@ func (s scenario) testApps(t *testing.T) {
 			})
 		}
 		run("renewal", scenario.testRenewal)
+		run("http challenge", scenario.testHTTPChallenge)
 		run("streams", scenario.testStreams)
 		run("allow list", scenario.testAllowList)
 		run("foreign host", scenario.testForeignHost)

@@ -2,6 +2,8 @@
 //! the shell.
 
 mod output;
+mod probes;
+mod traffic;
 
 use std::error::Error;
 use std::fs;
@@ -9,10 +11,12 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{ExitCode, Stdio};
+use std::time::Duration;
 
 use clap::Parser;
 use clouds::CloudRegion;
-use provider_requests::account::{Account, DescribeAccount, Footprint, Nodes};
+use provider_requests::Request;
+use provider_requests::account::{DescribeAccount, Footprint, Nodes};
 use provider_requests::cluster::Inspect;
 use sandbox_core::cli_config;
 use serde_json::{Value as Json, json};
@@ -51,6 +55,9 @@ struct Options {
     /// Folder for the state
     #[arg(long)]
     folder: PathBuf,
+    /// How long to wait for an answer through the ingress
+    #[arg(long, default_value_t = 600)]
+    ingress_seconds: u64,
 }
 
 #[tokio::main]
@@ -70,10 +77,11 @@ async fn run(
         account,
         cidr_block,
         folder,
+        ingress_seconds,
     }: Options,
 ) -> Result {
     let region = CloudRegion::named(cloud.parse()?, "nyc1")?;
-    let id = describe_account(&region, DescribeAccount::default())
+    let id = ask_provider(provider()?, region.clone(), DescribeAccount::default())
         .await?
         .id;
     writeln!(
@@ -99,7 +107,9 @@ async fn run(
         )
     })?;
     fs::write(folder.join("main.tf"), include_str!("main.tf"))?;
+    fs::write(folder.join("pods.yaml"), include_str!("pods.yaml"))?;
     let test = Test {
+        ingress_timeout: Duration::from_secs(ingress_seconds),
         tool: Tool::any().await?,
         cli_config: cli_config::linked_dev_overrides(&folder)?,
         output: Output::new(&folder.join("output.log"))?,
@@ -116,11 +126,14 @@ async fn run(
         "control_plane": test.control_plane_size().await?.to_string(),
         "cloud": cloud, "account": account, "cidr_block": cidr_block,
         "talos": PREVIOUS_TALOS, "kubernetes": PREVIOUS_KUBERNETES, "workers": "1", "worker_type": "small",
+        "manifest": "pods.yaml",
     });
     let environment = variables["environment"]
         .as_str()
         .unwrap_or_default()
         .to_owned();
+    test.set(&variables)?;
+    let wrong = test.probe(&environment).await;
     let result = test.steps(variables).await;
     if let Err(error) = &result {
         test.output.line(&format!("The test has failed: {error}"));
@@ -130,7 +143,12 @@ async fn run(
         }
     }
     test.clean_up().await?;
-    result.inspect(|()| test.output.line("All steps passed."))
+    result?;
+    if wrong > 0 {
+        return Err(format!("{wrong} of the probes failed. Their results are above.").into());
+    }
+    test.output.line("All steps passed.");
+    Ok(())
 }
 
 /// A closed terminal must not end it.
@@ -140,19 +158,20 @@ fn provider() -> Result<Command> {
     Ok(command)
 }
 
-async fn describe_account(region: &CloudRegion, request: DescribeAccount) -> Result<Account> {
-    Ok(ask_provider(provider()?, region.clone(), request).await?)
-}
-
 struct Test {
     tool: Tool,
     cli_config: PathBuf,
     folder: PathBuf,
     region: CloudRegion,
     output: Output,
+    ingress_timeout: Duration,
 }
 
 impl Test {
+    async fn ask<R: Request<Target = CloudRegion>>(&self, request: R) -> Result<R::Answer> {
+        Ok(ask_provider(provider()?, self.region.clone(), request).await?)
+    }
+
     /// Returns the largest control plane that the quotas allow, beside two workers or beside one
     /// and its replacement.
     async fn control_plane_size(&self) -> Result<u32> {
@@ -172,7 +191,7 @@ impl Test {
                 footprint,
                 ..DescribeAccount::default()
             };
-            let account = describe_account(&self.region, request).await?;
+            let account = self.ask(request).await?;
             let low = account.quotas.iter().filter(|quota| quota.is_too_low());
             let missing = account.missing_machine_types.iter();
             let missing = missing.map(|name| format!("no machine type `{name}`"));
@@ -225,31 +244,47 @@ impl Test {
         self.output.run(self.command().args(arguments), true).await
     }
 
+    fn set(&self, variables: &Json) -> Result {
+        let text = json!({ "test": variables }).to_string();
+        Ok(fs::write(self.folder.join(VARIABLES), text)?)
+    }
+
+    /// Applies, and fails unless the next plan is empty.
+    async fn converge(&self, options: &[&str]) -> Result {
+        self.terraform(&[&["apply", "-auto-approve"], options].concat())
+            .await?;
+        self.terraform(&[&["plan", "-detailed-exitcode"], options].concat())
+            .await
+    }
+
     async fn apply(&self, title: &str, variables: &Json) -> Result {
         self.output.line(&format!("\n── {title}"));
-        fs::write(
-            self.folder.join(VARIABLES),
-            json!({ "test": variables }).to_string(),
-        )?;
-        self.terraform(&["apply", "-auto-approve"]).await?;
-        self.terraform(&["plan", "-detailed-exitcode"]).await
+        self.set(variables)?;
+        self.converge(&[]).await
+    }
+
+    async fn read_output(&self, name: &str) -> Result<Json> {
+        let mut terraform = self.command();
+        let ended = terraform.args(["output", "-json", name]).output().await?;
+        Ok(serde_json::from_slice(&ended.stdout)?)
     }
 
     async fn steps(&self, mut variables: Json) -> Result {
-        self.apply("Create a region, a cluster and a backup bucket", &variables)
-            .await?;
+        self.apply("Create a cluster", &variables).await?;
+        let ingress: String = serde_json::from_value(self.read_output("ingress").await?)?;
+        let send_request = || traffic::check(&ingress, self.ingress_timeout, &self.output);
+        send_request().await?;
         for (title, name, value) in CHANGES {
             variables[name] = value.into();
             self.apply(title, &variables).await?;
+            send_request().await?;
         }
+        // An import does not find patches.
+        variables["manifest"] = "".into();
+        self.apply("Remove a config patch", &variables).await?;
 
         self.output.line("\n── Get credentials without the state");
-        let ids = self
-            .command()
-            .args(["output", "-json", "ids"])
-            .output()
-            .await?;
-        let ids: [(String, String); 3] = serde_json::from_slice(&ids.stdout)?;
+        let ids: [(String, String); 3] = serde_json::from_value(self.read_output("ids").await?)?;
         for command in ["kubeconfig", "talosconfig"] {
             // Its standard output has the credentials.
             let mut provider = provider()?;
@@ -305,11 +340,12 @@ impl Test {
         self.output
             .run(terraform.args(["destroy", "-auto-approve"]), false)
             .await?;
+        self.delete_probes(environment).await?;
         let request = DescribeAccount {
             environment: Some(environment.to_owned()),
             ..DescribeAccount::default()
         };
-        let account = describe_account(&self.region, request).await?;
+        let account = self.ask(request).await?;
         if account.resources.is_empty() {
             Ok(())
         } else {

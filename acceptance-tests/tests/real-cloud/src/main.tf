@@ -32,6 +32,10 @@ resource "inferadb_cluster" "test" {
   control_plane {
     count        = var.test.control_plane
     machine_type = "medium"
+
+    config_patches = [
+      for name in compact([var.test.manifest]) : yamlencode({ cluster = { inlineManifests = [{ name = "pods", contents = file(name) }] } })
+    ]
   }
 
   worker_pool {
@@ -44,6 +48,11 @@ resource "inferadb_cluster" "test" {
 resource "inferadb_fdb_backup" "test" {
   name      = "inferadb-${var.test.environment}-backup"
   region_id = inferadb_region.test.id
+}
+
+output "ingress" {
+  description = "Address of the ingress load balancer."
+  value       = inferadb_region.test.ingress_address
 }
 
 output "ids" {

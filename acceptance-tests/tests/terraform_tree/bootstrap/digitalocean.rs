@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clouds::{CloudRegion, ProviderType};
 use provider_requests::home::{GetIngress, SetRecord};
+use sandbox::SandboxConfig;
 use sandbox::digitalocean::Contract;
 use sandbox::ledger::{Matcher, Plane};
 use serde_json::{Value as Json, json};
@@ -14,7 +15,7 @@ use test_support::program;
 
 use super::guide::section;
 use super::hosting::TAG;
-use super::laptop::Laptop;
+use super::laptop::{Laptop, config};
 use super::live_cluster::LiveCluster;
 use super::resolver::Resolver;
 use super::running::start_services;
@@ -29,7 +30,11 @@ const SMALL: &str = "--set regions.nyc1.control_plane.count=1 --set database.red
 
 impl Laptop {
     pub(super) async fn on_digitalocean(kind: Kind) -> Self {
-        let mut laptop = Self::without_providers(kind).await;
+        Self::on_digitalocean_with(config(), kind).await
+    }
+
+    pub(super) async fn on_digitalocean_with(config: SandboxConfig, kind: Kind) -> Self {
+        let mut laptop = Self::without_providers(config, kind).await;
         laptop.variables.retain(|name, _| !name.starts_with("AWS_"));
         for (name, value) in [
             ("TF_VAR_digitalocean_controller_token", "planted-controller"),

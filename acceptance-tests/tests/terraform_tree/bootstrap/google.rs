@@ -23,7 +23,7 @@ const NAME: &str = "api.staging.example.com";
 
 impl Laptop {
     pub(super) async fn on_google(kind: Kind) -> Self {
-        let mut laptop = Self::without_providers(kind).await;
+        let mut laptop = Self::without_providers(super::laptop::config(), kind).await;
         laptop.variables.retain(|name, _| !name.starts_with("AWS_"));
         laptop.add_provider("google").await;
         laptop.provide_secrets();

@@ -280,6 +280,8 @@ async fn enter_keeps_each_tag_and_opens_nothing() {
 async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
     let mut laptop = Laptop::on_digitalocean(terraform_driver::Kind::Terraform).await;
     laptop.variables.remove("INFERADB_ENCRYPTION_KEY");
+    laptop.variables.remove("SPACES_ACCESS_KEY_ID");
+    laptop.variables.remove("SPACES_SECRET_ACCESS_KEY");
     std::fs::remove_file(laptop.home().join("bin/age-keygen")).unwrap();
     let init = "flux inferadb init production --cloud digitalocean --components";
     let mut session = laptop.spawn_on_terminal(init).await;
@@ -307,8 +309,24 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
         .run(&format!("{age} -y ~/.config/sops/age/keys.txt"))
         .await;
     assert_eq!(file["secret_recipients"][0], public.succeeds().trim());
-    // It finds both keys without a variable, and the real `sops` accepts the generated ones.
+
+    // Only a person gets a Spaces key.
+    let dry_run = "flux inferadb bootstrap production --push --dry-run";
+    let output = laptop.run(dry_run).await.output;
+    assert!(
+        output.contains("`bootstrap` offers to create one"),
+        "{output}"
+    );
+    let mut session = laptop.spawn_on_terminal(dry_run).await;
+    session.answer("Create it? [y/N]", "y").await;
+    session.finish().await.succeeds();
+    let mode = laptop
+        .run("stat -c %a ~/.config/inferadb/spaces-keys/*")
+        .await;
+    assert_eq!(mode.succeeds(), "600\n");
+    // It finds all keys without a variable, and the real `sops` accepts the generated ones.
     let bootstrap = "flux inferadb bootstrap production --push --yes --until secrets && \
                      flux inferadb plan production";
     laptop.run(bootstrap).await.succeeds();
+    assert_eq!(Vec::from_iter(laptop.names_of("key")), ["flux-inferadb"]);
 }

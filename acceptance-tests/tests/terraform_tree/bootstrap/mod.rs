@@ -30,4 +30,5 @@ mod resolver;
 mod runbooks;
 mod running;
 mod session;
+mod two_regions;
 mod upgrade;

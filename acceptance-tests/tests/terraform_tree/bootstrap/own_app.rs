@@ -1,5 +1,5 @@
 //! Follows `docs/deploy/your-app.md` on DigitalOcean with real Flux, and then changes the
-//! environment's components and hosts.
+//! environment's components, hosts and domain.
 
 use std::fs;
 
@@ -121,6 +121,46 @@ impl Trial {
         session.finish().await.succeeds()
     }
 
+    /// Follows `own-apps.md`. The live host moves into the new zone.
+    async fn add_domain(&self, host: &str) {
+        let init = "git pull -q && flux inferadb init trial --domain example.org";
+        self.laptop.run(init).await.succeeds();
+        self.laptop.push().await;
+        let (_gateway, smoke) = start_gateway(&self.laptop, host);
+        let resolver = format!("--resolver {}", self.resolver.address);
+        let apply = format!(
+            "flux inferadb plan trial --out ~/plan.json && INFERADB_SECRET_DNS_TOKEN=planted \
+             flux inferadb apply trial --plan ~/plan.json {resolver} {smoke}"
+        );
+        let zone = "flux inferadb bootstrap trial --only account";
+        assert_fails(&self.laptop, &apply, zone).await;
+        let output = self
+            .laptop
+            .run(&format!("{zone} --yes {resolver}"))
+            .await
+            .succeeds();
+        assert!(output.contains("example.org is in use"), "{output}");
+
+        let issuer = format!(
+            "get certificate {host} -n envoy-gateway-system -o jsonpath={{.spec.issuerRef.name}}"
+        );
+        let mut session = self.laptop.spawn(&apply);
+        session.wait_for("example.org is not delegated").await;
+        assert_eq!(self.cluster.kubectl(&issuer).await, "http-challenge");
+        let records = self.laptop.documents_of("domain_record");
+        assert!(records.iter().any(|it| it["name"] == "www"), "{records:?}");
+        let output = session.output();
+        let (_, servers) = output.split_once("records of example.org to: ").unwrap();
+        let servers = servers.lines().next().unwrap();
+        self.resolver
+            .delegate(&servers.split(' ').collect::<Vec<_>>());
+        session.finish().await.succeeds();
+        assert_eq!(
+            self.cluster.kubectl(&issuer).await,
+            "letsencrypt-production"
+        );
+    }
+
     async fn releases(&self) -> String {
         self.cluster.kubectl("get helmreleases -A -o name").await
     }
@@ -223,6 +263,8 @@ async fn an_app_gets_its_name_and_components_come_and_go() {
     let output = trial.apply(without, "www.example.org").await;
     assert!(output.contains("app-hello is ready"), "{output}");
     assert_eq!(trial.releases().await, releases);
+
+    trial.add_domain("www.example.org").await;
 
     let destroy = "git pull -q && flux inferadb destroy trial --confirm trial";
     trial.laptop.run(destroy).await.succeeds();

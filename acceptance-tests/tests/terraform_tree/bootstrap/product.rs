@@ -3,8 +3,8 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use sandbox::Sandbox;
 use sandbox::cli_config::VERSION;
+use sandbox::{Sandbox, SandboxConfig};
 use terraform_driver::Kind;
 use test_support::{built, program, repository};
 
@@ -63,8 +63,8 @@ impl Laptop {
     }
 
     /// With nodes, but without the providers of other makers.
-    pub(super) async fn without_providers(kind: Kind) -> Self {
-        let laptop = Self::with_release(Sandbox::start(config()).await.unwrap(), kind).await;
+    pub(super) async fn without_providers(config: SandboxConfig, kind: Kind) -> Self {
+        let laptop = Self::with_release(Sandbox::start(config).await.unwrap(), kind).await;
         laptop.clone_repository().await;
         laptop
     }

@@ -471,6 +471,7 @@ impl StatusCheckApi for Aws {
 impl QuotaApi for Aws {
     async fn consumed_quotas(&self, demand: &Demand) -> Result<Vec<Quota>> {
         let mut quotas = cluster::quota::of_machines(self, demand).await?;
+        quotas.extend(cluster::free_plan::quota(self, demand).await?);
         quotas.extend(cluster::quota::of_storage(self, demand).await?);
         let balancers = demand.public_balancers + demand.internal_balancers;
         if balancers > 0 {

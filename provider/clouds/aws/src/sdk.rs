@@ -37,6 +37,7 @@ pub(crate) struct SdkClients {
     pub(crate) ec2: aws_sdk_ec2::Client,
     pub(crate) elb: aws_sdk_elasticloadbalancingv2::Client,
     pub(crate) classic_elb: aws_sdk_elasticloadbalancing::Client,
+    pub(crate) free_tier: aws_sdk_freetier::Client,
     pub(crate) iam: aws_sdk_iam::Client,
     pub(crate) route53: aws_sdk_route53::Client,
     pub(crate) s3: S3Clients,
@@ -87,6 +88,7 @@ impl SdkClients {
                 &config,
                 settings.endpoint("elbv2")
             ),
+            free_tier: client!(aws_sdk_freetier, &config, None::<&str>),
             iam: client!(aws_sdk_iam, &config, settings.endpoint("iam")),
             route53: client!(aws_sdk_route53, &config, settings.endpoint("route53")),
             s3: S3Clients::new(s3.build()),

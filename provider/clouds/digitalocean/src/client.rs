@@ -4,14 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use clouds::digitalocean::DigitalOceanSettings;
+use clouds::digitalocean::{DigitalOceanSettings, StoredKey};
 use clouds::{CloudRegion, Error, ProviderType, Result};
 use s3_client::{AccessKey, S3Client, Sender};
 use tokio::sync::Mutex;
+use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use crate::api::Api;
+use crate::api::types::Account;
 use crate::limits;
 use crate::private_buckets::PrivateBuckets;
 
@@ -52,7 +54,7 @@ fn deregistration_delay(settings: &DigitalOceanSettings) -> Result<Duration> {
 }
 
 impl DigitalOcean {
-    pub(crate) fn new(region: &str, settings: DigitalOceanSettings) -> Result<Self> {
+    pub(crate) async fn new(region: &str, settings: DigitalOceanSettings) -> Result<Self> {
         let sender = Arc::new(Sender::new(limits::read(&settings, variable)?));
         let deregistration_delay = deregistration_delay(&settings)?;
         let token = settings.token.or_else(|| {
@@ -60,14 +62,23 @@ impl DigitalOcean {
                 .or_else(|| variable("DIGITALOCEAN_ACCESS_TOKEN"))
                 .map(Zeroizing::new)
         });
-        let id = settings
+        let url = settings
+            .api_endpoint
+            .or_else(|| variable("DIGITALOCEAN_API_URL"));
+        let url = url.as_deref().unwrap_or("https://api.digitalocean.com");
+        let api = token.map(|token| Api::new(Arc::clone(&sender), url, token));
+        let api = api.transpose()?;
+        let mut id = settings
             .spaces_access_id
             .or_else(|| variable("SPACES_ACCESS_KEY_ID"));
-        let secret = settings
+        let mut secret = settings
             .spaces_secret_key
             .or_else(|| variable("SPACES_SECRET_ACCESS_KEY").map(Zeroizing::new));
+        if let (Some(api), None, None) = (&api, &id, &secret) {
+            (id, secret) = stored_key(api).await?.map(|it| (it.id, it.secret)).unzip();
+        }
         let sources = [
-            (token.is_none(), "\n- `token` or `DIGITALOCEAN_TOKEN`"),
+            (api.is_none(), "\n- `token` or `DIGITALOCEAN_TOKEN`"),
             (
                 id.is_none(),
                 "\n- `spaces_access_id` or `SPACES_ACCESS_KEY_ID`",
@@ -77,7 +88,7 @@ impl DigitalOcean {
                 "\n- `spaces_secret_key` or `SPACES_SECRET_ACCESS_KEY`",
             ),
         ];
-        let (Some(token), Some(id), Some(secret)) = (token, id, secret) else {
+        let (Some(api), Some(id), Some(secret)) = (api, id, secret) else {
             let missing: String = sources
                 .into_iter()
                 .filter_map(|(is_missing, source)| is_missing.then_some(source))
@@ -95,15 +106,6 @@ impl DigitalOcean {
             provider_type: ProviderType::DigitalOcean,
             provider_region: region.to_owned(),
         };
-
-        let url = settings
-            .api_endpoint
-            .or_else(|| variable("DIGITALOCEAN_API_URL"));
-        let api = Api::new(
-            Arc::clone(&sender),
-            url.as_deref().unwrap_or("https://api.digitalocean.com"),
-            token,
-        )?;
 
         let url = settings
             .spaces_endpoint
@@ -140,6 +142,27 @@ impl DigitalOcean {
     pub(crate) fn region(&self) -> &str {
         &self.cloud_region.provider_region
     }
+}
+
+pub(crate) async fn read_account(api: &Api) -> Result<Account> {
+    Ok(api.get("account:read", "/v2/account", "account").await?)
+}
+
+/// Returns the UUID of the team, which is the same for all its members.
+pub(crate) async fn team(api: &Api) -> Result<String> {
+    let account = read_account(api).await?;
+    Ok(account.team.map_or(account.uuid, |team| team.uuid))
+}
+
+/// Returns the key of the token's team. With that of another team, buckets would be created there.
+async fn stored_key(api: &Api) -> Result<Option<StoredKey>> {
+    let has_keys = spawn_blocking(|| StoredKey::folder().is_some_and(|it| it.exists()));
+    if !has_keys.await.unwrap_or_default() {
+        return Ok(None);
+    }
+    let team = team(api).await?;
+    let key = spawn_blocking(move || StoredKey::read(&team));
+    key.await.unwrap_or(Ok(None))
 }
 
 fn variable(name: &str) -> Option<String> {

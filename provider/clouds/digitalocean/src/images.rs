@@ -159,7 +159,7 @@ impl DiskImageApi for DigitalOcean {
         }
         drop(importing);
         // Read the image by its ID, because the list may leave out a failed one.
-        let mut poll = Poll::new(IMPORT_TIMEOUT, Duration::from_secs(15));
+        let mut poll = Poll::new(IMPORT_TIMEOUT, Duration::from_secs(5));
         while image.status != AVAILABLE {
             if image.status == FAILED {
                 return Err(failed(format!(

@@ -36,25 +36,15 @@ use clouds::{
 };
 use clouds_macros::async_trait;
 
-use self::api::types::Account;
 use self::client::DigitalOcean;
 
-/// Returns a client for a region. Its first call connects.
+/// Returns a client for a region.
 ///
 /// # Errors
 ///
 /// If credentials are missing, or a setting is invalid.
-pub fn connect(region: &str, settings: DigitalOceanSettings) -> Result<Arc<dyn Cloud>> {
-    Ok(Arc::new(DigitalOcean::new(region, settings)?))
-}
-
-impl DigitalOcean {
-    async fn read_account(&self) -> Result<Account> {
-        Ok(self
-            .api
-            .get("account:read", "/v2/account", "account")
-            .await?)
-    }
+pub async fn connect(region: &str, settings: DigitalOceanSettings) -> Result<Arc<dyn Cloud>> {
+    Ok(Arc::new(DigitalOcean::new(region, settings).await?))
 }
 
 #[async_trait]
@@ -63,14 +53,12 @@ impl Cloud for DigitalOcean {
         &self.cloud_region
     }
 
-    /// Returns the UUID of the team, which is the same for all its members.
     async fn account(&self) -> Result<String> {
-        let account = self.read_account().await?;
-        Ok(account.team.map_or(account.uuid, |team| team.uuid))
+        client::team(&self.api).await
     }
 
     async fn caller(&self) -> Result<Option<String>> {
-        Ok(self.read_account().await?.email)
+        Ok(client::read_account(&self.api).await?.email)
     }
 
     fn cluster_secrets(&self) -> Option<&dyn clouds::ClusterSecretsApi> {

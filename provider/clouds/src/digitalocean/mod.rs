@@ -4,7 +4,9 @@
 mod controller;
 mod descriptor;
 mod settings;
+mod stored_key;
 
 pub use self::controller::cluster_id;
 pub(crate) use self::descriptor::DESCRIPTOR;
 pub use self::settings::DigitalOceanSettings;
+pub use self::stored_key::{SPACES_VARIABLES, StoredKey};

@@ -2,16 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{DiskImage, DiskImageSource, DiskImageSpec, MachineType};
+use clouds::{ClusterRef, DiskImage, DiskImageSource, DiskImageSpec, MachineType};
 use clouds_macros::async_trait;
 use futures_util::StreamExt;
 use futures_util::future::try_join_all;
+use provider_requests::PROGRESS_TARGET;
 use talos::image_factory::ImageFactory;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::run::Run;
 use crate::capabilities::require;
 use crate::cluster::access::region_context::RegionContext;
+use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::extensions::with_official;
 use crate::cluster::spec::installation::Installation;
 use crate::cluster::spec::nodes::DesiredNode;
@@ -68,6 +70,9 @@ struct FactoryImage<'a> {
 impl FactoryImage<'_> {
     /// Returns the Image Factory, once it has the schematic.
     async fn factory(&self) -> Result<ImageFactory, String> {
+        // Only a cloud without the image asks for it.
+        let version = &self.installation.version;
+        tracing::info!(target: PROGRESS_TARGET, "importing the image of Talos {version}");
         let created = self
             .region_context
             .create_schematic(self.installation)
@@ -106,10 +111,27 @@ impl DiskImageSource for FactoryImage<'_> {
     }
 }
 
+/// The images of a cluster. They only need its anchor resource.
+pub(crate) struct Images<'a> {
+    pub(crate) spec: &'a Spec,
+    pub(crate) region_context: &'a RegionContext,
+    pub(crate) cluster: ClusterRef,
+}
+
 impl Run<'_> {
+    pub(crate) fn images(&self) -> Images<'_> {
+        Images {
+            spec: self.spec,
+            region_context: self.region_context,
+            cluster: self.cluster_ref(),
+        }
+    }
+}
+
+impl Images<'_> {
     /// Returns the ID of the image for a machine type. The first call for an image that the cloud
     /// lacks uploads it.
-    pub(crate) async fn image(
+    pub(crate) async fn of_type(
         &self,
         machine_type: &str,
         installation: &Installation,
@@ -125,8 +147,8 @@ impl Run<'_> {
         }
         let summary = format!("Cannot find an image for machine type `{machine_type}`");
         let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-        let Some(MachineType { architecture, .. }) = self
-            .cloud()
+        let Some(MachineType { architecture, .. }) = region_context
+            .cloud
             .machine_type(machine_type)
             .await
             .map_err(failed)?
@@ -155,8 +177,8 @@ impl Run<'_> {
             schematic.map(str::to_owned),
             &spec.cloud().descriptor().talos_installer,
         ) else {
-            return Ok(self
-                .cloud()
+            return Ok(region_context
+                .cloud
                 .image(&version.to_string(), &architecture, spec.image.as_deref())
                 .await
                 .map_err(failed)?
@@ -179,8 +201,8 @@ impl Run<'_> {
             schematic,
             file,
         };
-        let image = require(self.cloud().disk_images(), "images in the account")?
-            .upload_image(&self.cluster_ref(), &image, &source)
+        let image = require(region_context.cloud.disk_images(), "images in the account")?
+            .upload_image(&self.cluster, &image, &source)
             .await;
         Ok(image
             .map_err(|error| diagnostics::apply_error(&summary, &error))?
@@ -188,7 +210,7 @@ impl Run<'_> {
     }
 
     /// Returns the images of these nodes by pool. Different ones are uploaded at the same time.
-    pub(crate) async fn images(
+    pub(crate) async fn of_nodes(
         &self,
         nodes: Vec<&DesiredNode>,
     ) -> Result<BTreeMap<String, String>, Diagnostics> {
@@ -202,7 +224,7 @@ impl Run<'_> {
         }
         let uploads: Vec<_> = kinds
             .keys()
-            .map(|(machine_type, installation)| self.image(machine_type, installation))
+            .map(|(machine_type, installation)| self.of_type(machine_type, installation))
             .collect();
         let mut images = BTreeMap::new();
         for (id, pools) in try_join_all(uploads).await?.iter().zip(kinds.values()) {

@@ -7,8 +7,9 @@ use clouds::{AnchorResource, AnchorTag, Cloud, ClusterState, Machine, OwnershipI
 use planner::listed::Erasures;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Path, Value};
+use tokio::sync::watch;
 
-use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
+use super::infrastructure::{cluster_spec, final_state, modified_by_another_run, with_images};
 use super::token_issuer;
 use super::{adoption, listed, moves};
 use crate::cluster::access::hostname;
@@ -103,9 +104,19 @@ pub(super) async fn create(
     };
 
     let spec = cluster_spec(region_context.scope(), &region_context.region, &name, &plan)?;
-    let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
+    let (anchor_id, has_anchor) = watch::channel(None);
+    let observer = |cluster: &ClusterState| {
+        recorder.set_cluster(cluster);
+        anchor_id.send_replace(Some(cluster.anchor_id.clone()));
+    };
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let apply_cluster = async { cloud.apply_cluster(&spec, &apply).await.map_err(failed) };
+    let apply_cluster = Box::pin(with_images(
+        apply_cluster,
+        has_anchor,
+        &planned,
+        &region_context,
+    ));
     let get_secrets = choose_secrets(cloud, anchor.as_ref(), &plan, restore.as_ref(), &existing);
     let (cluster, bundle) = tokio::try_join!(apply_cluster, get_secrets)?;
     let cluster = listed::set_endpoints(cloud, &plan, cluster, &recorder)
@@ -303,7 +314,7 @@ async fn adopt_machines(
         .iter()
         .filter_map(|machine| spec.nodes.get(&machine.name()))
         .collect();
-    let images = run.images(nodes).await?;
+    let images = run.images().of_nodes(nodes).await?;
     moves::apply(
         (run.cloud(), &run.cluster.anchor_id),
         spec,

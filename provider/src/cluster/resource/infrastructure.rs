@@ -1,15 +1,24 @@
 //! What `create` and `update` share: the firewall and the load balancer before the nodes, and the
 //! credentials after them.
 
-use clouds::{ClusterSpec, IntegrationSpec, RegionState, Scope, Topology};
+use std::pin::pin;
+
+use clouds::{
+    ClusterRef, ClusterSpec, ClusterState, IntegrationSpec, RegionState, Scope, Topology,
+};
+use futures_util::future::{Either, select};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
+use tokio::sync::watch;
 
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::credentials;
 use crate::cluster::access::keyring::Keyring;
+use crate::cluster::access::region_context::RegionContext;
+use crate::cluster::execute::images::Images;
 use crate::cluster::model::{ClusterModel, firewall_rules};
 use crate::cluster::observe::facts::Facts;
+use crate::cluster::spec::cluster::Spec;
 use crate::cluster::state::known_machines::KnownMachines;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::firewall::allowed_cidrs;
@@ -58,6 +67,44 @@ pub(super) fn cluster_spec(
         }),
         tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
     })
+}
+
+/// Uploads the images of a new cluster while `infrastructure` waits for its load balancer. Both take
+/// minutes. The upload starts when the anchor resource exists.
+pub(super) async fn with_images(
+    infrastructure: impl Future<Output = Result<ClusterState, Diagnostics>>,
+    anchor_id: watch::Receiver<Option<String>>,
+    spec: &Spec,
+    region_context: &RegionContext,
+) -> Result<ClusterState, Diagnostics> {
+    let mut has_anchor = anchor_id.clone();
+    let upload = async {
+        let id = has_anchor.wait_for(Option::is_some).await;
+        let cluster = ClusterRef {
+            scope: region_context.scope(),
+            name: spec.id.name.clone(),
+            anchor_id: id.ok().and_then(|id| id.clone()).unwrap_or_default(),
+        };
+        let images = Images {
+            spec,
+            region_context,
+            cluster,
+        };
+        images.of_nodes(spec.nodes.values().collect()).await
+    };
+    match select(pin!(infrastructure), pin!(upload)).await {
+        // Without an observation, the upload has not started. The first node starts it.
+        Either::Left((cluster, _)) if anchor_id.borrow().is_none() => cluster,
+        Either::Left((cluster, upload)) => {
+            let cluster = cluster?;
+            upload.await.map(|_| cluster)
+        }
+        // The state must have the load balancer, also if the upload has failed.
+        Either::Right((uploaded, infrastructure)) => {
+            let cluster = infrastructure.await?;
+            uploaded.map(|_| cluster)
+        }
+    }
 }
 
 /// Returns whether the API load balancer has a public address. Fails if there is no subnet for it.

@@ -128,6 +128,11 @@ impl Aws {
         self.cloud.state().rule_quota = Some(quota);
     }
 
+    /// Lets the account report the free plan. EC2 does not enforce it.
+    pub fn report_free_plan(&self) {
+        self.cloud.state().has_free_plan = true;
+    }
+
     /// Limits the pending and running instances of an account in a region. `None` removes the
     /// limit.
     pub fn set_instance_quota(&self, quota: Option<usize>) {

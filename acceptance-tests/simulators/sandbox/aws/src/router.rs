@@ -47,6 +47,9 @@ pub(crate) async fn execute(
     if request.service_name == service_quotas::SERVICE && request.action == "GetServiceQuota" {
         return Ok(service_quotas::get(cloud, &request));
     }
+    if request.service_name == "freetier" && request.action == "GetAccountPlanState" {
+        return Ok(service_quotas::plan(cloud, account));
+    }
     if request.service == Service::Elbv2
         && request.parameters.get("Version") == Some(classic_elb::VERSION)
     {

@@ -136,6 +136,23 @@ impl Instance {
         first.map(|it| it.address)
     }
 
+    /// Returns the address at which Cilium v1.20 serves node ports to the private network. It takes
+    /// the private address of each link in `devices`, by default of every link, and skips link scope
+    /// (`pkg/datapath/tables/node_address.go`).
+    pub(crate) fn cilium_node_port_address(&self, devices: &str) -> Option<Ipv4Addr> {
+        let is_selected = |link: &str| {
+            let matches = |name: &str| match name.strip_suffix('+') {
+                Some(start) => link.starts_with(start),
+                None => link == name,
+            };
+            devices.is_empty() || devices.split([' ', ',']).any(matches)
+        };
+        let mut served = self.addresses();
+        served.retain(|it| it.scope == "global" && is_selected(it.link));
+        let private = served.iter().find(|it| it.address == self.private_ip);
+        private.or(served.first()).map(|it| it.address)
+    }
+
     /// Returns the address that the kubelet or etcd chooses if its config has these subnets: the
     /// first one that fits.
     pub(crate) fn address_in(&self, subnets: &[ipnet::Ipv4Net]) -> Ipv4Addr {

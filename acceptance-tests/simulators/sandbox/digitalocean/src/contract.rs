@@ -68,6 +68,9 @@ impl Contract {
         let operation = format!("{method} {path}");
         let mut results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
         let violations = results.entry(operation.clone()).or_default();
+        if path == crate::api::LIMITS {
+            return;
+        }
         if let Err(error) = self.document.check_request(method, path, query, body) {
             violations.push(format!("request `{operation}`: {error}"));
         }

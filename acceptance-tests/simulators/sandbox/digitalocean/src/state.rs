@@ -23,6 +23,8 @@ pub struct Config {
     pub runs_nodes: bool,
     /// How long it takes to create, change or delete an object.
     pub change_time: Duration,
+    /// How long the creation of a `droplet`, an `image` or a `load_balancer` takes instead.
+    pub creation_times: &'static [(&'static str, Duration)],
     /// Limit of the time that load balancers take to notice a change of a target's health.
     pub max_check_time: Duration,
     /// How long lists leave out a new object.
@@ -33,6 +35,8 @@ pub struct Config {
     pub rate_limit: (usize, Duration),
     /// Maximum number of Droplets.
     pub droplet_limit: Option<usize>,
+    /// Maximum number of load balancers.
+    pub load_balancer_limit: usize,
     /// The only sizes that the team's tier has.
     pub sizes: Option<&'static [&'static str]>,
     /// When a load balancer closes an idle connection (docs). The API describes its setting only for
@@ -55,6 +59,11 @@ impl Config {
         self.droplet_limit = Some(3);
         self.sizes = Some(&["s-2vcpu-4gb", "s-4vcpu-8gb"]);
     }
+
+    pub(crate) fn creation_time(&self, kind: &str) -> Duration {
+        let own = self.creation_times.iter().find(|(it, _)| *it == kind);
+        own.map_or(self.change_time, |(_, time)| *time)
+    }
 }
 
 impl Default for Config {
@@ -62,11 +71,13 @@ impl Default for Config {
         Self {
             runs_nodes: true,
             change_time: Duration::from_millis(100),
+            creation_times: &[],
             max_check_time: Duration::ZERO,
             listing_delay: Duration::from_millis(30),
             page_size: 200,
             rate_limit: (250, Duration::from_secs(2)),
             droplet_limit: None,
+            load_balancer_limit: 10_000,
             sizes: None,
             idle_timeout: Duration::from_mins(1),
             balancer_delay: Duration::ZERO,
@@ -262,7 +273,12 @@ impl State {
 
     /// Sets fields of an object when its change is complete.
     pub(crate) fn complete_later(&mut self, kind: &'static str, id: String, fields: Json) {
-        self.after(self.config.change_time, move |state| {
+        // A new object is inserted afterwards.
+        let time = match self.get(kind, &id) {
+            Some(_) => self.config.change_time,
+            None => self.config.creation_time(kind),
+        };
+        self.after(time, move |state| {
             if let Ok(object) = state.get_mut(kind, &id) {
                 merge(object, &fields);
             }

@@ -54,10 +54,15 @@ impl<'a> DnsRecord<'a> {
     /// Returns the record with a name in the zone, or `None` if health checks move the records, or
     /// if there is no domain.
     pub(crate) fn named(cluster: &'a Cluster, name: &str) -> Option<Self> {
+        Self::in_zone(cluster, cluster.domain.as_deref()?, name)
+    }
+
+    /// The same, for a zone that the cluster need not have deployed yet.
+    pub(crate) fn in_zone(cluster: &'a Cluster, zone: &'a str, name: &str) -> Option<Self> {
         Some(Self {
             cluster,
             home: cluster.home.filter(|home| home.rewrites_dns())?,
-            zone: cluster.domain.as_deref()?,
+            zone,
             name: name.to_owned(),
         })
     }

@@ -43,9 +43,11 @@ pub fn check_programs(repository: &Path) -> Vec<ExtraCheck> {
         checks.extend(programs.map(|(_, error)| warning(error.context(&name))));
         let regions = environment.iter().flat_map(Environment::regions);
         let clouds: Vec<_> = regions.map(|region| region.cloud).collect();
+        let mut teams = environment.iter();
+        let team = teams.find_map(|it| it.settings().digitalocean_team.as_deref());
         let results = [
             releases::check_installed(repository, &name),
-            variables::check(&clouds),
+            variables::check(&clouds, team),
         ];
         let errors = results.into_iter().filter_map(Result::err);
         checks.extend(errors.map(|error| ExtraCheck::Problem(error.context(&name).to_string())));

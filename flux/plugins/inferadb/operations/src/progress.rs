@@ -1,4 +1,4 @@
-//! Progress on standard error: one live line on a terminal, and a line for each change elsewhere.
+//! Progress on standard error: live lines on a terminal, and a line for each change elsewhere.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -22,7 +22,7 @@ const REMINDER: Duration = Duration::from_mins(1);
 const MIN_PAUSE: Duration = Duration::from_millis(100);
 const MAX_PAUSE: Duration = Duration::from_secs(3);
 
-/// A step of a command that is under way. Only one step should run at a time.
+/// A step of a command that is under way. Each has its own live line.
 pub struct Step {
     line: Arc<Line>,
     ticker: JoinHandle<()>,

@@ -1,9 +1,12 @@
 //! Text that must not be shown.
 
+use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
+use inferadb_terminal::error::Error;
 use rand::distr::{Alphanumeric, SampleString as _};
 use serde::{Deserialize, Deserializer};
+use tokio::io::AsyncWriteExt as _;
 use zeroize::Zeroizing;
 
 static CONCEALED: Mutex<Vec<Secret>> = Mutex::new(Vec::new());
@@ -32,6 +35,23 @@ impl Secret {
     /// Returns the text.
     pub fn expose(&self) -> &str {
         &self.0
+    }
+
+    /// Writes the text as the line of a new file that only the user can read.
+    pub(crate) async fn write_new(&self, file: &Path) -> Result<(), Error> {
+        let write = async {
+            let mut folders = tokio::fs::DirBuilder::new();
+            let folders = folders.recursive(true).mode(0o700);
+            folders.create(file.parent().unwrap_or(file)).await?;
+            let mut options = tokio::fs::File::options();
+            let options = options.write(true).create_new(true).mode(0o600);
+            let mut output = options.open(file).await?;
+            output.write_all(self.expose().as_bytes()).await?;
+            output.write_all(b"\n").await?;
+            output.sync_all().await
+        };
+        let written = write.await;
+        written.map_err(|error| Error::file("write", file, error))
     }
 }
 

@@ -1,6 +1,7 @@
 //! The environment variables without which Terraform cannot manage a cloud's regions.
 
 use clouds::ProviderType;
+use clouds::digitalocean::StoredKey;
 use clouds::encryption::EncryptionKey;
 use inferadb_terminal::error::{Error, Result};
 
@@ -12,17 +13,33 @@ const OF_DIGITALOCEAN: &[Variable] = &[
         &["DIGITALOCEAN_TOKEN", "DIGITALOCEAN_ACCESS_TOKEN"],
         "your API token",
     ),
-    (&["SPACES_ACCESS_KEY_ID"], "a Spaces key with full access"),
-    (&["SPACES_SECRET_ACCESS_KEY"], "the secret of that key"),
     (
         &["TF_VAR_digitalocean_controller_token"],
         "another API token, for the clusters' controllers",
     ),
 ];
 
+const OF_SPACES: &[Variable] = &[
+    (
+        &["SPACES_ACCESS_KEY_ID"],
+        "a Spaces key with full access. On a terminal and without `--yes`, `bootstrap` offers to create one",
+    ),
+    (&["SPACES_SECRET_ACCESS_KEY"], "the secret of that key"),
+];
+
+/// Returns whether the user has an API token for DigitalOcean, and neither variable of Spaces.
+pub(crate) fn has_only_token() -> bool {
+    unset(&OF_DIGITALOCEAN[..1]).count() == 0 && uses_stored_key()
+}
+
+/// Returns whether a [`StoredKey`] takes effect.
+pub(crate) fn uses_stored_key() -> bool {
+    unset(OF_SPACES).count() == OF_SPACES.len()
+}
+
 /// Fails with all that are missing. Terraform and the provider would report one in each run, and
 /// some only after they have created something.
-pub(crate) fn check(clouds: &[ProviderType]) -> Result<()> {
+pub(crate) fn check(clouds: &[ProviderType], team: Option<&str>) -> Result<()> {
     let mut missing = Vec::new();
     for cloud in ProviderType::ALL.iter().filter(|it| clouds.contains(it)) {
         match cloud {
@@ -30,6 +47,10 @@ pub(crate) fn check(clouds: &[ProviderType]) -> Result<()> {
             ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp | ProviderType::Metal => {}
             ProviderType::DigitalOcean => {
                 missing.extend(unset(OF_DIGITALOCEAN));
+                let file = team.and_then(StoredKey::file);
+                if !(uses_stored_key() && file.is_some_and(|file| file.exists())) {
+                    missing.extend(unset(OF_SPACES));
+                }
                 // The cloud has no secret store for the clusters' keys.
                 missing.extend(EncryptionKey::required().err().map(|it| it.to_string()));
             }

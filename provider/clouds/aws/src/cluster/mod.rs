@@ -5,6 +5,7 @@ pub(crate) mod disk_images;
 pub(crate) mod disks;
 mod drift;
 mod firewall;
+pub(crate) mod free_plan;
 pub(super) mod groups;
 pub(crate) mod health;
 pub(crate) mod images;

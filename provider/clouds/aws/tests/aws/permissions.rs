@@ -82,6 +82,7 @@ fn is_operation(literal: &str) -> bool {
         "ebs",
         "ec2",
         "elasticloadbalancing",
+        "freetier",
         "iam",
         "route53",
         "s3",

@@ -10,6 +10,8 @@ async fn capabilities_match_the_accessors() {
         spaces_secret_key: Some("key".to_owned().into()),
         ..DigitalOceanSettings::default()
     };
-    let cloud = clouds_digitalocean::connect("nyc3", settings).unwrap();
+    let cloud = clouds_digitalocean::connect("nyc3", settings)
+        .await
+        .unwrap();
     assert_eq!(clouds::capability_mismatches(&*cloud), Vec::<&str>::new());
 }

@@ -114,6 +114,7 @@ async fn wrong_credentials_make_nothing_look_deleted() {
     let region = Run::new(&sandbox).region().await.unwrap();
     let assert_refused = async |settings| {
         let result = clouds_digitalocean::connect("nyc1", settings)
+            .await
             .unwrap()
             .anchors(ResourceKind::Cluster)
             .await;
@@ -174,6 +175,7 @@ async fn retries_server_errors_as_often_as_configured() {
             ..settings(&sandbox)
         },
     )
+    .await
     .unwrap();
     assert!(cloud.account().await.is_err());
     assert_eq!(sandbox.ledger().count(&Matcher::any()), 3);

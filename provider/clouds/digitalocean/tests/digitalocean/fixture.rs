@@ -11,6 +11,7 @@ use clouds::{
     ResourceKind, Result, RootDisk, Scope, Topology, VolumePolicy,
 };
 use clouds_macros::async_trait;
+use futures_util::FutureExt as _;
 use ipnet::Ipv4Net;
 use sandbox_digitalocean::{Config, Sandbox};
 use serde_json::Value as Json;
@@ -90,9 +91,10 @@ pub(crate) struct Run {
 
 impl Run {
     pub(crate) fn new(sandbox: &Sandbox) -> Self {
-        let cloud = clouds_digitalocean::connect("nyc1", settings(sandbox)).unwrap();
+        // With all credentials, it sends no request.
+        let cloud = clouds_digitalocean::connect("nyc1", settings(sandbox)).now_or_never();
         Self {
-            cloud,
+            cloud: cloud.unwrap().unwrap(),
             owner: OwnershipId::random(),
             cidrs: vec!["192.0.2.0/24".parse().unwrap()],
             record: "api",

@@ -34,6 +34,7 @@ async fn stores_large_objects_and_deletes_their_versions_only_with_force() {
     );
 
     let bucket = clouds_digitalocean::connect("sfo3", settings(&sandbox))
+        .await
         .unwrap()
         .bucket(BUCKET, None)
         .await

@@ -18,7 +18,9 @@ async fn assert_locks_only_without_versioning(
     url: &str,
     key: &str,
 ) {
-    let cloud = clouds_digitalocean::connect("nyc3", settings).unwrap();
+    let cloud = clouds_digitalocean::connect("nyc3", settings)
+        .await
+        .unwrap();
     let home = cloud.home().unwrap();
     let spec = BucketSpec {
         name: BUCKET.to_owned(),

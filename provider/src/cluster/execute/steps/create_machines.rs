@@ -146,7 +146,7 @@ pub(crate) async fn create_machines(
     // leave nodes that cost money.
     let all = spec.nodes.values().filter(|_| cx.run.is_creating());
     let needed = desired.iter().chain(all).collect();
-    let images = cx.run.images(needed).await?;
+    let images = cx.run.images().of_nodes(needed).await?;
     let mut creations = Vec::new();
     for (new, node) in nodes.iter().zip(&desired) {
         let image_id = images.get(&node.pool).cloned().unwrap_or_default();
@@ -232,7 +232,11 @@ pub(crate) async fn start_machine(
     };
     let image_id = match run.spec.cloud().descriptor().imported_schematic() {
         Some(_) => node.machine.image_id.clone(),
-        None => run.image(&node.machine.machine_type, &official).await?,
+        None => {
+            run.images()
+                .of_type(&node.machine.machine_type, &official)
+                .await?
+        }
     };
     let boot = Boot {
         node: &cx.desired(&node.state.node)?,

@@ -25,7 +25,10 @@ pub(crate) async fn rebuild_machine(
         diagnostics::apply_error(&format!("Cannot replace node `{name}`"), &error)
     };
     let host = require(run.cloud().container_host(), "rebuilding machines")?;
-    let image_id = run.image(&node.machine.machine_type, installation).await?;
+    let image_id = run
+        .images()
+        .of_type(&node.machine.machine_type, installation)
+        .await?;
     // Before the drain, so that a missing image or a slow download keeps no node out of service.
     host.fetch_image(&image_id).await.map_err(failed)?;
     let (spec, _) = Boot {

@@ -1,5 +1,6 @@
 //! Service Quotas: `GetServiceQuota` for the virtual CPUs of standard On-Demand and Spot Instances,
-//! for the rules of a security group, and for some quotas that keep their defaults.
+//! for the rules of a security group, and for some quotas that keep their defaults. Also
+//! the plan of the account.
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
@@ -70,6 +71,21 @@ pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
             json!({ "__type": "NoSuchResourceException", "Message": "The specified quota does not exist." }),
         )
     };
+    respond(status, &body)
+}
+
+/// Answers `GetAccountPlanState` of the Free Tier API. Accounts from before July 2025 have no plan.
+pub(crate) fn plan(cloud: &Cloud, account: &str) -> Response {
+    if !cloud.state().has_free_plan {
+        let error = json!({ "__type": "ResourceNotFoundException", "message": "Missing data" });
+        return respond(StatusCode::BAD_REQUEST, &error);
+    }
+    let plan =
+        json!({ "accountId": account, "accountPlanType": "FREE", "accountPlanStatus": "ACTIVE" });
+    respond(StatusCode::OK, &plan)
+}
+
+fn respond(status: StatusCode, body: &Json) -> Response {
     Response {
         status,
         headers: HeaderMap::new(),

@@ -101,6 +101,8 @@ pub(crate) struct State {
     pub(crate) instance_quota: Option<usize>,
     /// Rules per security group that Service Quotas reports. `None` for the default.
     pub(crate) rule_quota: Option<usize>,
+    /// Whether the account reports the free plan.
+    pub(crate) has_free_plan: bool,
     /// Since when instances fail their status check, by ID.
     pub(crate) impaired: BTreeMap<String, time::OffsetDateTime>,
     /// Number of modifications by volume ID.

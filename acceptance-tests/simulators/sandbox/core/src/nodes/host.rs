@@ -163,8 +163,8 @@ impl NodeHost {
         self.read(instance_id, text).flatten()
     }
 
-    /// Returns the address that each program on a control-plane node offers to other nodes. Cilium
-    /// and the API server take the kubelet's.
+    /// Returns the address that each program on a control-plane node offers to other nodes. The API
+    /// server takes the kubelet's.
     pub fn chosen_addresses(&self, instance_id: &str) -> Vec<(&'static str, Option<Ipv4Addr>)> {
         let choose = |node: &Node| {
             let (config, instance) = (node.config.as_ref()?, &node.instance);
@@ -177,6 +177,15 @@ impl NodeHost {
             ];
             let flannel = config.flannel_arguments();
             chosen.extend(flannel.map(|it| ("flannel", instance.flannel_address(&it))));
+            if let Some(devices) = config.cilium_setting("devices") {
+                // Its tunnels and WireGuard use the Node's `InternalIP` (`pkg/node/types/node.go`).
+                let tunnel = match config.cilium_setting("ipv4-node") {
+                    Some("" | "auto") | None => chosen[0].1,
+                    Some(address) => address.parse().ok(),
+                };
+                let node_ports = instance.cilium_node_port_address(devices);
+                chosen.extend([("cilium", tunnel), ("node ports", node_ports)]);
+            }
             Some(chosen)
         };
         self.read(instance_id, choose).flatten().unwrap_or_default()
@@ -311,6 +320,12 @@ impl NodeHost {
         let Runtime { ledger, state, .. } = &**self.runtime();
         let fault = (!works).then(|| ledger.expect_fault("no DNS server".to_owned()));
         state.update(|state| state.dns_outage = fault);
+    }
+
+    /// Cuts off pods from those of other nodes, while the nodes stay ready.
+    pub fn drop_pod_traffic(&self) {
+        let state = &self.runtime().state;
+        state.update(|state| state.drops_pod_traffic = true);
     }
 
     /// Lets the CNI plugin crash with this termination message on the nodes that boot from now on.

@@ -19,6 +19,12 @@ pub(super) fn account(state: &State) -> Json {
     })
 }
 
+/// godo's tests have a number as text, and `droplet_count`. The name for load balancers is assumed.
+pub(super) fn limits(state: &State) -> Vec<Json> {
+    let limit = state.config.load_balancer_limit.to_string();
+    vec![json!({ "resource": "load_balancer_count", "limit": limit, "unit": "count" })]
+}
+
 pub(super) fn region(slug: &Json) -> Result<Json, Refusal> {
     require(REGIONS.contains(&text(slug)), "Region is not available")?;
     Ok(

@@ -73,7 +73,9 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
 
     let id = state.numeric_id();
     let instance = instance(state, id, body, &image)?;
-    state.after(state.config.change_time, move |state| boot(state, instance));
+    state.after(state.config.creation_time("droplet"), move |state| {
+        boot(state, instance);
+    });
     let droplet = json!({
         "id": id, "name": body["name"], "status": "new", "locked": true, "created_at": "2026-01-01T00:00:00Z",
         "memory": size["memory"], "vcpus": size["vcpus"], "disk": size["disk"], "size_slug": size["slug"], "size": size,

@@ -10,6 +10,10 @@ pub(super) fn list(state: &State) -> Vec<Json> {
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     for grant in items(&body["grants"]) {
+        // doctl, `commands/spaces_keys.go`.
+        if *grant == json!({ "bucket": "", "permission": "fullaccess" }) {
+            continue;
+        }
         let is_own = state
             .buckets
             .get(text(&grant["bucket"]))

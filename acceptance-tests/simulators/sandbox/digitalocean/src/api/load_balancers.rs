@@ -12,6 +12,8 @@ use crate::state::{Refusal, State, items, merge, require};
 const KIND: &str = "load_balancer";
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
+    let has_room = state.all(KIND).count() < state.config.load_balancer_limit;
+    require(has_room, "You have reached your load balancer limit")?;
     let mut balancer = build(state, body)?;
     let id = uuid();
     merge(&mut balancer, &json!({ "id": id, "ip": "" }));

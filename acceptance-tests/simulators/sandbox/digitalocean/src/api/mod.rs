@@ -63,6 +63,9 @@ const fn on(
     }
 }
 
+/// godo v1.260.0 has this path, and the OpenAPI document does not.
+pub(crate) const LIMITS: &str = "/v2/account/resource_limits";
+
 const ROUTES: &[Route] = &[
     on(
         "GET",
@@ -70,6 +73,13 @@ const ROUTES: &[Route] = &[
         200,
         "account",
         Object(|state, _, _| Ok(catalog::account(state))),
+    ),
+    on(
+        "GET",
+        LIMITS,
+        200,
+        "resource_limit",
+        ListOf(|state, _| Ok(catalog::limits(state))),
     ),
     on(
         "GET",

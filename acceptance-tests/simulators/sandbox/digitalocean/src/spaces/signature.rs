@@ -81,8 +81,9 @@ pub(super) fn check(state: &State, request: &Request<'_>) -> Result<(), Refusal>
     let changes_objects = !request.key.is_empty() || request.action() == "DeleteObjects";
     let is_granted = limited.is_none_or(|key| {
         items(&key["grants"]).iter().any(|grant| {
-            grant["bucket"] == request.bucket
-                && (is_read || (changes_objects && grant["permission"] == "readwrite"))
+            grant["permission"] == "fullaccess"
+                || grant["bucket"] == request.bucket
+                    && (is_read || (changes_objects && grant["permission"] == "readwrite"))
         })
     });
     if is_granted {

@@ -3,5 +3,4 @@ kind: Component
 patches:
   - target: { kind: Certificate }
     patch: |
-      - { op: replace, path: /spec/issuerRef/name, value: letsencrypt-production }
       - { op: add, path: /spec/renewBefore, value: 58m }

@@ -2,10 +2,12 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-  - target: { kind: ClusterIssuer, name: letsencrypt-production }
+  - target: { kind: ClusterIssuer, name: letsencrypt-production|http-challenge }
     patch: |
       - { op: replace, path: /spec/acme/server, value: "https://127.0.0.1:14000/dir" }
       - { op: add, path: /spec/acme/skipTLSVerify, value: true }
+  - target: { kind: ClusterIssuer, name: letsencrypt-production }
+    patch: |
       - op: add
         path: /spec/acme/solvers/0/dns01
         value:

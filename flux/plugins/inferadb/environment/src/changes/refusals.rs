@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::deployed_values::DeployedValues;
 use super::keys::{KeyChange, differences};
-use crate::settings::{Change, Component, Home, PrivateNetwork, Settings, Way, schema};
+use crate::settings::{Change, Component, Home, Order, PrivateNetwork, Settings, Way, schema};
 
 /// The keys that a region can set for itself.
 const OVERRIDES: [&str; 3] = ["release", "talos_version", "kubernetes_version"];
@@ -37,6 +37,12 @@ pub(crate) fn refusal(
             Some(Change::Never(way)) => ("cannot change", way),
             Some(Change::NeverIn(scope, way)) if scope.includes(&before, entry) => {
                 ("cannot change", way)
+            }
+            // InferaDB's clients would lose its name.
+            Some(Change::Ordered(Order::Zone))
+                if !change.before.is_null() || settings.has_inferadb() =>
+            {
+                ("cannot change", Way::NewEnvironment)
             }
             Some(Change::Upwards(way)) if !is_upwards(&change) => ("can only grow", way),
             _ => continue,

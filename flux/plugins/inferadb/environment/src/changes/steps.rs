@@ -48,7 +48,10 @@ pub(crate) fn plan(regions: &[RegionChange], only: Option<&str>) -> Vec<Step> {
     steps.extend(only.is_none().then_some(Step::ApplyAccount));
     // The region in which secrets are written can be among the lost ones.
     let loses_region = regions.iter().any(|region| region.loses_home_region);
-    let stores = has(Order::Secrets) || has(Order::Components) || loses_region || !added.is_empty();
+    let has_new_secrets = [Order::Secrets, Order::Components, Order::Zone]
+        .into_iter()
+        .any(has);
+    let stores = has_new_secrets || loses_region || !added.is_empty();
     steps.extend(stores.then_some(Step::StoreSecrets));
     steps.extend(added.iter().map(|it| Step::Create(it.name.clone())));
 
@@ -169,6 +172,11 @@ mod tests {
                 "components",
                 json!(["monitoring"]),
                 "ApplyAccount StoreSecrets Prepare(b) Apply(b) Prepare(a) Apply(a)",
+            ),
+            (
+                "domain",
+                json!("example.com"),
+                "ApplyAccount StoreSecrets Apply(b) Apply(a)",
             ),
             (count, json!(9), "ApplyAccount Apply(b) Apply(a)"),
             (count, json!(3), "ApplyAccount Apply(b) Prepare(a) Apply(a)"),

@@ -75,20 +75,27 @@ pub(super) fn text(
 
     let own = [platform].into_iter().chain(secrets).chain([own]);
     let mut documents = own.map(|it| it.text(release)).collect::<Result<Vec<_>>>()?;
-    for host in &hosts {
-        let mut certificate = layers.of_release("host", "flux/infrastructure/host".into(), vec![]);
-        certificate.name = layer_of_host(name, host);
+    for (index, host) in hosts.iter().enumerate() {
         let settings = layers.environment.settings();
-        let mut issuer = settings.issuer_of_apps();
-        if settings.is_external(host) {
-            issuer = HTTP_ISSUER;
-            certificate.values.extend(wait_for_record(host));
-        }
-        let variables = json!({
+        let parts = layers.parts.of_app(app);
+        let parts = parts.of_host(index == 0, settings.is_external(host));
+        let components = parts.folders(release, "host");
+        let mut variables = json!({
             "LISTENER": listener_of(host),
             "DNS_NAMES": json!([host]).to_string(),
-            "ISSUER": issuer,
+            "ISSUER": settings.issuer_of_apps(),
         });
+        if index == 0 && !components.is_empty() {
+            variables["APP"] = json!(name);
+            variables["APP_HOST"] = json!(name_for(host));
+        }
+        let mut certificate =
+            layers.of_release("host", "flux/infrastructure/host".into(), components);
+        certificate.name = layer_of_host(name, host);
+        if settings.is_external(host) {
+            variables["ISSUER"] = json!(HTTP_ISSUER);
+            certificate.values.extend(wait_for_record(host));
+        }
         certificate.values.push((VARIABLES, variables));
         documents.push(certificate.text(release)?);
     }

@@ -99,6 +99,14 @@ impl Parts {
         parts
     }
 
+    /// Returns the conditions for the layer `host` of one of the app's hosts.
+    pub(super) fn of_host(mut self, is_first: bool, is_external: bool) -> Self {
+        let conditions = &mut self.conditions;
+        conditions.retain(|name| is_external || name != HTTP_ISSUER);
+        conditions.extend(is_first.then(|| "first-host".to_owned()));
+        self
+    }
+
     /// Returns the folders of a layer. Each comes after those whose objects it may patch: the home's
     /// base, the optional parts, and what the home and the cloud adapt in them. `layers` adds the
     /// cloud's base.

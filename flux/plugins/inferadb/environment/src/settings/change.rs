@@ -34,6 +34,8 @@ pub enum Order {
     PublicName,
     /// For the `hosts` of an app.
     Hosts,
+    /// For `domain`.
+    Zone,
     /// For `git_url`.
     Source,
     /// For `image_repository`.
@@ -96,6 +98,9 @@ impl Order {
         match self {
             Self::PublicName => "the gateways serve both names until the new one works",
             Self::Hosts => "a host gets its certificate before the host that it replaces goes",
+            Self::Zone => {
+                "Flux uses the zone after its delegation. It can only be added, and not with `inferadb`"
+            }
             Self::Source => "Flux moves after its credentials have read the new URL",
             Self::Repository => "the old repository stays allowed until nothing uses it",
             Self::Signatures => "the images are checked first",

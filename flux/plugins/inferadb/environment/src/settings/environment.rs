@@ -95,7 +95,7 @@ pub struct Settings {
     /// for wildcards, for several regions, and for a bare domain on AWS.
     #[schemars(pattern(formats::DOMAIN), example = &"staging.example.com")]
     #[schemars(extend("x-scope" = [Scope::Cloud]))]
-    #[change(Never(Way::NewEnvironment))]
+    #[change(Ordered(Order::Zone))]
     pub domain: Option<String>,
     /// Name of InferaDB's DNS record, relative to `domain`. Defaults to `api`.
     #[serde(default = "default_dns_record")]

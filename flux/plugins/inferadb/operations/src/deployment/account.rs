@@ -19,7 +19,7 @@ pub(crate) async fn id_in(aws_region: &str) -> Result<String> {
 /// Returns the DigitalOcean team that the user's token belongs to. It is the same in all regions.
 pub(crate) async fn team_of_token() -> Result<String> {
     let target = location(ProviderType::DigitalOcean, "nyc1");
-    id(&Provider::locate()?, target).await
+    id(&Provider::locate()?.without_spaces(), target).await
 }
 
 async fn id(provider: &Provider, target: CloudRegion) -> Result<String> {
@@ -50,7 +50,7 @@ pub(crate) async fn check_environment(provider: &Provider, clusters: &[&Cluster]
     Ok(())
 }
 
-fn check_id(cloud: Home, actual: &str, expected: &str, name: &str) -> Result<()> {
+pub(crate) fn check_id(cloud: Home, actual: &str, expected: &str, name: &str) -> Result<()> {
     if actual == expected {
         return Ok(());
     }

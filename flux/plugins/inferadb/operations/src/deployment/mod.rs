@@ -12,6 +12,7 @@ mod workspace;
 
 use std::path::{Path, PathBuf};
 
+use clouds::digitalocean::StoredKey;
 use inferadb_environment::{Environment, EnvironmentError, Region, SHARED_FILES, Settings};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
@@ -20,8 +21,10 @@ use crate::git::{BRANCH, Branch, Checkout, check_origin};
 use crate::inventory::{Cluster, Fleet};
 use crate::process::blocking;
 use crate::provider::Provider;
+use crate::secret::Secret;
 use crate::secret_store::SecretStore;
 use crate::terraform::Tool;
+use crate::variables;
 pub(crate) use files::{take_steps, write_changed};
 pub(crate) use homes::{HomePlan, Remainder};
 pub(crate) use plans::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
@@ -34,6 +37,8 @@ pub(crate) struct Deployment {
     pub(crate) provider: Provider,
     pub(crate) tool: Tool,
     pub(crate) workspace: Workspace,
+    /// The Spaces key, unless variables have one.
+    pub(crate) spaces_key: Option<StoredKey>,
 }
 
 /// Reads an environment. Fails unless its generated files are up to date.
@@ -77,12 +82,22 @@ impl Deployment {
         read: fn(&Path, &str) -> Result<Environment>,
     ) -> Result<Self> {
         let name = name.to_owned();
-        let (fleet, environment, workspace) = blocking(move || {
+        let (fleet, environment, workspace, spaces_key) = blocking(move || {
             let environment = read(&root, &name)?;
             let workspace = Workspace::lock(&root, &name)?;
-            Ok((Fleet::read(root)?, environment, workspace))
+            let team = environment.settings().digitalocean_team.as_deref();
+            let key = team
+                .filter(|_| variables::uses_stored_key())
+                .map(StoredKey::read);
+            let key = key
+                .transpose()
+                .map_err(|error| Error::new(error.to_string()))?;
+            Ok((Fleet::read(root)?, environment, workspace, key.flatten()))
         })
         .await?;
+        if let Some(key) = &spaces_key {
+            drop(Secret::from(key.secret.to_string()).conceal());
+        }
         let project = environment.settings().gcp_project.as_deref();
         let provider = Provider::locate()?.in_project(project);
         provider.check_version().await?;
@@ -93,6 +108,7 @@ impl Deployment {
             provider,
             tool,
             workspace,
+            spaces_key,
         })
     }
 

@@ -24,7 +24,7 @@ impl Deployment {
         let folder = self.environment.region_folder(region);
         let root = self.root(&folder, self.environment.release(region), &cluster.name)?;
         Ok(match region_backend(&self.environment, region) {
-            Some(backend) => homes::with_backend(root, backend, &self.provider),
+            Some(backend) => homes::with_backend(root, backend, self),
             None => root,
         })
     }

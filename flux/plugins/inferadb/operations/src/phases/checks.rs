@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
 
 use clouds::ProviderType;
+use inferadb_environment::settings::Order;
 use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_note;
 
@@ -96,7 +97,10 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
     });
 
     let mut dns_warnings = Vec::new();
-    if run.includes(Phase::Infrastructure) {
+    let environment = &deployment.environment;
+    let regions = environment.regions().iter();
+    let mut changes = regions.flat_map(|it| environment.changes(&it.name));
+    if run.includes(Phase::Infrastructure) || changes.any(|it| it.has_order(Order::Zone)) {
         dns_warnings = Box::pin(delegation::warnings(run)).await?;
     }
     let settings = deployment.settings();

@@ -85,6 +85,17 @@ pub(super) async fn announce(run: &Run<'_>, domain: &str, zone: &Zone) -> Result
     Ok(())
 }
 
+/// For a zone that is added to running clusters. It has its records by now, so the delegation moves
+/// live hosts without a gap.
+pub(crate) async fn request(run: &Run<'_>) -> Result<()> {
+    let deployment = run.deployment;
+    let Some((domain, zone)) = deployment.domain().zip(deployment.zone().await?) else {
+        return Ok(());
+    };
+    announce(run, domain, &zone).await?;
+    wait(run, domain, &zone).await
+}
+
 /// Waits until the user has delegated the domain. cert-manager must not start before that, because
 /// its resolver would keep the earlier name servers.
 pub(super) async fn wait(run: &Run<'_>, domain: &str, zone: &Zone) -> Result<()> {

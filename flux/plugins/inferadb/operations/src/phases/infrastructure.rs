@@ -1,6 +1,8 @@
 //! The phases `account` and `infrastructure`.
 
+use futures_util::future::join_all;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_error;
 
 use super::delegation;
 use super::run::{Phase, Run};
@@ -65,6 +67,7 @@ pub(crate) async fn apply_account(
     deployment.complete_account().await
 }
 
+/// Creates new regions at the same time, and changes existing ones in turn.
 pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -> Result<()> {
     let deployment = run.deployment;
     let zone = deployment.zone().await?;
@@ -77,6 +80,9 @@ pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -
         }
         (None, _) => {}
     }
+    let limit = run.options.max_disruption;
+    let mut creations = Vec::new();
+    // One plan at a time, because `terraform init` does not lock its cache of providers.
     for (cluster, plan) in regions {
         let planned = match plan {
             RegionPlan::Ready(planned) => *planned,
@@ -84,9 +90,21 @@ pub(crate) async fn apply(run: &Run<'_>, regions: Vec<(&Cluster, RegionPlan)>) -
                 plan_creation(run, cluster).await?
             }
         };
-        planned
-            .apply(&cluster.name, run.options.max_disruption)
-            .await?;
+        let mut changes = planned.plan.changes.iter();
+        let only_creates = changes.all(|change| change.action() == "create");
+        let apply = Box::pin(planned.apply(&cluster.name, limit));
+        if only_creates {
+            creations.push(apply);
+        } else {
+            apply.await?;
+        }
+    }
+    // A failure does not interrupt the other regions, whose Terraform would keep running.
+    let results = join_all(creations).await;
+    let mut errors = results.into_iter().filter_map(Result::err);
+    if let Some(first) = errors.next() {
+        errors.for_each(|other| print_error(&other.to_string()));
+        return Err(first);
     }
     Box::pin(deployment.complete_regions()).await?;
     match delegated {

@@ -7,7 +7,7 @@
 pub(crate) mod agent_image;
 mod app_secrets;
 pub(crate) mod checks;
-mod delegation;
+pub(crate) mod delegation;
 mod docker_host;
 pub(crate) mod flux;
 mod git;

@@ -55,7 +55,8 @@ async fn missing(
         errors.extend(helm_version().await.err());
     }
     if phases.contains(&Phase::Infrastructure) {
-        errors.extend(variables::check(clouds).err());
+        let team = environment.settings().digitalocean_team.as_deref();
+        errors.extend(variables::check(clouds, team).err());
     }
     errors
 }

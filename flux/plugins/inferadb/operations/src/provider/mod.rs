@@ -9,6 +9,7 @@ mod project;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use clouds::digitalocean::SPACES_VARIABLES;
 use clouds::{CloudRegion, ProviderType};
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
@@ -30,6 +31,7 @@ const GRACE_PERIOD: Duration = Duration::from_mins(1);
 pub struct Provider {
     path: PathBuf,
     gcp_project: Option<String>,
+    needs_spaces: bool,
 }
 
 /// A key for buckets, whose secret stays out of the log.
@@ -65,6 +67,7 @@ impl Provider {
         Self {
             path,
             gcp_project: None,
+            needs_spaces: true,
         }
     }
 
@@ -77,8 +80,17 @@ impl Provider {
     #[must_use]
     pub(crate) fn in_project(&self, project: Option<&str>) -> Self {
         Self {
-            path: self.path.clone(),
             gcp_project: project.map(str::to_owned),
+            ..self.clone()
+        }
+    }
+
+    /// For requests that only use DigitalOcean's API, before the user has a Spaces key.
+    #[must_use]
+    pub(crate) fn without_spaces(&self) -> Self {
+        Self {
+            needs_spaces: false,
+            ..self.clone()
         }
     }
 
@@ -109,6 +121,10 @@ impl Provider {
             .timeout(message.timeout() + GRACE_PERIOD);
         if let Some(project) = &self.gcp_project {
             program = program.env("GOOGLE_PROJECT", project);
+        }
+        // The provider does not connect without a key.
+        for name in SPACES_VARIABLES.iter().filter(|_| !self.needs_spaces) {
+            program = program.env(name, "unused");
         }
         match program.output().await {
             Err(error) if error.kind() == ErrorKind::Exit(MISMATCH_EXIT_CODE.into()) => {

@@ -143,12 +143,22 @@ fn cases() -> Vec<Value> {
 #[ignore = "needs kustomize, promtool"]
 fn an_outage_fires_one_alert_that_names_its_app() {
     let user = User::new();
-    let apps = "--set apps.shop.hosts=[example.com] --set apps.shop-2.hosts=[www.example.com]";
+    let apps = "--set apps.shop.hosts=[example.com] --set apps.shop-2.hosts=[www.example.org]";
     user.init_for_apps(
         "trial",
         "digitalocean",
         &format!("--components monitoring {apps}"),
     );
+    // Nothing else notices a wrong record or certificate. The probe must not ask before the record exists.
+    let objects = user.objects("qa-fra1");
+    let probe = objects.get("Probe", "app-public-shop-2");
+    let target = &probe["spec"]["targets"]["staticConfig"]["static"][0];
+    assert_eq!(target, "https://www.example.org/healthz/shop-2");
+    let mut layers = objects.of_kind("Kustomization");
+    layers.retain(|it| it["spec"]["dependsOn"][1]["readyExpr"].is_string());
+    let components = layers[0]["spec"]["components"].to_string();
+    assert!(components.contains("first-host"), "{components}");
+
     let files = ["app-shop", "app-shop-2", "probes-shop", "probes-shop-2"];
     assert_rules(&user, &files, &cases());
 }

@@ -262,6 +262,8 @@ fn a_host_outside_of_the_domain_gets_an_http_challenge() {
     assert_eq!(issuer("shop.example.org"), "http-challenge");
     let solver = &objects.get("ClusterIssuer", "http-challenge")["spec"]["acme"]["solvers"][0];
     assert!(solver["http01"].is_object() && solver["dns01"].is_null());
+    let redirect = &objects.get("HTTPRoute", "redirect-shop.example.org")["spec"];
+    assert_eq!(redirect["hostnames"], json!(["shop.example.org"]));
     let root = user.read("terraform/environments/qa/fra1/main.tf");
     assert!(!root.contains("example.org"), "{root}");
     user.refuses(

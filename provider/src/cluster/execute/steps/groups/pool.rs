@@ -49,7 +49,11 @@ impl<'a> PoolGroups<'a> {
         let installation = spec.installation_of(pool);
         let mut annotated = node.clone();
         annotated.annotations.extend(installation.annotations());
-        let image_id = cx.run.image(spec.machine_type(node), installation).await?;
+        let image_id = cx
+            .run
+            .images()
+            .of_type(spec.machine_type(node), installation)
+            .await?;
         let ingress = cx
             .run
             .region_context

@@ -305,6 +305,24 @@ impl MachineConfig {
     pub(crate) fn installs_cni(&self) -> bool {
         let built_in = self.flannel_arguments().is_some()
             || self.text_at(&["cluster", "network", "cni", "name"]) == "custom";
+        // A CNI plugin is a DaemonSet that writes its configuration into the runtime's folder.
+        built_in
+            || self.inline_manifests().any(|manifest| {
+                manifest.contains("DaemonSet") && manifest.contains("/etc/cni/net.d")
+            })
+    }
+
+    /// A key of Cilium's ConfigMap, if the config installs Cilium. A missing key is empty.
+    pub(crate) fn cilium_setting(&self, key: &str) -> Option<&str> {
+        let manifest = self
+            .inline_manifests()
+            .find(|it| it.contains("cilium-config"))?;
+        let mut lines = manifest.lines();
+        let value = lines.find_map(|line| line.trim().strip_prefix(key)?.strip_prefix(':'));
+        Some(value.unwrap_or_default().trim_matches([' ', '"']))
+    }
+
+    pub(crate) fn inline_manifests(&self) -> impl Iterator<Item = &str> {
         let inline = self
             .at(&["cluster", "inlineManifests"])
             .and_then(Value::as_array);
@@ -315,11 +333,7 @@ impl MachineConfig {
         let documents = self
             .documents_of("KubeInlineManifestConfig")
             .filter_map(|document| document.get("manifest")?.as_str());
-        // A CNI plugin is a DaemonSet that writes its configuration into the runtime's folder.
-        built_in
-            || inline.chain(documents).any(|manifest| {
-                manifest.contains("DaemonSet") && manifest.contains("/etc/cni/net.d")
-            })
+        inline.chain(documents)
     }
 
     /// Whether an external cloud controller manager sets the provider ID.

@@ -71,6 +71,8 @@ pub(crate) struct State {
     pub(crate) missing_images: BTreeMap<&'static str, InjectionId>,
     /// The fault with which nodes have no DNS server.
     pub(crate) dns_outage: Option<InjectionId>,
+    /// Whether pods cannot reach those of other nodes. The nodes are still ready.
+    pub(crate) drops_pod_traffic: bool,
     /// The termination message of the CNI plugin on nodes that boot, and its fault.
     pub(crate) cni_crash: Option<(&'static str, InjectionId)>,
     /// Whether nodes ignore connections from this computer's own address.

@@ -106,6 +106,12 @@ pub(super) fn phases<'a>(
 /// person must know.
 pub(super) fn check_kept(plans: &[(&Cluster, RegionPlan)], steps: &[Step]) -> Result<()> {
     for (cluster, plan) in plans {
+        if matches!(plan, RegionPlan::NeedsZone) {
+            return Err(Error::new("the regions cannot be planned before the DNS zone exists").next(format!(
+                "Nothing was changed. Run `flux inferadb bootstrap {} --only account`, and then this command again.",
+                cluster.environment
+            )));
+        }
         let is_kept = matches!(plan, RegionPlan::Ready(it) if it.plan.keeps_cluster());
         if !is_kept && !is_created(steps, cluster) {
             let ClusterFile {

@@ -17,7 +17,7 @@ use crate::deployment::{Deployment, Plans, RegionPlan, take_steps};
 use crate::git::{Branch, Draft};
 use crate::inventory::Cluster;
 use crate::kubernetes::Kubernetes;
-use crate::phases::{Checked, Run, flux, infrastructure};
+use crate::phases::{Checked, Run, delegation, flux, infrastructure};
 use crate::preview::{self, Preview, RegionChanges, inputs_digest};
 use crate::procedures::check_role;
 use crate::progress;
@@ -192,6 +192,10 @@ impl<'a> Progression<'a> {
         };
         if let Some(planned) = planned {
             planned.apply(&cluster.name, limit).await?;
+        }
+        let mut keys = changes.iter().flat_map(|it| &it.keys);
+        if stage == Stage::Apply && keys.any(|it| it.has_order(Order::Zone)) {
+            Box::pin(delegation::request(self.run)).await?;
         }
         let branch = Box::pin(self.deploy(step, cluster, stage)).await?;
         Ok(self.verify(cluster, &baseline, &branch).await)

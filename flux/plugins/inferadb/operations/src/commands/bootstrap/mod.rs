@@ -5,6 +5,7 @@
 mod backup;
 mod databases;
 mod pending;
+mod spaces_key;
 mod stand_in;
 mod summary;
 
@@ -140,7 +141,8 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         deployment: &deployment,
         clusters,
     };
-    let checked = if Box::pin(pending::catch_up(&run)).await? {
+    let has_new_key = !args.yes && Box::pin(spaces_key::offer(&deployment)).await?;
+    let checked = if has_new_key || Box::pin(pending::catch_up(&run)).await? {
         None
     } else {
         let checked = Box::pin(checks::run(&run)).await?;
@@ -224,23 +226,19 @@ async fn create<'a>(
         Box::pin(infrastructure::apply(run, plans.regions)).await?;
     }
     checked.git.include_secrets(run).await?;
+    // A standby's database starts after the active one. Without a database, all clusters start at once.
+    let starts_at_once = !deployment.settings().has_database();
+    for cluster in run.clusters.iter().filter(|_| starts_at_once) {
+        Box::pin(start(run, &checked, cluster)).await?;
+    }
     for cluster in &run.clusters {
-        if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
+        if !starts_at_once {
+            Box::pin(start(run, &checked, cluster)).await?;
+        }
+        if run.includes(Phase::Ready) {
             let kubernetes = Kubernetes::connect(cluster).await?;
-            if cluster.is_on_docker() {
-                Box::pin(checked.secrets.store_in(&kubernetes)).await?;
-            }
-            if run.includes(Phase::Flux) {
-                // Flux starts the database, which can be long after the plan, or in another run.
-                if !cluster.is_standby() && checked.without_flux.contains(&cluster.name) {
-                    Box::pin(check_creation(deployment, cluster)).await?;
-                }
-                Box::pin(flux::install(run, cluster, &kubernetes, &checked.git)).await?;
-            }
-            if run.includes(Phase::Ready) {
-                let expected = checked.expected(run);
-                Box::pin(readiness::wait(cluster, &kubernetes, &expected)).await?;
-            }
+            let expected = checked.expected(run);
+            Box::pin(readiness::wait(cluster, &kubernetes, &expected)).await?;
         }
         // A standby serves no requests.
         if run.includes(Phase::Smoke) && !cluster.is_standby() && checked.has_images {
@@ -264,6 +262,25 @@ async fn create<'a>(
     };
     print_error(failure.problem());
     Ok(Status::Findings)
+}
+
+/// Gives a cluster what it needs to build itself.
+async fn start(run: &Run<'_>, checked: &Checked, cluster: &Cluster) -> Result<()> {
+    if !run.includes(Phase::Flux) && !run.includes(Phase::Ready) {
+        return Ok(());
+    }
+    let kubernetes = Kubernetes::connect(cluster).await?;
+    if cluster.is_on_docker() {
+        Box::pin(checked.secrets.store_in(&kubernetes)).await?;
+    }
+    if !run.includes(Phase::Flux) {
+        return Ok(());
+    }
+    // Flux starts the database, which can be long after the plan, or in another run.
+    if !cluster.is_standby() && checked.without_flux.contains(&cluster.name) {
+        Box::pin(check_creation(run.deployment, cluster)).await?;
+    }
+    Box::pin(flux::install(run, cluster, &kubernetes, &checked.git)).await
 }
 
 /// Does what `--only flux` does, unless Flux already applies the repository.

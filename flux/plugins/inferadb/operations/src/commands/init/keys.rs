@@ -7,7 +7,6 @@ use clouds::encryption::{self, EncryptionKey};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_message;
 use inferadb_terminal::process::path_from_env;
-use tokio::io::AsyncWriteExt as _;
 use zeroize::Zeroizing;
 
 use crate::process::blocking;
@@ -71,27 +70,7 @@ fn no_home() -> Error {
 
 /// Writes a new file that only the user can read, and waits until the user has a copy.
 async fn store(file: &Path, key: &Secret, name: &str, protected: &str) -> Result<()> {
-    let write = async {
-        let mut folders = tokio::fs::DirBuilder::new();
-        folders
-            .recursive(true)
-            .mode(0o700)
-            .create(file.parent().unwrap_or(file))
-            .await?;
-        let mut options = tokio::fs::File::options();
-        let mut output = options
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(file)
-            .await?;
-        output.write_all(key.expose().as_bytes()).await?;
-        output.write_all(b"\n").await?;
-        output.sync_all().await
-    };
-    write
-        .await
-        .map_err(|error| Error::file("write", file, error))?;
+    key.write_new(file).await?;
     print_message(&format!(
         "Your new {name} is in `{}`. Without it, nobody can read {protected}.",
         file.display()

@@ -13,16 +13,23 @@ use inferadb_terminal::error::Result;
 
 use super::Deployment;
 use crate::inventory::Cluster;
-use crate::provider::Provider;
 use crate::terraform::Terraform;
 pub(crate) use digitalocean::{HomePlan, Leftovers};
 pub(crate) use remainder::Remainder;
 
 /// Gives a root module what its backend needs.
-pub(super) fn with_backend(root: Terraform, backend: Backend, provider: &Provider) -> Terraform {
+pub(super) fn with_backend(
+    root: Terraform,
+    backend: Backend,
+    deployment: &Deployment,
+) -> Terraform {
     match backend.home {
         Home::Aws | Home::Gcp => root,
-        Home::DigitalOcean => root.with_spaces_backend(backend, provider),
+        Home::DigitalOcean => {
+            let team = deployment.account_id().unwrap_or_default();
+            let stored = deployment.spaces_key.as_ref().map(|key| (team, key));
+            root.with_spaces_backend(backend, &deployment.provider, stored)
+        }
     }
 }
 
@@ -52,7 +59,7 @@ impl Deployment {
     }
 
     /// Finds what the plugin has created for these regions, and must delete with them.
-    pub(crate) async fn leftovers<'a>(&self, clusters: &[&'a Cluster]) -> Result<Leftovers<'a>> {
+    pub(crate) async fn leftovers<'a>(&'a self, clusters: &[&'a Cluster]) -> Result<Leftovers<'a>> {
         match self.environment.home() {
             None | Some(Home::Aws | Home::Gcp) => Ok(Leftovers::default()),
             Some(Home::DigitalOcean) => Leftovers::find(self, clusters).await,

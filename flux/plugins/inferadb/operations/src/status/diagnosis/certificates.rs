@@ -11,6 +11,8 @@ use crate::status::snapshot::Snapshot;
 
 /// How long cert-manager may try a renewal before it is a problem.
 const RENEWAL_GRACE: Duration = Duration::hours(1);
+/// How long a renewal can take if nothing is wrong.
+const RENEWAL_TIME: Duration = Duration::minutes(10);
 /// Only a person renews the database's CA, and it must outlast the 90 days of the certificates that
 /// it signs.
 const CA_NOTICE: Duration = Duration::days(90);
@@ -24,7 +26,12 @@ struct Expiry {
 }
 
 pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
+    let now = OffsetDateTime::now_utc();
     for certificate in snapshot.objects(kinds::CERTIFICATE) {
+        let renewal = certificate.time("/status/renewalTime");
+        if renewal.is_some_and(|time| (time..time.saturating_add(RENEWAL_TIME)).contains(&now)) {
+            continue;
+        }
         let challenges = snapshot.objects(kinds::CHALLENGE);
         if let Some(problem) = certificates::issuance_problem(certificate, challenges) {
             status.warning(subject(kinds::CERTIFICATE, certificate), problem);
@@ -60,7 +67,6 @@ pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
         advice: "Run `flux inferadb secrets rotate ENV foundationdb-ca`",
     });
     let expiries = managed.chain(ca).collect::<Vec<_>>();
-    let now = OffsetDateTime::now_utc();
     for Expiry {
         subject,
         time,

@@ -149,13 +149,13 @@ pub(super) fn keys(
 /// Returns the records of the names that a cluster should serve. InferaDB's has its deployed name,
 /// because a new one must wait until the gateways serve it.
 pub(super) fn records_of<'a>(
-    deployment: &Deployment,
+    deployment: &'a Deployment,
     cluster: &'a Cluster,
 ) -> Result<Vec<DnsRecord<'a>>> {
     let apps = deployment
         .settings()
         .app_records(deployment.region(cluster)?);
-    let apps = apps.filter_map(|(name, _)| DnsRecord::named(cluster, name));
+    let apps = apps.filter_map(|(name, _)| DnsRecord::in_zone(cluster, deployment.domain()?, name));
     Ok(DnsRecord::of_inferadb(cluster)
         .into_iter()
         .chain(apps)

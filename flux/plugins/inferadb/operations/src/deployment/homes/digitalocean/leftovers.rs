@@ -23,7 +23,7 @@ pub(crate) struct Leftovers<'a> {
 
 impl<'a> Leftovers<'a> {
     /// Finds all that goes with these regions.
-    pub(crate) async fn find(deployment: &Deployment, clusters: &[&'a Cluster]) -> Result<Self> {
+    pub(crate) async fn find(deployment: &'a Deployment, clusters: &[&'a Cluster]) -> Result<Self> {
         let mut found = Self::default();
         let mut key_names = Vec::new();
         for cluster in clusters {

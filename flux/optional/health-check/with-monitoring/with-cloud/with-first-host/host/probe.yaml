@@ -1,4 +1,5 @@
-# The app as clients reach it: through DNS and the load balancer, and with its certificate.
+# The app as clients reach it: through DNS and the load balancer, and with its certificate. It comes with that certificate,
+# because an earlier probe would make the cluster's resolver remember that the host has no record.
 apiVersion: monitoring.coreos.com/v1
 kind: Probe
 metadata:
