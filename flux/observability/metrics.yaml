@@ -92,8 +92,8 @@ kube-state-metrics:
   counters:
     kube_pod_container_status_restarts_total: [namespace, pod, container]
   gauges:
-    kube_canary_applied_info: [name, phase, spec] # from `customResourceState`
-    kube_canary_promoted_info: [name, spec]
+    kube_canary_applied_info: [namespace, name, phase, spec] # from `customResourceState`
+    kube_canary_promoted_info: [namespace, name, spec]
     kube_cronjob_created: [namespace, cronjob]
     kube_cronjob_spec_suspend: [namespace, cronjob]
     kube_cronjob_status_active: [namespace, cronjob]

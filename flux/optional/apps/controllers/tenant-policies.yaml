@@ -44,6 +44,13 @@ spec:
       message: >-
         With this toleration, the app could run on the nodes of the control plane or the database. Tolerate only the key and the value
         of your own taints.
+    # The level `baseline` of Pod Security allows volumes that name a disk.
+    - expression: >-
+        variables.pod.?volumes.orValue([]).all(volume, volume.all(field, field in [
+          'name', 'configMap', 'downwardAPI', 'emptyDir', 'ephemeral', 'image', 'persistentVolumeClaim', 'projected', 'secret']))
+      reason: Forbidden
+      message: >-
+        With this type of volume, the app could mount the disk of another app. Use a PersistentVolumeClaim.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

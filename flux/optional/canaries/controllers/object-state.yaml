@@ -21,6 +21,7 @@ spec:
                 metricNamePrefix: kube_canary
                 labelsFromPath:
                   name: [metadata, name]
+                  namespace: [metadata, namespace]
                 metrics:
                   - name: applied_info
                     help: Hash of the pod template that Flagger has last applied.

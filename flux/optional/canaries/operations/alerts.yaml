@@ -10,15 +10,15 @@ spec:
         # 1 if the last canary had the promoted template, and so released a Secret or a ConfigMap. Flagger does not record that.
         - record: canary:same_template:bool
           expr: |
-            group by (name) (kube_canary_applied_info{phase="Progressing"} and on (name, spec) kube_canary_promoted_info)
-            or 0 * group by (name) (kube_canary_applied_info{phase="Progressing"})
+            group by (namespace, name) (kube_canary_applied_info{phase="Progressing"} and on (namespace, name, spec) kube_canary_promoted_info)
+            or 0 * group by (namespace, name) (kube_canary_applied_info{phase="Progressing"})
         # A Canary stays `Failed` after the change is reverted. It then has the promoted template again.
         - alert: CanaryFailed
           expr: |
-            max by (name) (flagger_canary_status) == 2
-            unless on (name) (
-              kube_canary_applied_info and on (name, spec) kube_canary_promoted_info
-              unless on (name) last_over_time(canary:same_template:bool[30d]) == 1
+            max by (namespace, name) (flagger_canary_status) == 2
+            unless on (namespace, name) (
+              kube_canary_applied_info and on (namespace, name, spec) kube_canary_promoted_info
+              unless on (namespace, name) last_over_time(canary:same_template:bool[30d]) == 1
             )
           for: 1m
           labels:
@@ -29,7 +29,7 @@ spec:
             dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-version
         - alert: CanaryStuck
-          expr: max by (name) (flagger_canary_status) == 0
+          expr: max by (namespace, name) (flagger_canary_status) == 0
           for: 1h
           labels:
             severity: warning

@@ -8,12 +8,13 @@ spec:
     - name: nodes
       rules:
         - record: node:ready:max
-          expr: max by (node) (kube_node_status_condition{condition="Ready", status="true"})
+          expr: max by (node) (kube_node_status_condition{condition="Ready", status="true", namespace!~"${APP_NAMES:=-}"})
         - record: zone:ready_nodes:sum
           expr: |
             sum by (zone) (
-              node:ready:max * on (node) group_left (zone)
-              max by (node, zone) (label_replace(kube_node_labels, "zone", "$1", "label_topology_kubernetes_io_zone", "(.+)"))
+              node:ready:max{namespace=""} * on (node) group_left (zone) max by (node, zone) (
+                label_replace(kube_node_labels{namespace!~"${APP_NAMES:=-}"}, "zone", "$1", "label_topology_kubernetes_io_zone", "(.+)")
+              )
             )
         - alert: NodeNotReady
           expr: node:ready:max == 0
@@ -38,7 +39,7 @@ spec:
         # It remembers the zones, because the Node of a terminated instance is deleted.
         - alert: ZoneDown
           expr: |
-            (max_over_time(zone:ready_nodes:sum{zone!=""}[1d]) > 1 unless zone:ready_nodes:sum > 0) and on () zone:ready_nodes:sum
+            (max_over_time(zone:ready_nodes:sum{zone!=""}[1d]) > 1 unless zone:ready_nodes:sum{namespace=""} > 0) and on () zone:ready_nodes:sum
           for: 3m
           labels:
             severity: critical

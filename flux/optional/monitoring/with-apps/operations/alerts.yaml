@@ -26,7 +26,7 @@ spec:
           expr: |
             max by (namespace, job_name) (kube_job_failed{namespace=~"${APP_NAMES}", condition="true"}) == 1
             unless on (namespace, job_name) (
-              max by (namespace, job_name, cronjob) (label_replace(kube_job_owner{owner_kind="CronJob"}, "cronjob", "$1", "owner_name", "(.+)"))
+              label_replace(max by (namespace, job_name, owner_name) (kube_job_owner{owner_kind="CronJob"}), "cronjob", "$1", "owner_name", "(.+)")
               * on (namespace, job_name) group_left () max by (namespace, job_name) (kube_job_created)
               < on (namespace, cronjob) group_left () max by (namespace, cronjob) (kube_cronjob_status_last_successful_time)
             )

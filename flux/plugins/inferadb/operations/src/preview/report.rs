@@ -158,7 +158,9 @@ impl ObjectChanges {
             .clusters
             .iter()
             .filter_map(|it| it["objects"].as_array());
-        let at_risk = objects.flatten().filter(|it| it["mayLoseData"] != false);
+        // The objects that a Kustomization prunes are listed themselves.
+        let objects = objects.flatten().filter(|it| it["kind"] != "Kustomization");
+        let at_risk = objects.filter(|it| it["mayLoseData"] != false);
         at_risk.map(|object| {
             let parts = ["namespace", "name"].map(|key| object[key].as_str().unwrap_or_default());
             parts.join("/").trim_start_matches('/').to_owned()

@@ -166,12 +166,13 @@ fn an_outage_fires_one_alert_that_names_its_app() {
 /// Runs promtool's tests on the PrometheusRules with these names.
 pub(super) fn assert_rules(user: &User, files: &[&str], cases: &[Value]) {
     let objects = user.objects("qa-fra1");
-    for name in files {
-        user.repo.write(
-            name,
-            &objects.get("PrometheusRule", name)["spec"].to_string(),
-        );
-    }
+    let write = |name: &&str| {
+        let file = format!("{name}.json");
+        let rules = &objects.get("PrometheusRule", name)["spec"];
+        user.repo.write(&file, &rules.to_string());
+        file
+    };
+    let files: Vec<String> = files.iter().map(write).collect();
     let tests = json!({ "rule_files": files, "evaluation_interval": "30s", "tests": cases });
     user.repo.write("tests.json", &tests.to_string());
     let mut promtool = Command::new("promtool");

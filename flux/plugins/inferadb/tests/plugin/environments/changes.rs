@@ -1,6 +1,6 @@
 //! What `init` refuses, what waits for `apply`, and what a pull request's report shows.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::user::User;
 
@@ -217,4 +217,33 @@ fn while_the_public_name_changes_each_route_serves_both() {
         routes += 1;
     }
     assert!(routes > 1);
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_host_is_served_until_its_replacement_has_a_certificate() {
+    let user = User::new();
+    let options = "--components monitoring --set apps.shop.hosts=[www.example.com]";
+    user.init_for_apps("production", "digitalocean", options);
+    user.repo.commit();
+    user.init(r#"qa --set apps.shop.hosts=["*.example.com"]"#);
+    let served = || {
+        let objects = user.objects("qa-fra1");
+        let listeners = &objects.get("Gateway", "public")["spec"]["listeners"];
+        let certificates = objects.of_kind("Certificate");
+        ["www.example.com", "*.example.com"].map(|host| {
+            let mut listeners = listeners.as_array().unwrap().iter();
+            let is_own = |it: &&Value| it["spec"]["dnsNames"] == json!([host]);
+            listeners.any(|it| it["hostname"] == host) && certificates.iter().any(is_own)
+        })
+    };
+    let mut states = vec![served()];
+    let mut environment = user.environment();
+    for step in environment.steps(None) {
+        environment.take(&step, None);
+        environment.write(user.repo.path()).unwrap();
+        states.push(served());
+    }
+    states.dedup();
+    assert_eq!(states, [[true, false], [true, true], [false, true]]);
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::user::{Objects, User};
 
 const CREATE: &str =
-    "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com --database --canary --user 1000";
+    "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com --database --user 1000";
 const REPORT: &str = "\
 apiVersion: batch/v1
 kind: CronJob
@@ -29,7 +29,7 @@ fn production() -> User {
     let components = "--components monitoring,canaries,rate-limits,tailscale,foundationdb";
     user.init_for_apps("production", "digitalocean", components);
     user.init("qa --region lon1 --backup-region ams3");
-    user.succeeds(CREATE);
+    user.succeeds(&format!("{CREATE} --canary"));
     user.deploy();
     user
 }

@@ -4,14 +4,6 @@ use serde_json::json;
 
 use super::user::User;
 
-const SECRET: &str = "apiVersion: external-secrets.io/v1
-kind: ExternalSecret
-metadata: { name: web }
-spec:
-  secretStoreRef: { kind: ClusterSecretStore, name: apps-shop }
-  dataFrom: [{ extract: { key: apps-shop } }]
-";
-
 fn smallest() -> User {
     let user = User::new();
     let release = user.release();
@@ -31,7 +23,7 @@ fn releases(user: &User) -> Vec<String> {
 
 #[test]
 #[ignore = "needs kustomize, charts, schemas"]
-fn the_secret_store_comes_with_the_first_secret() {
+fn the_smallest_platform_has_no_secret_store() {
     let user = smallest();
     user.validates();
     let smallest = [
@@ -52,15 +44,6 @@ fn the_secret_store_comes_with_the_first_secret() {
             "helm-controller"
         ])
     );
-
-    user.repo.write("apps/dev/shop/secret.yaml", SECRET);
-    let list = "apps/dev/shop/kustomization.yaml";
-    user.edit(list, "resources:", "resources:\n  - secret.yaml");
-    user.init("dev");
-    user.validates();
-    assert!(releases(&user).contains(&"external-secrets".to_owned()));
-    user.objects("dev-local")
-        .get("ClusterSecretStore", "apps-shop");
 }
 
 #[test]

@@ -178,7 +178,7 @@ fn all_keys(draft: &Draft) -> Vec<Key> {
 
 fn assert_every_key(home: &str, inits: &[&str]) {
     let user = User::new();
-    let script = r#"tar -c flux/common flux/templates terraform/prices.yaml | tar -x -C "$0""#;
+    let script = r#"tar -c flux/common flux/templates | tar -x -C "$0""#;
     let mut copy = Command::new("sh");
     copy.args(["-c", script]).arg(user.repo.path());
     assert!(copy.current_dir(repository()).status().unwrap().success());
@@ -186,7 +186,7 @@ fn assert_every_key(home: &str, inits: &[&str]) {
         user.init(&format!(
             "qa --profile production --domain example.com --image-repository ghcr.io/acme \
              --image-signer https://github.com/acme/sign --git-url https://github.com/acme/deploy.git \
-             --allowed-client-cidrs 198.51.100.7/32 --with tailscale,postgres \
+             --allowed-client-cidrs 198.51.100.7/32 --with tailscale,postgres --set costs.monthly_limit=9000 \
              --set apps.shop.hosts=[shop.example.com] \
              --set apps.shop.regions=[fra1] {options}"
         ));

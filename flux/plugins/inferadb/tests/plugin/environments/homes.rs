@@ -29,6 +29,7 @@ fn options(user: &User, profile: &str, people: &[&str]) -> String {
 fn the_first_network_is_not_one_that_its_region_reserves() {
     let user = User::new();
     let options = options(&user, "production", &PEOPLE).replace("--region fra1", "");
+    let options = options.replace("[fra1]", "[nyc1]");
     user.init(&format!("qa {options}"));
     let region = &user.yaml("environments/qa.yaml")["regions"]["nyc1"];
     assert_eq!(region["cidr_block"], "10.20.0.0/16");
@@ -70,9 +71,6 @@ fn on_digitalocean_nothing_refers_to_aws() {
     }
 
     let objects = user.objects("qa-fra1");
-    // An app can only read its own key of the store.
-    let rules = &objects.get("Role", "apps-shop")["rules"];
-    assert_eq!(rules[0]["resourceNames"], serde_json::json!(["apps-shop"]));
     let solver = &objects.get("ClusterIssuer", "letsencrypt-production")["spec"]["acme"]["solvers"];
     let token = &solver[0]["dns01"]["digitalocean"]["tokenSecretRef"]["name"];
     objects.get("ExternalSecret", token.as_str().unwrap());

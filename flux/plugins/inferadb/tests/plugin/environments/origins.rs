@@ -14,6 +14,7 @@ const PATCH: &str = "\
 fn build_names_the_file_that_sets_a_value_and_a_patch_changes_it() {
     let user = User::new();
     user.init_for_apps("production", "aws", "--components monitoring");
+    user.repo.commit();
     let last_to_set_it = || {
         let list = user.succeeds(
             "build qa-fra1 --only kube-prometheus-stack --output origins --releases never",

@@ -1,8 +1,21 @@
-//! What the policy `app-scheduling` refuses: the priorities and the nodes of the platform.
+//! What the policy `app-scheduling` refuses: the priorities, the nodes and the disks of the platform.
 
 use serde_json::Value as Json;
 
 use super::{App, Obstacle, items};
+
+/// The fields of a volume that name nothing outside of the namespace.
+const VOLUME_FIELDS: [&str; 9] = [
+    "name",
+    "configMap",
+    "downwardAPI",
+    "emptyDir",
+    "ephemeral",
+    "image",
+    "persistentVolumeClaim",
+    "projected",
+    "secret",
+];
 
 pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
     let pods = app.workloads().map(|(subject, template, start)| {
@@ -38,6 +51,11 @@ pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
                 "a toleration for the nodes of the control plane or the database. Tolerate only the \
                  key and the value of your own taints",
             ),
+            (
+                items(&pod["volumes"]).any(names_a_disk),
+                "a type of volume with which the app could mount the disk of another app. Use a \
+                 PersistentVolumeClaim",
+            ),
         ];
         for (_, refusal) in refusals.into_iter().filter(|(applies, _)| *applies) {
             obstacles.push((
@@ -56,6 +74,11 @@ fn is_for_platform(toleration: &Json) -> bool {
         "dedicated" => toleration["operator"] == "Exists" || toleration["value"] == "database",
         _ => false,
     }
+}
+
+fn names_a_disk(volume: &Json) -> bool {
+    let mut fields = volume.as_object().into_iter().flatten();
+    fields.any(|(name, value)| !value.is_null() && !VOLUME_FIELDS.contains(&name.as_str()))
 }
 
 fn text(value: &Json) -> &str {

@@ -49,11 +49,15 @@ fn volumes_and_jobs() -> Vec<Value> {
             (time, r#"cronjob="report""#, last_success),
         ]
     };
+    // The same series but for one label, as an app can export it.
+    let double = format!(r#"{owner}, cronjob="forged""#);
+    let with_double = [&of_cron_job("50x60")[..], &[("kube_job_owner", &double, "1x60")]].concat();
     vec![
         case("enough space", &volume("11x60"), 30, None),
         case("filling", &volume("9x60"), 30, Some("AppVolumeFilling")),
         case("a migration", &[failed], 30, Some("AppJobFailed")),
         case("last run", &of_cron_job("50x60"), 30, Some("AppJobFailed")),
+        case("a double", &with_double, 30, Some("AppJobFailed")),
         case("an earlier run", &of_cron_job("200x60"), 30, None),
     ]
 }
@@ -85,6 +89,46 @@ fn databases() -> Vec<Value> {
 fn a_risk_to_the_data_of_an_app_pages() {
     let cases = [volumes_and_jobs(), databases()].concat();
     assert_rules(&shop("--postgres"), &["apps", "postgres"], &cases);
+}
+
+/// An app can export a series with any name, and with any label but `namespace`.
+#[test]
+#[ignore = "needs kustomize, promtool"]
+fn an_app_cannot_hide_an_outage_of_the_platform() {
+    let outage = [
+        ("etcd_server_has_leader", "", "0x60"),
+        ("etcd_mvcc_db_total_size_in_bytes", "", "100x60"),
+        ("etcd_server_quota_backend_bytes", "", "100x60"),
+        ("kube_node_labels", r#"node="a", label_topology_kubernetes_io_zone="a""#, "1x60"),
+        ("kube_node_labels", r#"node="b", label_topology_kubernetes_io_zone="b""#, "1x60"),
+        ("kube_node_status_condition", r#"node="a", condition="Ready", status="true""#, "1x60"),
+        ("kube_node_status_condition", r#"node="b", condition="Ready", status="true""#, "1x60"),
+        ("zone:ready_nodes:sum", r#"zone="c""#, "2x5"),
+    ];
+    let forged = [
+        ("etcd_server_has_leader", ""),
+        ("up", r#"job="apiserver""#),
+        ("up", r#"job="envoy-gateway-system/envoy-public""#),
+        ("kube_node_labels", r#"node="c", label_topology_kubernetes_io_zone="c""#),
+        ("kube_node_status_condition", r#"node="c", condition="Ready", status="true""#),
+    ];
+    let outage = outage.map(|(name, labels, values)| series(name, labels, values));
+    let forged = forged.map(|(name, labels)| series(name, &format!(r#"namespace="shop", {labels}"#), "1x60"));
+    let alerts = ["EtcdNoQuorum", "EtcdRefusesWrites", "GatewayDown", "KubernetesAPIDown", "ZoneDown"];
+    let firing = alerts.map(|name| json!({ "labels": format!(r#"{{alertname="{name}"}}"#), "value": 1 }));
+    let case = json!({
+        "interval": "1m",
+        "input_series": outage.iter().chain(&forged).collect::<Vec<_>>(),
+        "promql_expr_test": [{
+            "expr": r#"count by (alertname) (ALERTS{alertstate="firing", severity="critical"})"#,
+            "eval_time": "30m",
+            "exp_samples": firing,
+        }],
+    });
+    let user = User::new();
+    let options = "--components monitoring --set apps.shop.hosts=[example.com]";
+    user.init_for_apps("production", "digitalocean", options);
+    assert_rules(&user, &["gateway", "machines", "nodes"], &[case]);
 }
 
 /// Otherwise, Prometheus would give all its series the namespace of the object.

@@ -5,6 +5,13 @@ use serde_json::json;
 use super::{SHOP, shop};
 use crate::environments::user::User;
 
+/// Only the charts of CloudNativePG have the schemas of its kinds.
+#[track_caller]
+fn assert_valid(user: &User) {
+    let ran = user.validate_with("--releases never --skip-rule=schema-missing");
+    assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
+}
+
 #[test]
 #[ignore = "needs kustomize, charts, schemas"]
 fn an_image_keeps_its_own_user() {
@@ -32,16 +39,11 @@ fn an_image_keeps_its_own_user() {
 #[test]
 #[ignore = "needs kustomize"]
 fn the_pods_of_an_app_reach_each_other() {
-    let user = shop("");
-    user.repo.commit();
-    let database = include_str!("testdata/postgres.yaml");
-    user.add_manifests("shop", "database.yaml", database);
-    let diff = user.run("diff --base HEAD --releases never").out;
-    let is_connection = |line: &str| {
-        ["shop/shop", "shop/postgres"]
-            .iter()
-            .all(|part| line.contains(part))
-    };
+    let user = User::with("trial");
+    user.succeeds(SHOP);
+    user.deploy();
+    let diff = user.run("diff HEAD --releases never").out;
+    let is_connection = |line: &str| line.matches("all pods in shop").count() == 2;
     assert!(diff.lines().any(is_connection), "{diff}");
 }
 
@@ -65,7 +67,7 @@ fn a_second_region_gets_no_copy_of_an_app() {
     user.succeeds(&format!("{SHOP} --postgres"));
     user.init("qa --region eu-west-1");
     user.deploy();
-    user.validates();
+    assert_valid(&user);
     let second = user.environment().regions()[1].name.clone();
     let root = format!("terraform/environments/qa/{second}/main.tf");
     let has_app = || {
@@ -79,7 +81,9 @@ fn a_second_region_gets_no_copy_of_an_app() {
     user.objects("qa-fra1").get("Cluster", "postgres");
 
     user.refuses("qa --set apps.blog.port=80", "apps.blog.regions");
-    user.init(&format!("qa --set apps.shop.regions=[fra1,{second}]"));
+    let both = format!("qa --set apps.shop.regions=[fra1,{second}]");
+    user.refuses(&both, "its own PostgreSQL");
+    user.init(&format!("{both} --set apps.shop.postgres=false"));
     user.deploy();
     assert!(has_app() && user.read(&root).contains("/healthz/shop"));
 }
@@ -105,7 +109,7 @@ fn each_app_has_its_own_bucket_for_backups() {
         user.succeeds(&format!("{SHOP} --postgres"));
         let blog = SHOP.replace("shop", "blog").replace("example", "b.example");
         user.succeeds(&format!("{blog} --postgres"));
-        user.validates();
+        assert_valid(&user);
         let objects = user.objects("qa-fra1");
         let root = user.read("terraform/environments/qa/fra1/main.tf");
         let buckets = objects.of_kind("ObjectStore").into_iter().map(|store| {

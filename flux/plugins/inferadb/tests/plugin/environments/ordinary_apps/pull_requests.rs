@@ -3,6 +3,8 @@
 use super::shop;
 use crate::environments::user::User;
 
+const POSTGRES: &str = "apps/qa/shop/postgres.yaml";
+
 /// Commits the files, and returns the output of the failed check.
 #[track_caller]
 fn failed_check(user: &User) -> String {
@@ -17,7 +19,9 @@ fn failed_check(user: &User) -> String {
 fn deleting_data_needs_a_line_in_a_commit() {
     let user = shop("--postgres");
     user.repo.commit();
-    user.edit("apps/qa/shop/kustomization.yaml", "  - postgres.yaml\n", "");
+    // A recipe against "field is immutable", which deletes what the operator does not update.
+    let force = "  annotations: { kustomize.toolkit.fluxcd.io/force: enabled }\nspec:\n";
+    user.edit(POSTGRES, "spec:\n", force);
     let report = failed_check(&user);
     let (_, line) = report.split_once("`Accept-Data-Loss:").unwrap();
     let line = format!("Accept-Data-Loss:{}", line.split('`').next().unwrap());
@@ -31,6 +35,20 @@ fn deleting_data_needs_a_line_in_a_commit() {
 
 #[test]
 #[ignore = "needs kustomize"]
+fn a_database_cannot_go_or_shrink() {
+    let user = shop("--postgres");
+    user.repo.commit();
+    user.edit(POSTGRES, "size: 10Gi", "size: 5Gi");
+    let report = failed_check(&user);
+    assert!(report.contains("its volumes cannot shrink"), "{report}");
+
+    user.edit("apps/qa/shop/kustomization.yaml", "  - postgres.yaml\n", "");
+    let report = failed_check(&user);
+    assert!(report.contains("Accept-Data-Loss: shop/postgres"), "{report}");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
 fn removing_a_region_of_an_app_deletes_its_data() {
     let user = shop("--volume /data");
     user.init("qa --region lon1");
@@ -38,7 +56,9 @@ fn removing_a_region_of_an_app_deletes_its_data() {
     user.deploy();
     user.repo.commit();
     user.init("qa --set apps.shop.regions=[fra1]");
-    assert!(failed_check(&user).contains("Accept-Data-Loss: shop/data"));
+    let report = failed_check(&user);
+    let (_, line) = report.split_once("`Accept-Data-Loss:").unwrap();
+    assert!(line.contains(" shop/data") && !line.contains("flux-system/"), "{line}");
 }
 
 #[test]

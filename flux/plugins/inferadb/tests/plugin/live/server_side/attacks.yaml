@@ -31,6 +31,17 @@
         spec:
           template:
             spec: { containers: *containers, restartPolicy: Never, tolerations: [{ key: dedicated, value: database }] }
+- refusal: the disk of another app
+  finding: refuses a type of volume
+  object:
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: foreign-disk }
+    spec:
+      selector: *selector
+      template:
+        metadata: *metadata
+        spec: { containers: *containers, volumes: [{ name: a, awsElasticBlockStore: { volumeID: vol-0123456789abcdef0 } }] }
 - refusal: would ignore the node's taints
   finding: refuses `nodeName`
   object:

@@ -140,6 +140,17 @@ impl Deletions<'_> {
                 self.recreation(old, "Helm replaces this hook in each upgrade".to_owned()),
             );
         }
+        // Only the operator's webhook knows which updates are invalid.
+        if new.object.is("postgresql.cnpg.io", "Cluster")
+            && old.object != new.object
+            && is_forced(old, new)
+        {
+            let cause = "force deletes the object if its operator refuses the update";
+            return Some(Verdict {
+                kind: ChangeKind::DeletedAtRisk,
+                cause: Some(cause.to_owned()),
+            });
+        }
         data::loses_claims(old.object, new.object).then(|| Verdict {
             kind: ChangeKind::ScaledDownWithDataLoss,
             cause: Some(

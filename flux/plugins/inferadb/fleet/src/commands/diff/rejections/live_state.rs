@@ -44,6 +44,14 @@ pub(super) fn find_contradiction(old: &Object, new: AppliedObject<'_>) -> Option
             (!items(&after["versions"]).any(|version| version["name"] == stored["name"]))
                 .then_some("the version that it drops is still in status.storedVersions")
         }
+        ("postgresql.cnpg.io", "Cluster") => {
+            let size = |spec: &Value, volume: &str| parse_quantity(&spec[volume]["size"]);
+            let shrinks = |volume| {
+                let sizes = size(before, volume).zip(size(after, volume));
+                sizes.is_some_and(|(old, new)| new < old)
+            };
+            (shrinks("storage") || shrinks("walStorage")).then_some("its volumes cannot shrink")
+        }
         _ => None,
     }
 }
