@@ -10,6 +10,7 @@ mod target;
 mod test_data;
 mod verifier;
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use inferadb_environment::settings::KnownBug;
@@ -25,6 +26,9 @@ pub(crate) use test_data::TestData;
 
 /// How long DNS and the load balancer may need once Flux is ready.
 pub(crate) const SETTLE_TIMEOUT: Duration = Duration::from_mins(10);
+
+/// The checks of InferaDB. Each needs those before it.
+const STEPS: [&str; 6] = ["tls", "region", "token", "write", "allow", "deny"];
 
 /// The result of a smoke test.
 #[derive(Debug, Serialize)]
@@ -51,9 +55,16 @@ struct Check {
     /// Whether the gateway does not admit this machine.
     #[serde(skip)]
     is_refused: bool,
-    /// Whether it asks an app. The name does not tell, because an app can be named `token`.
+    /// The URL, if it asks an app. The name does not tell, because an app can be named `token`.
     #[serde(skip)]
-    is_of_app: bool,
+    app_url: Option<String>,
+}
+
+impl Check {
+    /// Returns what tells it from the other checks.
+    fn id(&self) -> &str {
+        self.app_url.as_ref().unwrap_or(&self.name)
+    }
 }
 
 /// Runs the test, and shows each check in `step`. A check that fails is part of the outcome.
@@ -79,7 +90,7 @@ async fn run_checks(
     let mut checks = Checks {
         done: Vec::new(),
         step,
-        are_of_apps: false,
+        app_url: None,
     };
     let mut cleanup_error = None;
     if target.inferadb.is_some() {
@@ -99,8 +110,8 @@ async fn run_checks(
         let cleanup = session.clean_up().await;
         cleanup_error = cleanup.err().map(|error| error.problem().to_owned());
     }
-    checks.are_of_apps = true;
     for (app, endpoint) in &target.apps {
+        checks.app_url = Some(endpoint.url.to_string());
         let check = apps::check(app, endpoint, &target.cluster);
         checks.run(app, check).await;
     }
@@ -124,13 +135,25 @@ pub(crate) async fn check(target: &Target) -> Result<()> {
 /// Repeats the test until it passes, and returns the last result. Waiting does not help if the
 /// gateway refuses this machine. A broken app must not delay the end of a recovery for long.
 pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> Result<Outcome> {
+    run_until_it_passes_without(target, timeout, &BTreeSet::new()).await
+}
+
+/// The same, without the failures of the checks that [`Outcome::not_passed`] has returned earlier.
+pub(crate) async fn run_until_it_passes_without(
+    target: &Target,
+    timeout: Duration,
+    known: &BTreeSet<String>,
+) -> Result<Outcome> {
     let step = Step::start(format!("Testing {}", target.cluster.name));
     let started = Instant::now();
     // The deadline is checked between attempts, so that each one deletes its user.
     wait_until(&step, timeout + Duration::from_mins(10), async || {
-        let outcome = run(target, &step).await?;
+        let mut outcome = run(target, &step).await?;
+        let checks = &mut outcome.checks;
+        checks.retain(|check| check.passed || !known.contains(check.id()));
+        outcome.passed = checks.iter().all(|check| check.passed);
         let mut failed = outcome.checks.iter().filter(|check| !check.passed);
-        let timeout = if failed.all(|check| check.is_of_app) {
+        let timeout = if failed.all(|check| check.app_url.is_some()) {
             timeout.min(SETTLE_TIMEOUT)
         } else {
             timeout
@@ -148,7 +171,7 @@ pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> R
 struct Checks<'a> {
     done: Vec<Check>,
     step: &'a Step,
-    are_of_apps: bool,
+    app_url: Option<String>,
 }
 
 impl Checks<'_> {
@@ -172,7 +195,7 @@ impl Checks<'_> {
             next_step,
             milliseconds: started.elapsed().as_millis(),
             is_refused,
-            is_of_app: self.are_of_apps,
+            app_url: self.app_url.clone(),
         });
         passed
     }
@@ -214,13 +237,32 @@ impl Outcome {
         self.checks.is_empty()
     }
 
-    /// Returns the check that failed, as an error. A refusal of this machine is the least of them.
+    /// Returns the checks that have failed, and those that could not run because of them.
+    pub(crate) fn not_passed(&self) -> BTreeSet<String> {
+        let apps = self.checks.iter().filter_map(|it| it.app_url.as_deref());
+        let has_passed = |id: &&str| self.checks.iter().any(|it| it.passed && it.id() == *id);
+        let steps = STEPS.into_iter().filter(|_| self.url.is_some());
+        let ids = steps.chain(apps).filter(|id| !has_passed(id));
+        ids.map(str::to_owned).collect()
+    }
+
+    /// Returns whether nothing fails but some of the apps. The other checks can then judge a change.
+    pub(crate) fn fails_only_for_some_apps(&self) -> bool {
+        let mut checks = self.checks.iter();
+        checks.clone().any(|it| it.passed) && checks.all(|it| it.passed || it.app_url.is_some())
+    }
+
+    /// Returns the checks that failed, as an error. A refusal of this machine is the least of them.
     pub fn failure(&self) -> Option<Error> {
         let failed = self.checks.iter().filter(|check| !check.passed);
-        let check = failed.min_by_key(|check| check.is_refused)?;
+        let check = failed.clone().min_by_key(|check| check.is_refused)?;
+        let others = failed.filter(|it| !it.is_refused && it.id() != check.id());
+        let describe = |it: &Check| format!("at `{}`: {}", it.name, it.detail);
+        let all: Vec<String> = [check].into_iter().chain(others).map(describe).collect();
         let error = Error::new(format!(
-            "the smoke test of `{}` failed at `{}`: {}",
-            self.cluster, check.name, check.detail
+            "the smoke test of `{}` failed {}",
+            self.cluster,
+            all.join(", and ")
         ));
         Some(check.next_step.iter().fold(error, Error::next))
     }

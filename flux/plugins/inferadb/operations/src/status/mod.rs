@@ -29,7 +29,7 @@ use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
 pub(crate) use copies::compare_copies;
 pub(crate) use credentials::{EXPIRES, diagnose_router_keys};
-pub(crate) use model::{ClusterStatus, FleetStatus, Problem, Severity, State};
+pub(crate) use model::{ClusterStatus, DatabaseHealth, FleetStatus, Problem, Severity, State};
 pub(crate) use pod_watch::PodWatch;
 pub(crate) use recovery::recovery_gaps;
 use snapshot::Snapshot;

@@ -6,7 +6,7 @@ const PROTECT: &str = "#!/bin/sh\n[ $1 != refs/heads/main ]";
 
 impl Production {
     /// Changes the environment's file, and merges that.
-    fn merge(&self, options: &str) {
+    pub(super) fn merge(&self, options: &str) {
         let before = self.flux_files();
         self.run(&format!("init production {options}")).exits(0);
         self.push();

@@ -1,6 +1,7 @@
 //! The order and the guards of `plan`, `apply` and `upgrade`. The acceptance tests run them with
 //! real Terraform and Flux.
 
+mod done;
 mod keys;
 mod production;
 mod releases;

@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use serde_json::{Value, json};
 use stand_in::{Fault, Services};
@@ -36,6 +37,8 @@ pub(super) struct Production {
     /// It runs the first one.
     pub(super) releases: Vec<String>,
     pub(super) services: Arc<Services>,
+    /// Where the public names lead.
+    pub(super) port: u16,
 }
 
 impl Production {
@@ -45,6 +48,20 @@ impl Production {
 
     /// `change` is a shell command that edits the second release. It has no single quotes.
     pub(super) fn with_second_release(change: &str) -> Self {
+        let values = "--image-repository ghcr.io/example --require-signatures=false";
+        Self::create(change, &format!("{values} {}", agent_repository()))
+    }
+
+    /// Returns a production without InferaDB, whose apps are in `nyc1`, at `NAME.example.com`.
+    pub(super) fn with_apps(apps: &[&str]) -> Self {
+        let option = |app| {
+            format!("--set apps.{app}.hosts=[{app}.example.com] --set apps.{app}.regions=[nyc1]")
+        };
+        let options: Vec<String> = apps.iter().map(option).collect();
+        Self::create("", &format!("--components monitoring {}", options.join(" ")))
+    }
+
+    fn create(change: &str, options: &str) -> Self {
         let workspace = Workspace::with_remote();
         workspace.install("terraform", TERRAFORM);
         // The plugin downloads no release from a folder.
@@ -67,14 +84,14 @@ impl Production {
         let production = Self {
             workspace,
             releases: releases.lines().map(str::to_owned).collect(),
+            port: services.port(),
             services,
         };
-        let values = "--domain example.com --image-repository ghcr.io/example --email a@example.com \
-                      --allowed-client-cidrs 203.0.113.7/32 --require-signatures=false";
-        let agent = agent_repository();
+        let values =
+            "--domain example.com --email a@example.com --allowed-client-cidrs 203.0.113.7/32";
         production
             .run(&format!(
-                "init production --region us-east-1 {values} {agent}"
+                "init production --region us-east-1 {values} {options}"
             ))
             .exits(0);
         production
@@ -104,7 +121,7 @@ impl Production {
     }
 
     pub(super) fn apply(&self, options: &str) -> Run {
-        let port = self.services.port();
+        let port = self.port;
         self.run(&format!(
             "apply production --connect-to 127.0.0.1:{port} --ca-file home/ca.crt {options}"
         ))
@@ -132,7 +149,8 @@ impl Production {
 
 /// An API with one node, the database's log, the settings in `REGION.settings`, a Deployment with the
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
-/// and a place for the baseline.
+/// and a place for the baseline. `REGION.database` replaces the FoundationDBCluster, and
+/// `REGION.sample` adds to the log.
 struct Api {
     /// The path of the region's files, without an extension.
     files: PathBuf,
@@ -190,6 +208,9 @@ impl FakeApi for Api {
                 ]);
             }
             "foundationdbclusters" => {
+                if let Ok(object) = fs::read(self.file("database")) {
+                    return Some(vec![serde_json::from_slice(&object).ok()?]);
+                }
                 let version = fs::read_to_string(self.file("fdb")).ok()?;
                 ("inferadb-fdb", json!({ "runningVersion": version }))
             }
@@ -211,8 +232,12 @@ impl FakeApi for Api {
 
     fn log(&self) -> Option<String> {
         let copies = u8::from(!self.file("outdated").exists());
+        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
+        let more = fs::read_to_string(self.file("sample"));
+        let more = more.map(|it| format!("fdb_status_timestamp_seconds={now} {}", it.trim()));
         Some(format!(
-            "fdb_status_timestamp_seconds=1 fdb_dr_complete_copy={copies}"
+            "fdb_status_timestamp_seconds=1 fdb_dr_complete_copy={copies} {}",
+            more.unwrap_or_default()
         ))
     }
 }

@@ -54,10 +54,10 @@ pub struct ApplyArgs {
     /// no other region, no IAM, no Route 53 and no push
     #[arg(long, requires = "region", conflicts_with = "plan")]
     pub(super) repair: bool,
-    /// Accept a public name that fails, and the problems at which an earlier apply has stopped
+    /// List and accept the problems that exist before the change. New problems still stop the apply
     #[arg(long, conflicts_with = "repair")]
     pub(super) accept_problems: bool,
-    /// How long to wait for each Kustomization, and for a region to recover
+    /// How long to wait for each Kustomization, for the database, and for a region to recover
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::parse)]
     pub(super) timeout: Duration,
     #[command(flatten)]

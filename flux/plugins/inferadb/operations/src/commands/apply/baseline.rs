@@ -4,35 +4,45 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::rollout::Database;
 use crate::kubernetes::Object;
-use crate::status::{ClusterStatus, Problem, Severity, State};
+use crate::status::{ClusterStatus, DatabaseHealth, Problem, Severity, State};
+
+/// The subjects about which `status` only knows something while the database answers.
+const OF_DATABASE: [&str; 3] = ["Backup", "Database", "Replication"];
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Baseline {
-    /// The subjects that had errors, for each cluster that answered.
+    /// The kinds of errors, for each cluster that answered.
     errors: BTreeMap<String, BTreeSet<String>>,
-    pub(super) passed_smoke: bool,
+    /// The clusters whose database did not answer.
+    without_database: BTreeSet<String>,
+    /// The checks of the smoke test that did not pass. `None` if it could not run.
+    pub(super) failed_checks: Option<BTreeSet<String>>,
+    /// That of the changed cluster.
+    pub(super) database: Option<Database>,
     /// The Kustomizations of the changed cluster that are not expected to become ready.
     pub(super) stuck: BTreeSet<String>,
     /// Whether the change only prepares one that Terraform has not begun.
-    #[serde(default)]
     pub(super) is_preparation: bool,
 }
 
 impl Baseline {
-    pub(super) fn new(clusters: &[ClusterStatus], passed_smoke: bool) -> Self {
-        let subjects = |cluster: &ClusterStatus| {
-            let subjects = errors(cluster).map(|problem| problem.subject.clone());
-            (cluster.name.clone(), subjects.collect())
-        };
+    pub(super) fn new(clusters: &[ClusterStatus], failed_checks: Option<BTreeSet<String>>) -> Self {
+        let answering = clusters.iter().filter(|cluster| answers(cluster));
+        let kinds = |it: &ClusterStatus| (it.name.clone(), errors(it).map(kind_of).collect());
+        let without_database = answering.clone().filter(|cluster| {
+            let health = cluster.database.as_ref().map(|it| it.health);
+            !matches!(
+                health,
+                Some(DatabaseHealth::Healthy | DatabaseHealth::Degraded)
+            )
+        });
         Self {
-            errors: clusters
-                .iter()
-                .filter(|cluster| answers(cluster))
-                .map(subjects)
-                .collect(),
-            passed_smoke,
+            errors: answering.map(kinds).collect(),
+            without_database: without_database.map(|it| it.name.clone()).collect(),
+            failed_checks,
             ..Self::default()
         }
     }
@@ -48,17 +58,36 @@ impl Baseline {
                     .then(|| format!("{name} does not answer"));
             }
             let known = known?;
-            // A failing Kustomization shows no error while Flux retries it. So the baseline can
-            // have missed its error, which would now look new.
-            let is_stuck = |subject: &str| {
-                let layer = subject.strip_prefix("Kustomization flux-system/");
-                layer.is_some_and(|layer| self.stuck.contains(layer))
-            };
             errors(cluster)
-                .find(|problem| !known.contains(&problem.subject) && !is_stuck(&problem.subject))
-                .map(|problem| format!("{} in {name}: {}", problem.subject, problem.cause))
+                .find(|it| !known.contains(&kind_of(it)) && !self.was_hidden(name, &it.subject))
+                .map(|problem| describe(cluster, problem))
         })
     }
+
+    /// Returns whether the baseline can have missed an error, which would now look new. A failing
+    /// Kustomization shows no error while Flux retries it.
+    fn was_hidden(&self, cluster: &str, subject: &str) -> bool {
+        let layer = subject.strip_prefix("Kustomization flux-system/");
+        layer.is_some_and(|layer| self.stuck.contains(layer))
+            || self.without_database.contains(cluster) && OF_DATABASE.contains(&subject)
+    }
+}
+
+/// Returns the errors of the clusters, one line for each.
+pub(super) fn list(clusters: &[ClusterStatus]) -> Vec<String> {
+    let lines = |cluster| errors(cluster).map(move |problem| describe(cluster, problem));
+    clusters.iter().flat_map(lines).collect()
+}
+
+fn describe(cluster: &ClusterStatus, problem: &Problem) -> String {
+    format!("{} in {}: {}", problem.subject, cluster.name, problem.cause)
+}
+
+/// Returns the subject and the first words of the cause. Figures and details change while an error
+/// lasts.
+fn kind_of(problem: &Problem) -> String {
+    let mut parts = problem.cause.split(|it: char| it.is_ascii_digit() || ":.".contains(it));
+    format!("{}: {}", problem.subject, parts.next().unwrap_or_default())
 }
 
 fn answers(cluster: &ClusterStatus) -> bool {
@@ -138,9 +167,33 @@ mod tests {
             ("|", "|-", true),
             ("-|", "-|", true),
         ] {
-            let baseline = Baseline::new(&clusters(before), true);
+            let baseline = Baseline::new(&clusters(before), None);
             let regression = baseline.regression("a", &clusters(after));
             assert_eq!(regression.is_some(), is_worse, "{before} {after}");
+        }
+    }
+
+    #[test]
+    fn another_kind_of_error_is_worse_unless_an_earlier_error_hid_it() {
+        use DatabaseHealth::{Degraded, Unavailable};
+
+        let cluster = |health, cause: &str| {
+            let mut clusters = clusters("X");
+            clusters[0].database.get_or_insert_default().health = health;
+            clusters[0].problems[0].subject = "Database".to_owned();
+            clusters[0].problems[0].cause = cause.to_owned();
+            clusters
+        };
+        let (replicas, down) = ("some data has fewer replicas", "unavailable: no answer");
+        for (health, before, after, is_worse) in [
+            (Degraded, replicas, down, true),
+            (Degraded, "a volume is 81% full", "a volume is 82% full", false),
+            (Degraded, "a volume is 81% full", replicas, true),
+            (Unavailable, down, replicas, false),
+        ] {
+            let baseline = Baseline::new(&cluster(health, before), None);
+            let regression = baseline.regression("", &cluster(Degraded, after));
+            assert_eq!(regression.is_some(), is_worse, "{before}, {after}");
         }
     }
 

@@ -4,6 +4,7 @@
 //! second run would treat the first run's damage as normal, and continue with the active region.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -13,6 +14,7 @@ use serde_json::json;
 
 use super::args::ApplyArgs;
 use super::baseline::{self, Baseline};
+use super::rollout::Database;
 use crate::database::Sample;
 use crate::deployment::Deployment;
 use crate::dns::DnsArgs;
@@ -36,6 +38,7 @@ pub(super) struct Health<'a> {
     target: &'a TargetArgs,
     timeout: Duration,
     dns: DnsArgs,
+    accepts_problems: bool,
     /// Whether the last smoke test has passed.
     has_passed: Cell<bool>,
 }
@@ -45,6 +48,8 @@ pub(super) enum PublicName {
     Works,
     /// The region answers, but the gateway does not admit this machine to the services.
     Refuses(Error),
+    /// InferaDB or another app works.
+    FailsForSomeApps(Error),
     Fails(Error),
 }
 
@@ -89,6 +94,7 @@ impl<'a> Health<'a> {
             target: &args.target,
             timeout: args.timeout,
             dns: args.dns,
+            accepts_problems: args.accept_problems,
             has_passed: Cell::new(false),
         }
     }
@@ -101,14 +107,25 @@ impl<'a> Health<'a> {
         ));
         let clusters = check(&mut self.monitors()?).await;
         drop(step);
-        let name = self.smoke(Duration::ZERO).await;
-        if let PublicName::Refuses(error) | PublicName::Fails(error) = &name {
-            print_warning(&format!("the smoke test cannot check this change: {error}"));
+        if self.accepts_problems {
+            for problem in baseline::list(&clusters) {
+                print_warning(&format!("accepting this problem: {problem}"));
+            }
         }
-        Ok((Baseline::new(&clusters, self.has_passed.get()), name))
+        let (name, failed) = self.smoke(Duration::ZERO, &BTreeSet::new()).await;
+        match &name {
+            PublicName::Works => {}
+            PublicName::FailsForSomeApps(error) => {
+                print_warning(&format!("before the change, {error}"));
+            }
+            PublicName::Refuses(error) | PublicName::Fails(error) => {
+                print_warning(&format!("the smoke test cannot check this change: {error}"));
+            }
+        }
+        Ok((Baseline::new(&clusters, failed), name))
     }
 
-    /// Adds the Kustomizations that are stuck to a baseline, and stores it in the cluster.
+    /// Adds the database and the stuck Kustomizations to a baseline, and stores it in the cluster.
     pub(super) async fn store(
         &self,
         cluster: &Cluster,
@@ -119,6 +136,7 @@ impl<'a> Health<'a> {
             let api = Kubernetes::connect(cluster).await?;
             let layers = api.list(kinds::KUSTOMIZATION, FLUX).await?;
             baseline.stuck = baseline::stuck(&layers, changes_release);
+            baseline.database = Database::read(cluster, &api).await?;
             let config_map = json!({
                 "apiVersion": "v1",
                 "kind": "ConfigMap",
@@ -142,7 +160,8 @@ impl<'a> Health<'a> {
         Ok(())
     }
 
-    /// Waits until Flux has applied a commit, and nothing is worse than before.
+    /// Waits until Flux has applied a commit, the database's operator has rolled it out, and nothing
+    /// is worse than before.
     pub(super) async fn verify(
         &self,
         cluster: &Cluster,
@@ -161,6 +180,9 @@ impl<'a> Health<'a> {
             };
             Box::pin(readiness::wait(cluster, &api, &expected)).await?;
         }
+        if let Some(database) = &baseline.database {
+            Box::pin(database.wait(cluster, &api, self.timeout)).await?;
+        }
         let step = Step::start(format!(
             "Checking {} after the change",
             self.deployment.name()
@@ -172,15 +194,21 @@ impl<'a> Health<'a> {
         })
         .await?;
         step.finish("`status` has no new errors");
-        if baseline.passed_smoke
-            && let PublicName::Refuses(error) | PublicName::Fails(error) =
-                self.smoke(self.timeout.min(smoke::SETTLE_TIMEOUT)).await
-        {
-            return Err(error);
+        if let Some(known) = &baseline.failed_checks {
+            match self.smoke(self.settle_timeout(), known).await.0 {
+                PublicName::Works => {}
+                PublicName::Refuses(error)
+                | PublicName::FailsForSomeApps(error)
+                | PublicName::Fails(error) => return Err(error),
+            }
         }
         api.delete(kinds::CONFIG_MAP, BASELINE_NAMESPACE, BASELINE)
             .await
             .map(drop)
+    }
+
+    fn settle_timeout(&self) -> Duration {
+        self.timeout.min(smoke::SETTLE_TIMEOUT)
     }
 
     fn records(&self) -> Records<'a> {
@@ -201,32 +229,39 @@ impl<'a> Health<'a> {
     }
 
     /// Returns whether an apply that has taken all its steps may end with success.
-    pub(super) async fn conclude(&self, has_changed: bool, accepts_problems: bool) -> bool {
+    pub(super) async fn conclude(&self, has_changed: bool) -> bool {
         if self.has_passed.get() {
             return true;
         }
-        let mut name = self.smoke(Duration::ZERO).await;
-        if matches!(name, PublicName::Fails(_)) && has_changed && !accepts_problems {
-            // The change may be the repair.
-            name = self.smoke(self.timeout.min(smoke::SETTLE_TIMEOUT)).await;
+        // The change may be the repair. A person who has accepted the problems does not expect that.
+        let mut timeout = Duration::ZERO;
+        if has_changed && !self.accepts_problems {
+            timeout = self.settle_timeout();
         }
-        match name {
+        match self.smoke(timeout, &BTreeSet::new()).await.0 {
             PublicName::Works => {}
             PublicName::Refuses(error) => {
                 print_warning(&format!("only the health check has passed: {error}"));
             }
-            PublicName::Fails(error) if accepts_problems => print_warning(&error.to_string()),
-            PublicName::Fails(error) => {
-                print_error(&format!(
-                    "{error} To end with success anyway, add `--accept-problems`."
-                ));
-                return false;
+            PublicName::FailsForSomeApps(error) | PublicName::Fails(error) => {
+                if !self.accepts_problems {
+                    print_error(&format!(
+                        "{error} To end with success anyway, add `--accept-problems`."
+                    ));
+                    return false;
+                }
+                print_warning(&error.to_string());
             }
         }
         true
     }
 
-    async fn smoke(&self, timeout: Duration) -> PublicName {
+    /// Ignores the failures of the `known` checks. Also returns the checks that have not passed.
+    async fn smoke(
+        &self,
+        timeout: Duration,
+        known: &BTreeSet<String>,
+    ) -> (PublicName, Option<BTreeSet<String>>) {
         let test = async {
             // The public name can have changed with a commit of this apply.
             let fleet = self.deployment.fetch_branch().await?.fleet().await?;
@@ -236,20 +271,25 @@ impl<'a> Health<'a> {
                 args = self.records().bypass(active, &args).await?;
             }
             let target = Target::with_apps(active, &args).await?;
-            let outcome = smoke::run_until_it_passes(&target, timeout).await?;
-            Ok(match outcome.failure() {
+            let outcome = smoke::run_until_it_passes_without(&target, timeout, known).await?;
+            let name = match outcome.failure() {
                 Some(error) if outcome.is_refused() => PublicName::Refuses(error),
-                Some(error) => PublicName::Fails(error),
-                None if outcome.is_empty() => PublicName::Works,
-                None => {
-                    Step::done(&format!("{} passes the smoke test", active.name));
-                    PublicName::Works
+                Some(error) if outcome.fails_only_for_some_apps() => {
+                    PublicName::FailsForSomeApps(error)
                 }
-            })
+                Some(error) => PublicName::Fails(error),
+                None => PublicName::Works,
+            };
+            if matches!(name, PublicName::Works) && known.is_empty() && !outcome.is_empty() {
+                Step::done(&format!("{} passes the smoke test", active.name));
+            }
+            Ok((name, Some(outcome.not_passed())))
         };
-        let name = Box::pin(test).await.unwrap_or_else(PublicName::Fails);
-        self.has_passed.set(matches!(name, PublicName::Works));
-        name
+        let not_run = |error| (PublicName::Fails(error), None);
+        let (name, failed) = Box::pin(test).await.unwrap_or_else(not_run);
+        let has_passed = matches!(name, PublicName::Works) && known.is_empty();
+        self.has_passed.set(has_passed);
+        (name, failed)
     }
 }
 

@@ -13,6 +13,7 @@ mod overlap;
 mod preconditions;
 mod progression;
 mod regions;
+mod rollout;
 
 use std::time::Duration;
 
@@ -166,10 +167,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     };
     applied.retain(|name| clusters.iter().any(|it| it.name == *name && is_done(it)));
     drop(progression);
-    let is_serving = stopped_at.is_some()
-        || health
-            .conclude(!applied.is_empty(), args.accept_problems)
-            .await;
+    let is_serving = stopped_at.is_some() || health.conclude(!applied.is_empty()).await;
     Ok(Outcome {
         plan: preview,
         applied,

@@ -12,7 +12,7 @@ use inferadb_terminal::output::{print_note, print_warning};
 use super::args::ApplyArgs;
 use super::baseline::Baseline;
 use super::health::{Health, PublicName};
-use super::overlap;
+use super::{overlap, rollout};
 use crate::deployment::{Deployment, Plans, RegionPlan, take_steps};
 use crate::git::{Branch, Draft};
 use crate::inventory::Cluster;
@@ -183,6 +183,13 @@ impl<'a> Progression<'a> {
                 return Ok(stopped);
             }
         }
+        if runs_terraform
+            && let Err(error) = rollout::wait_for_shrinking(cluster, self.args.timeout).await
+        {
+            let next = "No node was changed. Run the command again, to wait longer. If the database \
+                        needs a node first, use `--repair`.";
+            return Ok(Verdict::Stopped(cluster, error.next(next)));
+        }
         let baseline = match unfinished {
             Some(baseline) => baseline,
             None => match Box::pin(self.begin(cluster, stage)).await? {
@@ -211,8 +218,8 @@ impl<'a> Progression<'a> {
             return Verdict::Passed(cluster);
         };
         let error = error.context(format!("after the change of {}", cluster.name));
-        let next = "No later region was changed. Correct or revert the change, and run the command \
-                    again. If the problem has another cause, add `--accept-problems`.";
+        let next = "No later region was changed. To wait longer, run the command again. Otherwise, \
+                    correct or revert the change first. If the problem has another cause, add `--accept-problems`.";
         Verdict::Stopped(cluster, error.next(next))
     }
 

@@ -1,0 +1,129 @@
+//! A step of `apply` is done when it has been rolled out, and all that passed before still passes.
+
+use inferadb_environment::settings::{Change, schema};
+use serde_json::json;
+use test_server::{Response, TlsServer};
+
+use super::production::Production;
+
+const HEALTHY: &str = "fdb_database_available=1 fdb_data_healthy=1 fdb_fault_tolerance_data_nodes=2";
+
+impl Production {
+    /// Lets the operator of `sfo1` begin a change with each push, and never finish it.
+    fn with_slow_operator(work: &str) -> Self {
+        let production = Self::new();
+        production.workspace.write("home/sfo1.sample", HEALTHY);
+        let rolling = database(2, json!({ "reconciled": 1, work: 2 }));
+        production.workspace.write("home/rolling", &rolling);
+        let hook = "#!/bin/sh\ngit log -1 --format=%s main | grep -q sfo1 && cp ../rolling ../sfo1.database";
+        production.workspace.install("operator", hook);
+        let install = "install -D home/bin/operator home/fork.git/hooks/post-receive";
+        production.workspace.shell(install);
+        production.finish_rollout(1);
+        production
+    }
+
+    fn finish_rollout(&self, generation: u64) {
+        let object = database(generation, json!({ "reconciled": generation }));
+        self.workspace.write("home/sfo1.database", &object);
+    }
+}
+
+fn database(generation: u64, generations: serde_json::Value) -> String {
+    let leaving = json!({ "removalTimestamp": "2027-01-15T08:00:00Z" });
+    let mut object = json!({
+        "metadata": { "name": "inferadb-fdb", "generation": generation },
+        "status": { "processGroups": [leaving, {}, {}] },
+    });
+    object["status"]["generations"] = generations;
+    object.to_string()
+}
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn no_node_goes_while_the_operator_moves_data() {
+    let production = Production::with_slow_operator("needsShrink");
+    production.merge("--set regions.sfo1.worker_pools.database.count=6");
+    production.change("update", 6);
+    for options in ["", "--accept-problems"] {
+        production
+            .apply(&format!("sfo1 --yes --timeout 3s {options}"))
+            .exits(1)
+            .says("the operator moves data off processes. 2 of 3 processes are up to date");
+        assert_eq!(production.applied(), "");
+    }
+    production.finish_rollout(2);
+    production.apply("sfo1 --yes").exits(0);
+    assert_eq!(production.applied(), "sfo1");
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, schemas"]
+fn the_standby_has_rolled_out_each_key_of_the_database_before_the_active_region_gets_it() {
+    let changes = [("volume_size", "900Gi")];
+    let keys = schema()["properties"]["database"]["properties"].as_object();
+    for (key, schema) in keys.unwrap() {
+        if matches!(Change::in_schema(schema), Some(Change::Never(_))) {
+            continue;
+        }
+        let value = changes.iter().find(|(name, _)| name == key);
+        let (_, value) = value.unwrap_or_else(|| panic!("add a value for `{key}`"));
+        let production = Production::with_slow_operator("needsPodDeletion");
+        let stops = |reason| {
+            let run = production.apply_in_vain().says(reason);
+            run.says("Stopped at prod-sfo1");
+        };
+        production.merge(&format!("--set database.{key}={value}"));
+        stops("the operator replaces pods");
+        production.finish_rollout(2);
+        let workspace = &production.workspace;
+        workspace.write("home/sfo1.sample", &HEALTHY.replace("=2", "=1"));
+        stops("the loss of 1 nodes, and before of 2");
+        workspace.write("home/sfo1.sample", HEALTHY);
+        workspace.shell("rm home/fork.git/hooks/post-receive");
+        production.apply("--yes").exits(0);
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_known_error_of_the_database_hides_no_other() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    workspace.write("home/sfo1.sample", "fdb_database_available=1");
+    workspace.write("home/sfo1.effect", "echo fdb_database_available=0 >sfo1.sample");
+    production.change("update", 2);
+    production
+        .apply("--yes --accept-problems --timeout 3s")
+        .exits(1)
+        .says("accepting this problem: Database in prod-sfo1: some data has fewer replicas")
+        .says("Database in prod-sfo1: unavailable");
+    assert_eq!(production.applied(), "sfo1");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_broken_app_neither_blocks_a_change_nor_hides_another_app() {
+    let mut production = Production::with_apps(&["blog", "shop"]);
+    let is_down = production.workspace.path("home/shop.down");
+    let gateway = TlsServer::start("*.example.com", move |request| {
+        let fails = request.path == "/healthz/blog" || is_down.exists();
+        Response::empty(if fails { 503 } else { 200 })
+    });
+    production.port = gateway.address.port();
+    let workspace = &production.workspace;
+    workspace.write("home/ca.crt", &gateway.ca_certificate);
+
+    production.change("update", 2);
+    production
+        .apply("nyc1 --yes --timeout 1s")
+        .exits(1)
+        .says("prod-nyc1 is up to date");
+
+    production.change("update", 3);
+    workspace.write("home/nyc1.effect", "touch shop.down");
+    production
+        .apply("nyc1 --yes --accept-problems --timeout 3s")
+        .exits(1)
+        .says("after the change of prod-nyc1: the smoke test of `prod-nyc1` failed at `shop`");
+}
