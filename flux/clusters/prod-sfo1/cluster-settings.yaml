@@ -67,3 +67,4 @@ data:
   FDB_BACKUP_RETENTION_DAYS: "30"
   GATE_URL: "https://api.inferadb.com/healthz"
   APP_REGISTRIES: "[]"
+  APP_NAMES: "(no apps)"

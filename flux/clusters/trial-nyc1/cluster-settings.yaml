@@ -67,3 +67,4 @@ data:
   FDB_BACKUP_RETENTION_DAYS: "0"
   GATE_URL: ""
   APP_REGISTRIES: "[]"
+  APP_NAMES: "(no apps)"

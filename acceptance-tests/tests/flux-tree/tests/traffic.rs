@@ -23,10 +23,14 @@ fn every_request_has_a_deadline_and_no_client_can_fill_a_pool() {
     let documented = table("flux/inferadb/README.md", "| policy | requests |");
     assert_eq!(documented.len(), POLICIES.len());
     let listener = spec("prod-nyc1", "ClientTrafficPolicy", "inferadb");
-    // It replaces the policy of the whole gateway.
+    // It replaces the policy of the whole gateway. InferaDB keeps Envoy's strict defaults for requests.
+    let own = ["headers", "path", "targetRefs"];
     let general = spec("prod-nyc1", "ClientTrafficPolicy", "public");
     for (key, value) in general.as_object().unwrap() {
-        assert!(key == "targetRefs" || listener[key] == *value, "{key}");
+        assert!(
+            own.contains(&key.as_str()) || listener[key] == *value,
+            "{key}"
+        );
     }
     let default_duration = seconds(&listener["connection"]["connectionLimit"]["maxStreamDuration"]);
     for row in documented {

@@ -16,11 +16,11 @@ func TestWorkloads(t *testing.T) {
 		t.Skip("the suite `traffic` starts it")
 	}
 	c := newOfflineCluster(t)
-	root := c.generateRepository(func(tree string) { addOverlays(tree, "offline") },
+	root := c.generateRepository(func(tree string) { addOverlays(tree, "dev", "offline") },
 		[]string{"init", "dev", "--components", "--no-lock"})
 	check(os.CopyFS(root, os.DirFS(testdata("workloads"))))
 	c.newGuide(root).run(t, `source create.sh
-		flux inferadb validate --strict --rule app --rule build --releases auto`)
+		flux inferadb validate --strict --skip-rule schema-missing --releases auto --chart-location 'charts/{{.Chart}}'`)
 
 	images := trafficImages()
 	maps.Copy(images, map[string]image{
@@ -30,7 +30,7 @@ func TestWorkloads(t *testing.T) {
 		"n8n":         serverImage("1000", 5678, `[ -z "$N8N_PORT" ] && echo >/home/node/.n8n/config`),
 		"server":      serverImage("1000", 8080, ":"),
 	})
-	c.startOffline(images, nil)
+	c.startOffline(images, map[string]string{"server": testdata("workloads/charts/server")})
 	check(c.define("*external-secrets.io"))
 	c.startExternalSecrets()
 	c.startCertManager()

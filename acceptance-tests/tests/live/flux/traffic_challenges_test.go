@@ -29,7 +29,10 @@ func useCertificatesOfCloud(root string) {
 	for app := range hostsOfApps {
 		file := func(cluster string) string { return filepath.Join(root, "flux/clusters", cluster, "app-"+app+".yaml") }
 		var documents []string
-		for _, k := range append(parse(read(file("dev-local")))[:2], parse(read(file("trial-nyc1")))[2:]...) {
+		isOfHost := func(k object) bool { return strings.Contains(k.at("metadata").text("name"), ".") }
+		ofApp := slices.DeleteFunc(parse(read(file("dev-local"))), isOfHost)
+		ofHosts := slices.DeleteFunc(parse(read(file("trial-nyc1"))), func(k object) bool { return !isOfHost(k) })
+		for _, k := range append(ofApp, ofHosts...) {
 			if components, ok := k.at("spec")["components"].([]any); ok {
 				// The public probe would not trust Pebble.
 				k.at("spec")["components"] = slices.DeleteFunc(components, func(it any) bool { return strings.Contains(it.(string), "first-host") })

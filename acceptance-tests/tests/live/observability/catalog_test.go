@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -84,7 +85,9 @@ func (k *checker) labels(node parser.Node) (result []string) {
 	case *parser.VectorSelector:
 		result = slices.Concat(k.metric(n.Name), k.external)
 		for _, matcher := range n.LabelMatchers {
-			k.need([]string{matcher.Name}, result, n)
+			if matcher.Type != labels.MatchEqual || matcher.Value != "" { // that one asks for series without the label
+				k.need([]string{matcher.Name}, result, n)
+			}
 			hasJob := func(e emitter) bool { return matcher.Matches(e.job()) && k.cluster.scrapes(e) }
 			if matcher.Name == "job" && !slices.ContainsFunc(slices.Collect(maps.Values(catalog)), hasJob) {
 				k.problems = append(k.problems, "not scraped: "+n.String())

@@ -67,11 +67,18 @@ impl Test {
             return Ok(());
         }
         let name = name(environment);
-        let keys = self.ask(ListKeys {}).await?;
+        self.ask(DeleteBucket { name: name.clone() }).await?;
+        // A token without the scopes for keys must not block the clean-up. A probe has reported it.
+        let keys = self.ask(ListKeys {}).await.unwrap_or_else(|error| {
+            let warning =
+                format!("warning: Check that the team has no Spaces key `{name}`: {error}");
+            self.output.line(&warning);
+            Vec::new()
+        });
         for key in keys.into_iter().filter(|key| key.name == name) {
             self.ask(DeleteKey { id: key.id }).await?;
         }
-        self.ask(DeleteBucket { name }).await
+        Ok(())
     }
 
     async fn reports_limits(&self) -> Result {

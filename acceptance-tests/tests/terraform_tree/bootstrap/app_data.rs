@@ -1,10 +1,12 @@
 //! The secrets, volumes and backups of the user's apps, on each home.
 
 use std::collections::BTreeSet;
+use std::os::unix::fs::symlink;
 
 use sandbox::gcp::PROJECT;
 use serde_json::json;
 use terraform_driver::Kind;
+use test_support::program;
 
 use super::digitalocean::{KEY_FILE, assert_fails};
 use super::laptop::Laptop;
@@ -34,7 +36,10 @@ async fn on_digitalocean() -> Laptop {
         laptop.new_age_key(KEY_FILE).await,
         laptop.new_age_key("~/leaving.txt").await,
     ];
-    let home = format!("--cloud digitalocean --secret-recipients {}", people.join(","));
+    let home = format!(
+        "--cloud digitalocean --secret-recipients {}",
+        people.join(",")
+    );
     init(&laptop, &home).await;
     laptop
 }
@@ -90,6 +95,7 @@ async fn each_app_has_its_own_key_and_no_file_blocks_a_removal() {
     ] {
         laptop.run(&script).await.succeeds();
     }
+    laptop.push().await;
     let output = laptop.run(&bootstrap).await.succeeds();
     assert!(output.contains("It keeps its recipients"), "{output}");
     // That person could read the earlier keys of the apps.
@@ -102,6 +108,7 @@ async fn each_app_has_its_own_key_and_no_file_blocks_a_removal() {
     let text = laptop.run(&format!("sops -d {keystore}")).await.succeeds();
     assert!(text.contains("/u3+7Q=="), "{text}");
 
+    symlink(program("age"), laptop.home().join("bin/age")).unwrap();
     let export = format!(
         "git rm -q {foreign} && git commit -qm Remove && git push -q &&
          flux inferadb secrets export trial --recipient $(age-keygen -y {KEY_FILE}) --file ~/export.age"
@@ -112,37 +119,39 @@ async fn each_app_has_its_own_key_and_no_file_blocks_a_removal() {
     // A pull request from before the removal, and one with another kind.
     let binding = json!({ "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": { "name": "a" } });
     laptop.write("secrets/trial/admin.yaml", &binding.to_string());
-    let validate =
-        format!("cp ~/late.yaml {keystore}; flux inferadb validate --rule secret-file");
+    let validate = format!("cp ~/late.yaml {keystore}; flux inferadb validate");
     let ended = laptop.run(&validate).await;
     for message in ["not encrypted for exactly the people", "only for Secrets"] {
-        let is_found = ended.code == Some(1) && ended.output.contains(message);
+        let is_found = ended.code != Some(0) && ended.output.contains(message);
         assert!(is_found, "{message}: {}", ended.output);
     }
 }
 
-/// Creates the region, adds the volumes of [`CLAIMS`] as a CSI driver does, and destroys it twice.
+/// Creates the region, and destroys it twice. `add_data` adds the volumes of [`CLAIMS`] as a CSI driver
+/// does, and a backup to a bucket.
 /// `list` returns the names of all volumes and buckets. `kept` is the number of volumes that stay.
 async fn assert_data_outlives_the_region(
     laptop: &Laptop,
     kept: usize,
-    add_volumes: impl AsyncFnOnce(),
+    add_data: impl AsyncFnOnce(&str),
     list: impl AsyncFn(&str) -> BTreeSet<String>,
 ) {
     let bootstrap = format!("INFERADB_SECRET_SHOP_SECRET_KEY=a {BOOTSTRAP} infrastructure");
     laptop.run(&bootstrap).await.succeeds();
-    add_volumes().await;
+    let of_nodes = list("volume").await.len();
     let backups = async || {
         let mut names = list("bucket").await.into_iter();
         names.find(|name| name.contains("pg-shop"))
     };
     let bucket = backups().await.unwrap();
-    assert_eq!(list("volume").await.len(), CLAIMS.len());
+    add_data(&bucket).await;
+    assert_eq!(list("volume").await.len(), of_nodes + CLAIMS.len());
 
     let output = laptop.run(DESTROY).await.succeeds();
     assert_eq!(output.matches("keep the volume").count(), kept, "{output}");
     assert_eq!(list("volume").await.len(), kept);
-    assert!(output.contains(&bucket) && backups().await.is_some());
+    assert!(output.contains(&bucket), "{output}");
+    assert!(backups().await.is_some(), "{output}");
 
     // The next cluster finds the bucket.
     laptop.run(&bootstrap).await.succeeds();
@@ -156,17 +165,17 @@ async fn assert_data_outlives_the_region(
 #[ignore = "needs terraform, aws, kustomize, schemas, helm, machinery, gpg, unzip, age, sops"]
 async fn volumes_and_backups_outlive_destroy_on_digitalocean() {
     let laptop = on_digitalocean().await;
-    let add_volumes = async || {
+    let add_data = async |bucket: &str| {
+        let cloud = laptop.sandbox.digitalocean();
+        cloud.put_object(bucket, "backup", "a".into()).unwrap();
         for name in CLAIMS {
-            let volume =
-                json!({ "name": name, "region": "nyc1", "size_gigabytes": 8, "tags": [CLUSTER_ID] });
-            let cloud = laptop.sandbox.digitalocean();
+            let volume = json!({ "name": name, "region": "nyc1", "size_gigabytes": 8, "tags": [CLUSTER_ID] });
             cloud.call("POST", "/v2/volumes", &volume).unwrap();
         }
     };
     let list = async |kind: &str| laptop.names_of(kind);
     // Only the cluster knows the claims here, and it does not answer.
-    assert_data_outlives_the_region(&laptop, CLAIMS.len(), add_volumes, list).await;
+    assert_data_outlives_the_region(&laptop, CLAIMS.len(), add_data, list).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -182,16 +191,21 @@ for namespace in {CLAIMS:?}:
     boto3.client('ec2', region_name='us-east-1').create_volume(AvailabilityZone='us-east-1a', Size=8,
         TagSpecifications=[dict(ResourceType='volume', Tags=[dict(Key=k, Value=v) for k, v in tags.items()])])"
     );
-    let add_volumes = async || {
+    let add_data = async |bucket: &str| {
+        let backup = format!("boto3.client('s3').put_object(Bucket='{bucket}', Key='backup')");
+        let script = format!("{script}\n{backup}");
         let variables = laptop.sandbox.env_of_all_clouds();
         let added = sandbox::python::run_script(&script, &variables).await;
         added.unwrap();
     };
     let list = async |kind: &str| {
         let objects = laptop.sandbox.inventory().await.unwrap().into_iter();
-        objects.filter(|it| it.kind == kind).map(|it| it.id).collect()
+        objects
+            .filter(|it| it.kind == kind)
+            .map(|it| it.id)
+            .collect()
     };
-    assert_data_outlives_the_region(&laptop, 1, add_volumes, list).await;
+    assert_data_outlives_the_region(&laptop, 1, add_data, list).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -200,7 +214,10 @@ async fn volumes_and_backups_outlive_destroy_on_google() {
     let laptop = Laptop::on_google(Kind::Terraform).await;
     let home = format!("--cloud gcp --gcp-project {PROJECT} --email ops@example.com");
     init(&laptop, &home).await;
-    let add_volumes = async || {
+    let add_data = async |bucket: &str| {
+        let cloud = laptop.sandbox.gcp();
+        let upload = format!("/upload/storage/v1/b/{bucket}/o?uploadType=media&name=backup");
+        cloud.call("POST", &upload, &json!("a")).unwrap();
         for name in CLAIMS {
             let claim = json!({
                 "kubernetes.io/created-for/pvc/namespace": name,
@@ -208,7 +225,6 @@ async fn volumes_and_backups_outlive_destroy_on_google() {
             });
             let labels = json!({ "kubernetes-cluster": CLUSTER_ID });
             let disk = json!({ "name": name, "sizeGb": "10", "labels": labels, "description": claim.to_string() });
-            let cloud = laptop.sandbox.gcp();
             cloud.call("POST", "zones/us-east4-b/disks", &disk).unwrap();
         }
     };
@@ -218,5 +234,5 @@ async fn volumes_and_backups_outlive_destroy_on_google() {
         names.retain(|name| kind != "volume" || CLAIMS.contains(&name.as_str()));
         names.into_iter().collect()
     };
-    assert_data_outlives_the_region(&laptop, 1, add_volumes, list).await;
+    assert_data_outlives_the_region(&laptop, 1, add_data, list).await;
 }

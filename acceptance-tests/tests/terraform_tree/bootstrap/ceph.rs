@@ -86,7 +86,8 @@ async fn states_are_locked_and_can_be_recovered() {
     let newest = elements(&objects, "Key").pop().unwrap();
     let copy = ask(&laptop, &ceph, "GET", &format!("{bucket}/{newest}")).await;
     laptop.write(&format!("{ROOT}/earlier.tfstate"), &copy);
-    let restore = section("reference/homes.md", "Restore an earlier state").join(" && ");
+    // This shell has the key, so the guide skips its first command.
+    let restore = section("reference/homes.md", "Restore an earlier state")[1..].join(" && ");
     let script = format!("cd {ROOT} && unset AWS_PROFILE && {restore}");
     laptop.run(&script).await.succeeds();
     let plan = "flux inferadb plan trial --exit-code";

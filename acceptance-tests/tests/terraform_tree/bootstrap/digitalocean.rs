@@ -162,11 +162,14 @@ async fn the_trial_of_the_guide_needs_no_aws() {
     let cloud = laptop.sandbox.digitalocean();
     cloud.configure(sandbox::digitalocean::Config::limit_to_new_account);
     let commands = section(GUIDE, "Create the trial");
-    let [folder, key, init, bootstrap] = &commands[..] else {
+    let [init, bootstrap] = &commands[..] else {
         panic!("the guide has other commands: {commands:?}")
     };
     let network = laptop.network("nyc1", 0);
-    let script = format!("{folder} && {key} && {init} {} {network}", laptop.answers());
+    // Without a terminal, nobody can confirm the copy of a new key.
+    let recipient = laptop.new_age_key(KEY_FILE).await;
+    let answers = laptop.answers();
+    let script = format!("{init} --secret-recipients {recipient} {answers} {network}");
     laptop.run(&script).await.succeeds();
     let (_services, smoke) = start_services(&laptop, "api.example.com", "nyc1");
     let smoke = format!("--url https://api.example.com {smoke}");

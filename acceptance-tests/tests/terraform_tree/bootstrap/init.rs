@@ -161,7 +161,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
     assert_snapshot!(errors, @r"
     error: 4 values are missing:
     - `image_repository` is not set. Registry and path of your images. Only InferaDB, signatures and a private registry need it. Pass `--image-repository`.
-    - `allowed_client_cidrs` is not set. CIDR blocks allowed to reach InferaDB and your apps. Pass `--allowed-client-cidrs`.
+    - `allowed_client_cidrs` is not set. CIDR blocks allowed to reach the apps. Pass `--allowed-client-cidrs`.
     - `email` is not set. Email address for budget alerts. Pass `--email`.
     - `admin_cidrs` is not set. CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet. Pass `--admin-cidrs`.
 
@@ -329,4 +329,12 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
                      flux inferadb plan production";
     laptop.run(bootstrap).await.succeeds();
     assert_eq!(Vec::from_iter(laptop.names_of("key")), ["flux-inferadb"]);
+
+    let revoke = "sed -i \"s/KEY_ID='/&OLD/\" ~/.config/inferadb/spaces-keys/*";
+    laptop.run(revoke).await.succeeds();
+    let check = "flux inferadb bootstrap production --dry-run";
+    let mut session = laptop.spawn_on_terminal(check).await;
+    session.answer("Create it? [y/N]", "y").await;
+    let output = session.finish().await.succeeds();
+    assert!(output.contains("was revoked") && output.contains("Revoke it, unless"));
 }

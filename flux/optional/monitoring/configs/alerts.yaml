@@ -9,7 +9,7 @@ spec:
     - name: gateway
       rules:
         - alert: GatewayDown
-          expr: absent(up{job="envoy-gateway-system/envoy-public", namespace!~"${APP_NAMES:=-}"} == 1)
+          expr: absent(up{job="envoy-gateway-system/envoy-public", namespace!~"${APP_NAMES}"} == 1)
           for: 2m
           labels:
             severity: critical

@@ -94,8 +94,9 @@ impl DigitalOcean {
                 .filter_map(|(is_missing, source)| is_missing.then_some(source))
                 .collect();
             let message = format!(
-                "The provider needs an API token and a Spaces access key. It found nothing \
-                 in:{missing}"
+                "The provider needs an API token and a Spaces access key. In an environment, \
+                 `flux inferadb bootstrap ENV --dry-run` can create that key. The provider found \
+                 nothing in:{missing}"
             );
             return Err(Error::MissingCredentials {
                 cloud: "DigitalOcean",

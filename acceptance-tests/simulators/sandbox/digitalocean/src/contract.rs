@@ -10,6 +10,9 @@ use regex_lite::Regex;
 use sandbox_core::json::{items, text};
 use serde_json::Value as Json;
 
+/// godo v1.260.0 has this path, and the OpenAPI document does not.
+pub(crate) const LIMITS: &str = "/v2/account/resource_limits";
+
 type Checked<T = ()> = Result<T, String>;
 
 /// DigitalOcean's OpenAPI document, and what it says about the calls so far. Only a contract
@@ -68,7 +71,7 @@ impl Contract {
         let operation = format!("{method} {path}");
         let mut results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
         let violations = results.entry(operation.clone()).or_default();
-        if path == crate::api::LIMITS {
+        if path == LIMITS {
             return;
         }
         if let Err(error) = self.document.check_request(method, path, query, body) {

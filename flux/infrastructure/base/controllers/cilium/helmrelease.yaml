@@ -41,7 +41,7 @@ spec:
       image:
         useDigest: false
 
-    # Instead of a DaemonSet, an agent starts its own Envoy once a policy has rules for HTTP. None of ours has.
+    # Instead of a DaemonSet, each agent starts its own Envoy. It stays idle, because none of our policies has rules for HTTP.
     envoy:
       enabled: false
       prometheus:

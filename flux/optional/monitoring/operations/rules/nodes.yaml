@@ -8,12 +8,12 @@ spec:
     - name: nodes
       rules:
         - record: node:ready:max
-          expr: max by (node) (kube_node_status_condition{condition="Ready", status="true", namespace!~"${APP_NAMES:=-}"})
+          expr: max by (node) (kube_node_status_condition{condition="Ready", status="true", namespace!~"${APP_NAMES}"})
         - record: zone:ready_nodes:sum
           expr: |
             sum by (zone) (
               node:ready:max{namespace=""} * on (node) group_left (zone) max by (node, zone) (
-                label_replace(kube_node_labels{namespace!~"${APP_NAMES:=-}"}, "zone", "$1", "label_topology_kubernetes_io_zone", "(.+)")
+                label_replace(kube_node_labels{namespace!~"${APP_NAMES}"}, "zone", "$1", "label_topology_kubernetes_io_zone", "(.+)")
               )
             )
         - alert: NodeNotReady

@@ -42,7 +42,7 @@ spec:
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/node-replacement.md
         - alert: EtcdNoQuorum
-          expr: max(etcd_server_has_leader{namespace!~"${APP_NAMES:=-}"}) == 0
+          expr: max(etcd_server_has_leader{namespace!~"${APP_NAMES}"}) == 0
           for: 3m
           labels:
             severity: critical
@@ -53,7 +53,7 @@ spec:
             dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/control-plane.md
         - alert: KubernetesAPIDown
-          expr: absent(up{job="apiserver", namespace!~"${APP_NAMES:=-}"} == 1)
+          expr: absent(up{job="apiserver", namespace!~"${APP_NAMES}"} == 1)
           for: 5m
           labels:
             severity: critical
@@ -101,8 +101,8 @@ spec:
         - alert: EtcdRefusesWrites
           expr: |
             max(etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes) > 0.99
-            or sum(rate(apiserver_request_total{resource="leases", verb="PUT", code=~"5..", namespace!~"${APP_NAMES:=-}"}[2m]))
-            / sum(rate(apiserver_request_total{resource="leases", verb="PUT", namespace!~"${APP_NAMES:=-}"}[2m])) > 0.5
+            or sum(rate(apiserver_request_total{resource="leases", verb="PUT", code=~"5..", namespace!~"${APP_NAMES}"}[2m]))
+            / sum(rate(apiserver_request_total{resource="leases", verb="PUT", namespace!~"${APP_NAMES}"}[2m])) > 0.5
           for: 2m
           labels:
             severity: critical
@@ -127,10 +127,10 @@ spec:
         - alert: EtcdSnapshotOverdue
           expr: |
             time() - max(
-              kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots", namespace!~"${APP_NAMES:=-}"}
-              or kube_cronjob_created{cronjob="etcd-snapshots", namespace!~"${APP_NAMES:=-}"}
+              kube_cronjob_status_last_successful_time{cronjob="etcd-snapshots", namespace!~"${APP_NAMES}"}
+              or kube_cronjob_created{cronjob="etcd-snapshots", namespace!~"${APP_NAMES}"}
             ) > 3 * 3600
-            unless max(kube_cronjob_spec_suspend{cronjob="etcd-snapshots", namespace!~"${APP_NAMES:=-}"}) == 1
+            unless max(kube_cronjob_spec_suspend{cronjob="etcd-snapshots", namespace!~"${APP_NAMES}"}) == 1
           for: 15m
           labels:
             severity: warning

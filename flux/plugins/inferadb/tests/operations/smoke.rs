@@ -230,7 +230,7 @@ fn lists_the_choices_for_an_unknown_environment_or_region() {
 fn each_app_must_answer_its_health_path() {
     let gateway = TlsServer::start("*.example.com", |request| {
         Response::empty(match request.path.as_str() {
-            "/healthz/shop" => 200,
+            "/healthz/shop" | "/healthz/wiki" | "/shop" => 200,
             "/healthz/blog" => 503,
             _ => 404,
         })
@@ -238,7 +238,13 @@ fn each_app_must_answer_its_health_path() {
     let workspace = Workspace::new();
     workspace.write("ca.crt", &gateway.ca_certificate);
     let smoke = |hosts: Value| {
-        let app = |(name, hosts)| (name, json!({ "hosts": hosts, "database": false }));
+        let app = |(name, hosts)| {
+            let health = format!("/{name}");
+            (
+                name,
+                json!({ "hosts": hosts, "database": false, "health": health }),
+            )
+        };
         let apps = hosts.as_object().unwrap().iter().map(app).collect();
         workspace.add_cluster("prod-nyc1", &[("inferadb", Value::Null), ("apps", apps)]);
         let mut command =
@@ -258,6 +264,9 @@ fn each_app_must_answer_its_health_path() {
         "{}",
         run.stdout
     );
+    let run = smoke(json!({ "wiki": ["wiki.example.com"] })).exits(1);
+    let wrong_route = "the pods are healthy, but https://wiki.example.com/wiki answers 404";
+    assert!(run.stdout.contains(wrong_route), "{}", run.stdout);
     assert!(
         smoke(json!({}))
             .exits(0)

@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value as Json, json};
 
 use self::Handler::{Create, Delete, Get, List, ListOf, Object};
+use crate::contract::LIMITS;
 use crate::state::{Refusal, State};
 
 type Outcome = Result<Json, Refusal>;
@@ -62,9 +63,6 @@ const fn on(
         handler,
     }
 }
-
-/// godo v1.260.0 has this path, and the OpenAPI document does not.
-pub(crate) const LIMITS: &str = "/v2/account/resource_limits";
 
 const ROUTES: &[Route] = &[
     on(

@@ -57,14 +57,35 @@ pub(crate) fn refusal(
             way.sentence()
         ));
     }
+    let is_prepared = current.prepared(desired, region) != *current;
+    if before["domain"] != after["domain"] {
+        // Until the delegation, a new host would get an HTTP challenge, also a wildcard.
+        if is_prepared {
+            return Some(
+                "`domain` cannot be added together with a change that needs a preparation, such \
+                 as a replaced host. Apply `domain` first."
+                    .to_owned(),
+            );
+        }
+        // The first region waits for the delegation, before the others have created their records.
+        let mut hosts = settings.hosts();
+        if settings.regions.len() > 1
+            && let Some(host) = hosts.find(|host| !settings.is_external(host))
+        {
+            return Some(format!(
+                "with several regions, a new `domain` would take `{host}` offline. Add the domain \
+                 before the second region, or choose one without hosts."
+            ));
+        }
+    }
     // The steps before Terraform change the folder of the deployed release, which only the plugin
     // of that release can generate.
-    let is_mixed =
-        !current.has_release_of(desired, region) && current.prepared(desired, region) != *current;
+    let is_mixed = is_prepared && !current.has_release_of(desired, region);
     is_mixed.then(|| {
         format!(
-            "`release` cannot change in {region} together with `dns_record`, a smaller database, the \
-             end of `etcd_snapshots`, or that of a component with a bucket. Apply one change first."
+            "`release` cannot change in {region} together with `dns_record`, a replaced host, a smaller \
+             database, the end of `etcd_snapshots`, or that of a component with a bucket. Apply \
+             one change first."
         )
     })
 }

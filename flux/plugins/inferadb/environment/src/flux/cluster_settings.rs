@@ -308,7 +308,9 @@ fn apps(settings: &Settings, region: &Region) -> Values {
         .apps_in(region)
         .map(|(name, _)| name.as_str())
         .collect();
-    Vec::from_iter((!names.is_empty()).then(|| ("APP_NAMES", json!(names.join("|")))))
+    // An empty expression would match the series without a namespace.
+    let names = Some(names.join("|")).filter(|names| !names.is_empty());
+    vec![("APP_NAMES", json!(names.as_deref().unwrap_or("(no apps)")))]
 }
 
 fn email(settings: &Settings) -> Values {

@@ -99,7 +99,7 @@ impl Order {
             Self::PublicName => "the gateways serve both names until the new one works",
             Self::Hosts => "a host gets its certificate before the host that it replaces goes",
             Self::Zone => {
-                "Flux uses the zone after its delegation. It can only be added, and not with `inferadb`"
+                "Flux uses the zone after its delegation. You can only add a domain, and not with `inferadb`"
             }
             Self::Source => "Flux moves after its credentials have read the new URL",
             Self::Repository => "the old repository stays allowed until nothing uses it",

@@ -145,11 +145,7 @@ impl RegionChanges {
 
 impl ObjectChanges {
     pub(crate) fn may_lose_data(&self) -> bool {
-        self.clusters
-            .iter()
-            .filter_map(|cluster| cluster["objects"].as_array())
-            .flatten()
-            .any(|object| object["mayLoseData"] != false)
+        self.objects_at_risk().next().is_some()
     }
 
     /// Returns the objects whose data may be lost, as `NAMESPACE/NAME` or `NAME`.

@@ -2,25 +2,23 @@
 
 use inferadb_environment::settings::{Change, schema};
 use serde_json::json;
-use test_server::{Response, TlsServer};
 
 use super::production::Production;
 
-const HEALTHY: &str = "fdb_database_available=1 fdb_data_healthy=1 fdb_fault_tolerance_data_nodes=2";
+const HEALTHY: &str =
+    "fdb_database_available=1 fdb_data_healthy=1 fdb_fault_tolerance_data_nodes=2";
 
 impl Production {
     /// Lets the operator of `sfo1` begin a change with each push, and never finish it.
-    fn with_slow_operator(work: &str) -> Self {
-        let production = Self::new();
-        production.workspace.write("home/sfo1.sample", HEALTHY);
+    fn slow_down_operator(&self, work: &str) {
+        self.workspace.write("home/sfo1.sample", HEALTHY);
         let rolling = database(2, json!({ "reconciled": 1, work: 2 }));
-        production.workspace.write("home/rolling", &rolling);
+        self.workspace.write("home/rolling", &rolling);
         let hook = "#!/bin/sh\ngit log -1 --format=%s main | grep -q sfo1 && cp ../rolling ../sfo1.database";
-        production.workspace.install("operator", hook);
+        self.workspace.install("operator", hook);
         let install = "install -D home/bin/operator home/fork.git/hooks/post-receive";
-        production.workspace.shell(install);
-        production.finish_rollout(1);
-        production
+        self.workspace.shell(install);
+        self.finish_rollout(1);
     }
 
     fn finish_rollout(&self, generation: u64) {
@@ -42,9 +40,13 @@ fn database(generation: u64, generations: serde_json::Value) -> String {
 #[test]
 #[ignore = "needs kustomize, schemas"]
 fn no_node_goes_while_the_operator_moves_data() {
-    let production = Production::with_slow_operator("needsShrink");
-    production.merge("--set regions.sfo1.worker_pools.database.count=6");
-    production.change("update", 6);
+    let production = Production::new();
+    let nodes = "--set regions.sfo1.worker_pools.database.count";
+    production.merge(&format!("{nodes}=12"));
+    production.apply("sfo1 --yes").exits(0);
+    production.slow_down_operator("needsShrink");
+    production.merge(&format!("{nodes}=9"));
+    production.change("update", 9);
     for options in ["", "--accept-problems"] {
         production
             .apply(&format!("sfo1 --yes --timeout 3s {options}"))
@@ -68,7 +70,8 @@ fn the_standby_has_rolled_out_each_key_of_the_database_before_the_active_region_
         }
         let value = changes.iter().find(|(name, _)| name == key);
         let (_, value) = value.unwrap_or_else(|| panic!("add a value for `{key}`"));
-        let production = Production::with_slow_operator("needsPodDeletion");
+        let production = Production::new();
+        production.slow_down_operator("needsPodDeletion");
         let stops = |reason| {
             let run = production.apply_in_vain().says(reason);
             run.says("Stopped at prod-sfo1");
@@ -91,7 +94,10 @@ fn a_known_error_of_the_database_hides_no_other() {
     let production = Production::new();
     let workspace = &production.workspace;
     workspace.write("home/sfo1.sample", "fdb_database_available=1");
-    workspace.write("home/sfo1.effect", "echo fdb_database_available=0 >sfo1.sample");
+    workspace.write(
+        "home/sfo1.effect",
+        "echo fdb_database_available=0 >sfo1.sample",
+    );
     production.change("update", 2);
     production
         .apply("--yes --accept-problems --timeout 3s")
@@ -106,13 +112,11 @@ fn a_known_error_of_the_database_hides_no_other() {
 fn a_broken_app_neither_blocks_a_change_nor_hides_another_app() {
     let mut production = Production::with_apps(&["blog", "shop"]);
     let is_down = production.workspace.path("home/shop.down");
-    let gateway = TlsServer::start("*.example.com", move |request| {
-        let fails = request.path == "/healthz/blog" || is_down.exists();
-        Response::empty(if fails { 503 } else { 200 })
+    let _gateway = production.start_gateway(move |path| {
+        let fails = path == "/healthz/blog" || is_down.exists();
+        if fails { 503 } else { 200 }
     });
-    production.port = gateway.address.port();
     let workspace = &production.workspace;
-    workspace.write("home/ca.crt", &gateway.ca_certificate);
 
     production.change("update", 2);
     production

@@ -269,3 +269,20 @@ fn status_announces_the_end_of_the_routers_key_two_weeks_ahead() {
     status_after(75).hides(&["subnet routers"]);
     status_after(77).says("! Auth key of the subnet routers: expires in 13d, or earlier");
 }
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn a_host_is_served_until_its_replacement_has_a_certificate() {
+    let mut production = Production::with_apps(&["www"]);
+    let _gateway = production.start_gateway(|_| 200);
+    production.merge(r#"--set apps.www.hosts=["*.example.com"]"#);
+    production.apply("nyc1 --yes").exits(0);
+    assert_eq!(production.commits(), ["Prepare nyc1", "Apply nyc1"]);
+    let served = ["main~2", "main~1", "main"].map(|commit| {
+        let folder = format!("{commit} -- flux/clusters/prod-nyc1");
+        let lines = production.on_remote(&format!("grep -hE 'hostname|DNS_NAMES' {folder}"));
+        // One listener and one certificate.
+        ["www.example.com", "*.example.com"].map(|host| lines.matches(host).count() >= 2)
+    });
+    assert_eq!(served, [[true, false], [true, true], [false, true]]);
+}

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use serde_json::{Value, json};
 use stand_in::{Fault, Services};
+use test_server::{Request, Response, TlsServer};
 use test_support::{program, repository};
 
 use crate::fake_api::{self, FakeApi, Refusal};
@@ -58,7 +59,13 @@ impl Production {
             format!("--set apps.{app}.hosts=[{app}.example.com] --set apps.{app}.regions=[nyc1]")
         };
         let options: Vec<String> = apps.iter().map(option).collect();
-        Self::create("", &format!("--components monitoring {}", options.join(" ")))
+        Self::create(
+            "",
+            &format!(
+                "--components monitoring --admin-cidrs 203.0.113.7/32 {}",
+                options.join(" ")
+            ),
+        )
     }
 
     fn create(change: &str, options: &str) -> Self {
@@ -99,6 +106,18 @@ impl Production {
             .exits(0);
         production.push();
         production
+    }
+
+    /// Lets the names below `example.com` lead to a gateway that answers each path with a status.
+    pub(super) fn start_gateway(
+        &mut self,
+        status: impl Fn(&str) -> u16 + Send + Sync + 'static,
+    ) -> TlsServer {
+        let answer = move |request: &Request| Response::empty(status(&request.path));
+        let gateway = TlsServer::start("*.example.com", answer);
+        self.port = gateway.address.port();
+        self.workspace.write("home/ca.crt", &gateway.ca_certificate);
+        gateway
     }
 
     pub(super) fn push(&self) {

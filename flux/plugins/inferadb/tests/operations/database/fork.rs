@@ -29,7 +29,7 @@ impl Fork {
 
     /// Returns an environment without InferaDB, in which the app `shop` has the public name.
     pub(super) fn with_own_app(environment: &str) -> Self {
-        let app = format!(r#"{{"hosts":["{PUBLIC_NAME}"],"database":true}}"#);
+        let app = format!(r#"{{"hosts":["{PUBLIC_NAME}"],"database":true,"health":"/healthz"}}"#);
         let options = format!(
             "--no-inferadb --with foundationdb,rate-limits --set domain=example.com --set apps.shop={app}"
         );

@@ -1,6 +1,6 @@
 //! What `init` refuses, what waits for `apply`, and what a pull request's report shows.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::user::User;
 
@@ -221,29 +221,24 @@ fn while_the_public_name_changes_each_route_serves_both() {
 
 #[test]
 #[ignore = "needs kustomize"]
-fn a_host_is_served_until_its_replacement_has_a_certificate() {
+fn a_new_domain_comes_before_the_hosts_and_regions_that_need_it() {
     let user = User::new();
-    let options = "--components monitoring --set apps.shop.hosts=[www.example.com]";
-    user.init_for_apps("production", "digitalocean", options);
+    user.init(&format!(
+        "qa --profile production --region eu-central-1 --account 123456789012 --email a@example.com \
+         --set release={} --git-url https://git.example.com/deploy.git --components monitoring \
+         --admin-cidrs 203.0.113.0/24 --allowed-client-cidrs 0.0.0.0/0 --yes \
+         --set apps.shop.hosts=[www.example.com] --set apps.shop.regions=[fra1]",
+        user.release()
+    ));
     user.repo.commit();
-    user.init(r#"qa --set apps.shop.hosts=["*.example.com"]"#);
-    let served = || {
-        let objects = user.objects("qa-fra1");
-        let listeners = &objects.get("Gateway", "public")["spec"]["listeners"];
-        let certificates = objects.of_kind("Certificate");
-        ["www.example.com", "*.example.com"].map(|host| {
-            let mut listeners = listeners.as_array().unwrap().iter();
-            let is_own = |it: &&Value| it["spec"]["dnsNames"] == json!([host]);
-            listeners.any(|it| it["hostname"] == host) && certificates.iter().any(is_own)
-        })
-    };
-    let mut states = vec![served()];
-    let mut environment = user.environment();
-    for step in environment.steps(None) {
-        environment.take(&step, None);
-        environment.write(user.repo.path()).unwrap();
-        states.push(served());
+    let wildcard = r#"--set apps.shop.hosts=["*.example.com"]"#;
+    for (options, refusal) in [
+        (wildcard, "Apply `domain` first"),
+        ("--region eu-west-1", "would take `www.example.com` offline"),
+    ] {
+        user.refuses(&format!("qa --domain example.com {options}"), refusal);
     }
-    states.dedup();
-    assert_eq!(states, [[true, false], [true, true], [false, true]]);
+    user.init("qa --domain example.com");
+    user.deploy();
+    user.init(&format!("qa {wildcard} --region eu-west-1"));
 }

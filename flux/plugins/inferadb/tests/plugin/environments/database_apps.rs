@@ -4,8 +4,7 @@ use serde_json::{Value, json};
 
 use super::user::{Objects, User};
 
-const CREATE: &str =
-    "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com --database --user 1000";
+const CREATE: &str = "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host example.com --database --user 1000";
 const REPORT: &str = "\
 apiVersion: batch/v1
 kind: CronJob

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use inferadb_environment::settings::{Change, schema};
+use inferadb_environment::settings::{Change, Order, schema};
 use inferadb_environment::{Draft, Environment};
 use serde_json::{Map, Value, json};
 use test_support::repository;
@@ -253,14 +253,20 @@ fn assert_waits_or_is_refused(key: &Key, environment: &Environment) {
         let declared = Change::in_schema(key.schema);
         let may_refuse = matches!(
             declared,
-            Some(Change::Never(_) | Change::NeverIn(..) | Change::Upwards(_))
+            Some(
+                Change::Never(_)
+                    | Change::NeverIn(..)
+                    | Change::Upwards(_)
+                    | Change::Ordered(Order::Zone)
+            )
         );
         assert!(may_refuse, "{path}: {:?}", environment.check_changes());
         return;
     }
     let is_read_by_flux = |path: &String| path.starts_with("flux/") || path.starts_with("secrets/");
     let mut stale = environment.stale_paths().unwrap();
-    stale.retain(is_read_by_flux);
+    // Flux reads the folder of a new app's secrets only after `apply`.
+    stale.retain(|path| is_read_by_flux(path) && !path.ends_with("/other/placeholder.yml"));
     if path.starts_with("image_tags.") {
         assert!(!stale.is_empty(), "{path} does not deploy at the merge");
         return;

@@ -45,7 +45,7 @@ fn the_guide_adds_an_app_beside_inferadb() {
     assert!(diff.contains("changed: ResourceQuota"), "{diff}");
     // Only if the policies of both sides allow it.
     let is_connection = |line: &str| {
-        ["envoy-gateway-system/", "shop/", "9898"]
+        ["envoy-gateway-system/", "pods in shop", "9898"]
             .iter()
             .all(|part| line.contains(part))
     };
@@ -110,7 +110,7 @@ fn the_guide_adds_an_app_beside_inferadb() {
         "shop"
     );
     let labels = &objects.get("Namespace", "shop")["metadata"]["labels"];
-    assert_eq!(labels["pod-security.kubernetes.io/enforce"], "restricted");
+    assert_eq!(labels["pod-security.kubernetes.io/enforce"], "baseline");
 }
 
 #[test]
@@ -365,12 +365,14 @@ fn the_readme_shows_the_file_that_its_commands_write() {
     ];
     let answers = prompted.map(|key| format!("--set {key}={}", shown[key]));
 
-    let mut commands = section
-        .lines()
-        .filter_map(|line| line.strip_prefix("$ flux inferadb "));
-    let init = commands.next().unwrap().strip_prefix("init ").unwrap();
+    let command = |start: &str| {
+        let lines = section.lines();
+        let mut commands = lines.filter_map(|line| line.strip_prefix("$ flux inferadb "));
+        commands.find(|it| it.starts_with(start)).unwrap()
+    };
+    let init = command("init production").strip_prefix("init ").unwrap();
     user.init(&format!("{init} --yes {}", answers.join(" ")));
-    user.succeeds(commands.next().unwrap());
+    user.succeeds(command("create app"));
 
     let file = user.repo.path().join("environments/production.yaml");
     let written: Value = serde_saphyr::from_str(&std::fs::read_to_string(file).unwrap()).unwrap();

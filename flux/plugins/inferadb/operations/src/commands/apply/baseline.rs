@@ -86,7 +86,9 @@ fn describe(cluster: &ClusterStatus, problem: &Problem) -> String {
 /// Returns the subject and the first words of the cause. Figures and details change while an error
 /// lasts.
 fn kind_of(problem: &Problem) -> String {
-    let mut parts = problem.cause.split(|it: char| it.is_ascii_digit() || ":.".contains(it));
+    let mut parts = problem
+        .cause
+        .split(|it: char| it.is_ascii_digit() || ":.".contains(it));
     format!("{}: {}", problem.subject, parts.next().unwrap_or_default())
 }
 
@@ -187,7 +189,12 @@ mod tests {
         let (replicas, down) = ("some data has fewer replicas", "unavailable: no answer");
         for (health, before, after, is_worse) in [
             (Degraded, replicas, down, true),
-            (Degraded, "a volume is 81% full", "a volume is 82% full", false),
+            (
+                Degraded,
+                "a volume is 81% full",
+                "a volume is 82% full",
+                false,
+            ),
             (Degraded, "a volume is 81% full", replicas, true),
             (Unavailable, down, replicas, false),
         ] {

@@ -76,7 +76,7 @@ pub struct BootstrapArgs {
     /// Also commit and push the environment's files, after the question
     #[arg(long)]
     push: bool,
-    /// Stop after the checks and the plan
+    /// Stop after the checks and the plan. On DigitalOcean, it can offer to create your Spaces key
     #[arg(long, conflicts_with = "yes")]
     dry_run: bool,
     /// Stop after this phase

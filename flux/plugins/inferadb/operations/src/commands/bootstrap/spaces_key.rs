@@ -7,7 +7,7 @@ use clouds::Grants;
 use clouds::digitalocean::StoredKey;
 use inferadb_environment::Home;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::print_message;
+use inferadb_terminal::output::{print_message, print_warning};
 
 use crate::deployment::{Deployment, account};
 use crate::progress::{Poll, Step, wait_until};
@@ -17,6 +17,7 @@ use crate::{prompt, variables};
 
 /// DigitalOcean does not say how soon Spaces accepts a new key.
 const ACTIVATION_TIMEOUT: Duration = Duration::from_mins(2);
+const KEYS_PAGE: &str = "https://cloud.digitalocean.com/spaces/access_keys";
 
 /// Returns whether it has created a key. Only a person gets one, because each job in CI would leave
 /// another.
@@ -25,18 +26,31 @@ pub(super) async fn offer(deployment: &Deployment) -> Result<bool> {
     let Some((team, file)) = team.and_then(|team| Some((team, StoredKey::file(team)?))) else {
         return Ok(false);
     };
-    if deployment.spaces_key.is_some()
-        || !variables::has_only_token()
-        || !std::io::stdin().is_terminal()
-    {
+    if !variables::has_only_token() || !std::io::stdin().is_terminal() {
         return Ok(false);
     }
     let actual = account::team_of_token().await?;
     account::check_id(Home::DigitalOcean, &actual, team, deployment.name())?;
+    let provider = deployment.provider.without_spaces();
+    let api = HomeRegion::new(&provider, Home::DigitalOcean, "nyc3");
+    let existing = api.keys().await?;
+    if let Some(stored) = &deployment.spaces_key {
+        if existing.iter().any(|key| key.id == stored.id) {
+            return Ok(false);
+        }
+        print_warning(&format!("the key in `{}` was revoked", file.display()));
+    }
     let user = std::env::var("USER").unwrap_or_default();
     let user = user.replace(|it: char| !it.is_ascii_alphanumeric(), "");
     let name = format!("flux-inferadb-{user}");
     let name = name.trim_end_matches('-');
+    for key in existing.iter().filter(|key| key.name == name) {
+        print_warning(&format!(
+            "your team has the key `{name}` with the ID {}. Revoke it, unless another of your \
+             machines uses it: {KEYS_PAGE}",
+            key.id
+        ));
+    }
     print_message(&format!(
         "You need a Spaces key with full access, which is free. It would be named `{name}`, and \
          stored in `{}`.",
@@ -45,9 +59,11 @@ pub(super) async fn offer(deployment: &Deployment) -> Result<bool> {
     if !prompt::ask_yes_or_no("Create it?").await? {
         return Ok(false);
     }
-    let provider = deployment.provider.without_spaces();
+    if deployment.spaces_key.is_some() {
+        let removed = tokio::fs::remove_file(&file).await;
+        removed.map_err(|error| Error::file("delete", &file, error))?;
+    }
     let grants = Grants::from([(String::new(), "fullaccess".to_owned())]);
-    let api = HomeRegion::new(&provider, Home::DigitalOcean, "nyc3");
     let new = api.create_key(name, &grants).await?;
     let key = StoredKey {
         id: new.id,

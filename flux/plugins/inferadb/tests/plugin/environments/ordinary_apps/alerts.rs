@@ -38,7 +38,11 @@ fn volumes_and_jobs() -> Vec<Value> {
             ("kubelet_volume_stats_available_bytes", claim, free),
         ]
     };
-    let failed = ("kube_job_failed", r#"job_name="a", condition="true""#, "1x60");
+    let failed = (
+        "kube_job_failed",
+        r#"job_name="a", condition="true""#,
+        "1x60",
+    );
     let owner = r#"job_name="a", owner_kind="CronJob", owner_name="report""#;
     let of_cron_job = |last_success| {
         let time = "kube_cronjob_status_last_successful_time";
@@ -51,7 +55,11 @@ fn volumes_and_jobs() -> Vec<Value> {
     };
     // The same series but for one label, as an app can export it.
     let double = format!(r#"{owner}, cronjob="forged""#);
-    let with_double = [&of_cron_job("50x60")[..], &[("kube_job_owner", &double, "1x60")]].concat();
+    let with_double = [
+        &of_cron_job("50x60")[..],
+        &[("kube_job_owner", &double, "1x60")],
+    ]
+    .concat();
     vec![
         case("enough space", &volume("11x60"), 30, None),
         case("filling", &volume("9x60"), 30, Some("AppVolumeFilling")),
@@ -65,7 +73,13 @@ fn volumes_and_jobs() -> Vec<Value> {
 fn databases() -> Vec<Value> {
     let pod = r#"pod="postgres-1""#;
     let up = ("cnpg_collector_up", pod, "1x1700");
-    let backups = |failure| [up, (LAST_BACKUP, pod, "60x1700"), (LAST_FAILURE, pod, failure)];
+    let backups = |failure| {
+        [
+            up,
+            (LAST_BACKUP, pod, "60x1700"),
+            (LAST_FAILURE, pod, failure),
+        ]
+    };
     let archive = |count| {
         let waiting = r#"pod="postgres-1", value="ready""#;
         [
@@ -76,7 +90,12 @@ fn databases() -> Vec<Value> {
     let (old, stalled) = (Some("PostgresBackupOld"), Some("PostgresArchivingStalled"));
     vec![
         case("an earlier failure", &backups("30x1700"), 26 * 60, None),
-        case("failed", &backups("90x60"), 30, Some("PostgresBackupFailed")),
+        case(
+            "failed",
+            &backups("90x60"),
+            30,
+            Some("PostgresBackupFailed"),
+        ),
         case("no schedule", &backups("0x1700"), 28 * 60, old),
         case("no plugin", &[up], 70, old),
         case("a busy archiver", &archive("0+1x60"), 30, None),
@@ -99,23 +118,53 @@ fn an_app_cannot_hide_an_outage_of_the_platform() {
         ("etcd_server_has_leader", "", "0x60"),
         ("etcd_mvcc_db_total_size_in_bytes", "", "100x60"),
         ("etcd_server_quota_backend_bytes", "", "100x60"),
-        ("kube_node_labels", r#"node="a", label_topology_kubernetes_io_zone="a""#, "1x60"),
-        ("kube_node_labels", r#"node="b", label_topology_kubernetes_io_zone="b""#, "1x60"),
-        ("kube_node_status_condition", r#"node="a", condition="Ready", status="true""#, "1x60"),
-        ("kube_node_status_condition", r#"node="b", condition="Ready", status="true""#, "1x60"),
+        (
+            "kube_node_labels",
+            r#"node="a", label_topology_kubernetes_io_zone="a""#,
+            "1x60",
+        ),
+        (
+            "kube_node_labels",
+            r#"node="b", label_topology_kubernetes_io_zone="b""#,
+            "1x60",
+        ),
+        (
+            "kube_node_status_condition",
+            r#"node="a", condition="Ready", status="true""#,
+            "1x60",
+        ),
+        (
+            "kube_node_status_condition",
+            r#"node="b", condition="Ready", status="true""#,
+            "1x60",
+        ),
         ("zone:ready_nodes:sum", r#"zone="c""#, "2x5"),
     ];
     let forged = [
         ("etcd_server_has_leader", ""),
         ("up", r#"job="apiserver""#),
         ("up", r#"job="envoy-gateway-system/envoy-public""#),
-        ("kube_node_labels", r#"node="c", label_topology_kubernetes_io_zone="c""#),
-        ("kube_node_status_condition", r#"node="c", condition="Ready", status="true""#),
+        (
+            "kube_node_labels",
+            r#"node="c", label_topology_kubernetes_io_zone="c""#,
+        ),
+        (
+            "kube_node_status_condition",
+            r#"node="c", condition="Ready", status="true""#,
+        ),
     ];
     let outage = outage.map(|(name, labels, values)| series(name, labels, values));
-    let forged = forged.map(|(name, labels)| series(name, &format!(r#"namespace="shop", {labels}"#), "1x60"));
-    let alerts = ["EtcdNoQuorum", "EtcdRefusesWrites", "GatewayDown", "KubernetesAPIDown", "ZoneDown"];
-    let firing = alerts.map(|name| json!({ "labels": format!(r#"{{alertname="{name}"}}"#), "value": 1 }));
+    let forged = forged
+        .map(|(name, labels)| series(name, &format!(r#"namespace="shop", {labels}"#), "1x60"));
+    let alerts = [
+        "EtcdNoQuorum",
+        "EtcdRefusesWrites",
+        "GatewayDown",
+        "KubernetesAPIDown",
+        "ZoneDown",
+    ];
+    let firing =
+        alerts.map(|name| json!({ "labels": format!(r#"{{alertname="{name}"}}"#), "value": 1 }));
     let case = json!({
         "interval": "1m",
         "input_series": outage.iter().chain(&forged).collect::<Vec<_>>(),

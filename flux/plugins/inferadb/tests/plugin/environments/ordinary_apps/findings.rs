@@ -21,7 +21,11 @@ fn an_app_is_checked_before_its_first_apply() {
     user.init_for_apps("production", "digitalocean", "--components");
     user.repo.commit();
     user.succeeds(SHOP);
-    assert!(!user.read("environments/qa.applied/fra1.yaml").contains("shop"));
+    assert!(
+        !user
+            .read("environments/qa.applied/fra1.yaml")
+            .contains("shop")
+    );
     user.validates();
 
     user.edit(DEPLOYMENT, "runAsUser: 1000", "runAsUser: 0");

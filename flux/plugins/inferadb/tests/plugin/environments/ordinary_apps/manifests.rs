@@ -19,9 +19,7 @@ fn an_image_keeps_its_own_user() {
     user.succeeds("create app site --image nginx:1.29 --port 80 --host www.example.com");
     user.validates();
     let objects = user.objects("qa-fra1");
-    let level = |app| {
-        &objects.get("Namespace", app)["metadata"]["labels"]["pod-security.kubernetes.io/enforce"]
-    };
+    let level = |app| &objects.get("Namespace", app)["metadata"]["labels"]["pod-security.kubernetes.io/enforce"];
     assert_eq!([level("shop"), level("site")], ["restricted", "baseline"]);
     let pod = &objects.get("Deployment", "site")["spec"]["template"]["spec"];
     assert!(pod["securityContext"]["runAsUser"].is_null());
@@ -39,7 +37,9 @@ fn an_image_keeps_its_own_user() {
 #[test]
 #[ignore = "needs kustomize"]
 fn the_pods_of_an_app_reach_each_other() {
-    let user = User::with("trial");
+    let user = User::new();
+    user.init_for_apps("trial", "digitalocean", "--components monitoring");
+    user.repo.commit();
     user.succeeds(SHOP);
     user.deploy();
     let diff = user.run("diff HEAD --releases never").out;

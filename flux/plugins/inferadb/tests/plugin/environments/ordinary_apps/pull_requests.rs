@@ -44,7 +44,10 @@ fn a_database_cannot_go_or_shrink() {
 
     user.edit("apps/qa/shop/kustomization.yaml", "  - postgres.yaml\n", "");
     let report = failed_check(&user);
-    assert!(report.contains("Accept-Data-Loss: shop/postgres"), "{report}");
+    assert!(
+        report.contains("Accept-Data-Loss: shop/postgres"),
+        "{report}"
+    );
 }
 
 #[test]
@@ -58,7 +61,11 @@ fn removing_a_region_of_an_app_deletes_its_data() {
     user.init("qa --set apps.shop.regions=[fra1]");
     let report = failed_check(&user);
     let (_, line) = report.split_once("`Accept-Data-Loss:").unwrap();
-    assert!(line.contains(" shop/data") && !line.contains("flux-system/"), "{line}");
+    let line = line.split('`').next().unwrap();
+    assert!(
+        line.contains(" shop/data") && !line.contains("flux-system/"),
+        "{line}"
+    );
 }
 
 #[test]

@@ -111,7 +111,10 @@ fn an_app_stays_in_its_place() {
             let secrets = api.get(&format!("/api/v1/namespaces/{namespace}/secrets"));
             assert!(secrets.check().unwrap_err().contains("forbidden"));
         }
-        let limits = [objects.of_kind("ResourceQuota"), objects.of_kind("LimitRange")];
+        let limits = [
+            objects.of_kind("ResourceQuota"),
+            objects.of_kind("LimitRange"),
+        ];
         for object in limits.concat() {
             assert!(api.delete(object).unwrap_err().contains("forbidden"));
         }

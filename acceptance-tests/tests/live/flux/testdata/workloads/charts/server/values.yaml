@@ -1,2 +1,4 @@
 podSecurityContext: {}
 securityContext: {}
+service: ""
+image: ""
