@@ -34,6 +34,7 @@ func TestWorkloads(t *testing.T) {
 	check(c.define("*external-secrets.io"))
 	c.startExternalSecrets()
 	c.startCertManager()
+	check(c.patch(c.get("Node", "", "node"), object{"metadata": object{"labels": object{zoneLabel: "local"}}})) // for its volumes
 	c.standIn("PersistentVolumeClaim", c.provision)
 	c.bootstrap(root)
 	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=1s")
