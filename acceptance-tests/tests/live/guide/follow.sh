@@ -37,7 +37,7 @@ write_files() {
     options+=(--set "registry_mirrors=$(jq -cn '[$ARGS.positional[] | {(.): "\(env.MIRROR)/\(.)"}] | add' --args "${hosts[@]}")")
   fi
   type_line "$init" "${options[@]}"
-  type_line "$create"
+  if has_component canaries; then type_line "$create" --canary; else type_line "$create"; fi
 }
 
 create_cluster() {
