@@ -68,9 +68,9 @@ spec:
                     command: [sh, -c]
                     args:
                       - |
-                        for file in ../artifact-copy/*.tar.gz; do
-                          path=./$(basename "$file" | sed 's|_|/|g; s|--|:|')
-                          mkdir -p "$(dirname "$path")" && cp "$file" "$path" || true
+                        for first in ../artifact-copy/*.tar.gz.0; do
+                          path=./$(basename "$first" .0 | sed 's|_|/|g; s|--|:|')
+                          mkdir -p "$(dirname "$path")" && cat ../artifact-copy/"$(basename "$first" .0)".* >"$path" || true
                         done
                     resources:
                       requests: { cpu: 5m, memory: 8Mi }
@@ -89,8 +89,22 @@ spec:
                   - name: artifact-copy
                     projected:
                       sources:
-                        - configMap: { name: artifact-copy, optional: true }
-                        - configMap: { name: release-copy, optional: true }
+                        - configMap: { name: artifact-copy-0, optional: true }
+                        - configMap: { name: artifact-copy-1, optional: true }
+                        - configMap: { name: artifact-copy-2, optional: true }
+                        - configMap: { name: artifact-copy-3, optional: true }
+                        - configMap: { name: artifact-copy-4, optional: true }
+                        - configMap: { name: artifact-copy-5, optional: true }
+                        - configMap: { name: artifact-copy-6, optional: true }
+                        - configMap: { name: artifact-copy-7, optional: true }
+                        - configMap: { name: release-copy-0, optional: true }
+                        - configMap: { name: release-copy-1, optional: true }
+                        - configMap: { name: release-copy-2, optional: true }
+                        - configMap: { name: release-copy-3, optional: true }
+                        - configMap: { name: release-copy-4, optional: true }
+                        - configMap: { name: release-copy-5, optional: true }
+                        - configMap: { name: release-copy-6, optional: true }
+                        - configMap: { name: release-copy-7, optional: true }
       - target:
           kind: OCIRepository
           name: flux-system

@@ -7,6 +7,8 @@ server=$1
 account=$2
 sources=apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system
 layer=apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/sources
+# A ConfigMap holds 1 MiB. rbac.yaml and the FluxInstance name each part.
+parts=(0 1 2 3 4 5 6 7)
 request=(curl --silent --show-error --fail --max-time 20)
 
 api() { # PATH [OPTION...]
@@ -19,7 +21,7 @@ fail() {
 }
 
 save() { # SOURCE CONFIG_MAP
-  local copy=api/v1/namespaces/flux-system/configmaps/$2 url digest file saved
+  local copy=api/v1/namespaces/flux-system/configmaps/$2 url digest file saved part
   api "$sources/$1" >source.json
   url=$(jq --exit-status --raw-output .status.artifact.url source.json) || fail "Flux has no artifact of $1."
   digest=$(jq --exit-status --raw-output .status.artifact.digest source.json)
@@ -27,23 +29,27 @@ save() { # SOURCE CONFIG_MAP
   # A key has no slash or colon. The init container in the FluxInstance reverses this.
   file=$(jq --raw-output .status.artifact.path source.json | sed 's|/|_|g; s|:|--|')
 
-  saved=$(api "$copy" --header 'Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1' |
+  saved=$(api "$copy-${parts[-1]}" --header 'Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1' |
     jq --raw-output '.metadata.annotations["inferadb.com/artifact"]') || saved=unknown
   [ "$saved" != "$file@$digest" ] || return 0
 
   "${request[@]}" --output artifact "$url"
   [ "sha256:$(sha256sum artifact | cut -d ' ' -f 1)" = "$digest" ] || fail 'The download does not have the digest of the artifact.'
-  [ "$(wc -c <artifact)" -le 1048576 ] || fail 'The artifact exceeds the 1 MiB of a ConfigMap. Exclude files in .sourceignore.'
+  [ "$(wc -c <artifact)" -le $((${#parts[@]} * 1000000)) ] || fail "The artifact exceeds ${#parts[@]} MB. Exclude files in .sourceignore."
 
-  base64 <artifact | tr -d '\n' | jq --raw-input --slurp --arg name "$2" --arg file "$file" --arg digest "$digest" '{
-    apiVersion: "v1",
-    kind: "ConfigMap",
-    metadata: {name: $name, annotations: {"inferadb.com/artifact": "\($file)@\($digest)"}},
-    binaryData: {($file): .}
-  }' >copy.json
-  # Server-side apply removes the previous file.
-  api "$copy?fieldManager=artifact-copy&force=true" --request PATCH --header 'Content-Type: application/apply-patch+yaml' \
-    --data-binary @copy.json --output /dev/null
+  # The last part is written last, so its annotation shows that the copy is complete.
+  for part in "${parts[@]}"; do
+    dd if=artifact bs=1000000 skip="$part" count=1 status=none | base64 | tr -d '\n' |
+      jq --raw-input --slurp --arg name "$2-$part" --arg key "$file.$part" --arg artifact "$file@$digest" '{
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        metadata: {name: $name, annotations: {"inferadb.com/artifact": $artifact}},
+        binaryData: {($key): .}
+      }' >copy.json
+    # Server-side apply removes the previous file.
+    api "$copy-$part?fieldManager=artifact-copy&force=true" --request PATCH --header 'Content-Type: application/apply-patch+yaml' \
+      --data-binary @copy.json --output /dev/null
+  done
   echo "Saved $file."
 }
 

@@ -21,7 +21,23 @@ rules:
   # This gives no say in what Flux applies: source-controller deletes a file that does not have the digest in its status.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [artifact-copy, release-copy]
+    resourceNames:
+      - artifact-copy-0
+      - artifact-copy-1
+      - artifact-copy-2
+      - artifact-copy-3
+      - artifact-copy-4
+      - artifact-copy-5
+      - artifact-copy-6
+      - artifact-copy-7
+      - release-copy-0
+      - release-copy-1
+      - release-copy-2
+      - release-copy-3
+      - release-copy-4
+      - release-copy-5
+      - release-copy-6
+      - release-copy-7
     verbs: [get, create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -18,6 +18,7 @@ use crate::workspace::{Run, Workspace};
 const MANIFESTS: &str = "flux/optional/foundationdb/with-full/operations/artifact-copy";
 const SOURCE: &str = "flux-system/flux-system";
 const COPY: &str = "flux-system/artifact-copy";
+const FIRST_PART: &str = "flux-system/artifact-copy-0";
 const RELEASE: &str = "flux-system/release";
 const RELEASE_COPY: &str = "flux-system/release-copy";
 const SOURCES: &str = "source.toolkit.fluxcd.io/v1";
@@ -34,10 +35,8 @@ impl Pod {
     fn start(cluster: &Cluster) -> Self {
         let workspace = &cluster.workspace;
         workspace.shell("rm -rf pod && mkdir -p pod/data pod/artifact-copy");
-        for copy in [COPY, RELEASE_COPY]
-            .iter()
-            .filter_map(|name| cluster.get(kinds::CONFIG_MAP, name))
-        {
+        let parts = (0..8).flat_map(|part| [COPY, RELEASE_COPY].map(|it| format!("{it}-{part}")));
+        for copy in parts.filter_map(|name| cluster.get(kinds::CONFIG_MAP, &name)) {
             for (name, content) in copy.0["binaryData"].as_object().unwrap() {
                 let content = STANDARD.decode(content.as_str().unwrap()).unwrap();
                 fs::write(workspace.path("pod/artifact-copy").join(name), content).unwrap();
@@ -159,7 +158,8 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
     let url = format!("http://{address}/deploy");
 
     let pod = Pod::start(&cluster);
-    workspace.shell("git add flux");
+    // More than one ConfigMap holds.
+    workspace.shell("head -c 2500000 /dev/urandom >flux/large && git add flux");
     // The second commit has the content of the first.
     let [_, commit] = [(); 2].map(|()| {
         let commit = cluster.commit();
@@ -168,7 +168,7 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
         commit
     });
     copy().exits(0).hides(&["Saved"]);
-    let saved = cluster.get(kinds::CONFIG_MAP, COPY).unwrap();
+    let saved = cluster.get(kinds::CONFIG_MAP, FIRST_PART).unwrap();
     assert_eq!(saved.0["binaryData"].as_object().unwrap().len(), 1);
 
     workspace.write("down", "");
@@ -178,12 +178,12 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
         assert!(!source.is_ready());
         let artifact = source.text("/status/artifact/url").unwrap();
         let files = workspace.shell(&format!("curl --silent --fail {artifact} | tar -tz"));
-        assert!(files.contains("cluster-settings.yaml"), "{files}");
+        assert!(files.contains("flux/large"), "{files}");
     }
 
     // Whoever can write the copy must not decide what Flux applies.
-    let forged = json!({ "binaryData": { format!("gitrepository_flux-system_flux-system_{commit}.tar.gz"): "YQ==" } });
-    cluster.put(kinds::CONFIG_MAP, COPY, forged);
+    let forged = json!({ "binaryData": { format!("gitrepository_flux-system_flux-system_{commit}.tar.gz.0"): "YQ==" } });
+    cluster.put(kinds::CONFIG_MAP, FIRST_PART, forged);
     drop(pod);
     let _pod = Pod::start(&cluster);
     reconcile(&cluster, &url, "forged copy");
@@ -195,7 +195,7 @@ fn the_artifact_survives_a_new_pod_without_the_git_host() {
 fn restores_a_name_with_a_colon() {
     let workspace = Workspace::new();
     workspace.write(
-        "artifact-copy/ocirepository_flux-system_release_sha256--1.tar.gz",
+        "artifact-copy/ocirepository_flux-system_release_sha256--1.tar.gz.0",
         "a",
     );
     workspace.shell(&format!("mkdir data; cd data\n{}", init_script()));
