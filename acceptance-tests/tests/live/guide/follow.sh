@@ -126,6 +126,8 @@ finish() {
 git init --quiet "$WORK/app"
 cd "$WORK/app"
 trap finish EXIT
+# Without this, `finish` would see the status of the last command that has passed.
+trap 'exit 1' HUP INT TERM
 if has_component monitoring; then
   python3 "$here/pager.py" >"$RESULTS/pages.json" 2>"$RESULTS/pager.log" &
   pager=$!
