@@ -67,7 +67,7 @@ test-cloud: ## Test a region's life cycle in a real account, which costs money (
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)
 
-test-operator: ## Test reboots, a replacement, a restore and a rotation with FoundationDB's operator; needs root (PROGRAMS=folder, TEST=restore)
+test-operator: ## Test reboots, a restore, a resize and failovers between two clusters with FoundationDB's operator; needs root (PROGRAMS=folder, TEST=restore)
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-the-database.md))
 	@$(XTASK) test --operator '$(abspath $(PROGRAMS))' $(TEST)
 

@@ -5,10 +5,12 @@ instance_types:
   t3.medium: { hour: 0.0416, vcpus: 2, memory_gib: 4, alias: small }
   t3.xlarge: { hour: 0.1664, vcpus: 4, memory_gib: 16, alias: medium }
   t3.2xlarge: { hour: 0.3328, vcpus: 8, memory_gib: 32, alias: large }
+  t3a.large: { hour: 0.0752, vcpus: 2, memory_gib: 8 }
   t3a.xlarge: { hour: 0.1504, vcpus: 4, memory_gib: 16 }
   t4g.micro: { hour: 0.0084, vcpus: 2, memory_gib: 1 }
   t4g.medium: { hour: 0.0336, vcpus: 2, memory_gib: 4 }
   t4g.large: { hour: 0.0672, vcpus: 2, memory_gib: 8 }
+  m6g.medium: { hour: 0.0385, vcpus: 1, memory_gib: 4 }
   r7g.large: { hour: 0.1071, vcpus: 2, memory_gib: 16 }
 spot_share: 0.3 # of the On-Demand price. An assumption: the real price changes with demand
 hour:

@@ -19,7 +19,7 @@ async fn user_data(gcp: &str) -> String {
     .unwrap();
     let template = repository().join("terraform/modules/tailscale-subnet-router/start.sh.tftpl");
     let configuration = format!(
-        "output \"user_data\" {{\n  value = templatefile({template:?}, {{ hostname = \"test-a\", auth_key_secret = \"test/key\", \
+        "output \"user_data\" {{\n  value = templatefile({template:?}, {{ hostname = \"test-a\", oauth_secret = \"test/key\", \
          routes = \"10.10.0.0/16\", tags = \"tag:subnet-router\", relay_port = 40000, gcp = {gcp} }})\n}}\n",
         template = template.display().to_string()
     );
@@ -63,7 +63,7 @@ fn fake_program(directory: &Path, name: &str, command: &str) {
 /// The script runs Python, which `aws` provides.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs terraform, python3"]
-async fn router_joins_after_its_auth_key_is_created() {
+async fn router_joins_after_its_oauth_client_is_created() {
     let from_aws = "--region us-east-1 --secret-id test/key";
     assert_joins("null", ["placement/region", from_aws]).await;
     let with_role = r#"{ project = "acme", aws = { region = "us-east-1", role_arn = "router" } }"#;
@@ -90,6 +90,9 @@ async fn assert_joins(gcp: &str, logged: [&str; 2]) {
             "{expected}: {unit}"
         );
     }
+
+    assert!(here_document(&script, "UPDATE").contains("|| systemctl reboot"));
+    assert!(script.contains("systemctl enable --now update-system.timer"));
 
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().display().to_string();
@@ -137,7 +140,7 @@ esac"#
     assert!(!joined.exists() && !key.exists());
     fs::write(
         directory.path().join("secret"),
-        r#"{"auth_key": "tskey-test"}"#,
+        r#"{"client_secret": "tskey-client-test"}"#,
     )
     .unwrap();
     let output = run().await;
@@ -152,7 +155,7 @@ esac"#
     );
     assert_eq!(
         fs::read_to_string(directory.path().join("used-key")).unwrap(),
-        "tskey-test\n"
+        "tskey-client-test?ephemeral=false&preauthorized=true\n"
     );
     let log = fs::read_to_string(directory.path().join("log")).unwrap();
     assert_eq!(log.matches("tailscale up ").count(), 1, "{log}");

@@ -11,6 +11,7 @@ use clap::{Parser, value_parser};
 use inferadb_agent_protocol::{HAS_CHANGED, Request};
 use tokio::signal::unix::{SignalKind, signal};
 
+use crate::backup::check::Retention;
 use crate::context::Context;
 use crate::context::client::Client;
 use crate::context::host::Container;
@@ -50,7 +51,7 @@ pub(crate) enum Command {
     },
     /// Succeed if a recent status says that a database node may go down.
     DrainGuard {
-        /// The metrics of `status`.
+        /// The page `/drain` of `status`.
         url: String,
     },
     /// Find and compare the databases of a standby and of the active region.
@@ -75,6 +76,10 @@ pub(crate) enum Command {
         /// The retention.
         #[arg(long, value_parser = value_parser!(u16).range(1..))]
         days: u16,
+        /// The time before which an earlier, shorter retention may have deleted data, in seconds
+        /// since 1970.
+        #[arg(long, default_value_t = 0)]
+        kept_since: u64,
         /// The bucket with the replica, if there is one.
         #[arg(long, default_value = "")]
         replica: String,
@@ -148,7 +153,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Result<u8> {
             std::future::pending().await
         }
         Command::Gate { memory, listen } => fencing::gate::run(context, listen, memory).await,
-        Command::DrainGuard { url } => status::drain_guard::check(context, &url).await,
+        Command::DrainGuard { url } => status::drain_guard::check(&url).await,
         Command::Link { folder } => replication::run(context, &Folder(folder)).await,
         Command::Replicate {
             direction,
@@ -156,9 +161,11 @@ pub(crate) async fn run(context: &Context, command: Command) -> Result<u8> {
             options,
         } => replication::supervisor::run(context, &Folder(folder), direction, &options).await,
         Command::BackUp => backup::keeper::run(context).await,
-        Command::CheckBackups { days, replica } => {
-            backup::check::run(context, days, &replica).await
-        }
+        Command::CheckBackups {
+            days,
+            kept_since,
+            replica,
+        } => backup::check::run(context, Retention::new(days, kept_since), &replica).await,
         Command::ExpireBackups { days } => backup::expiry::run(context, days).await,
         Command::TestRestore { scratch } => backup::restore_test::run(context, &scratch).await,
     }?;

@@ -80,6 +80,12 @@ impl<'a> Database<'a> {
         }
     }
 
+    /// Returns whether the operator has created the cluster file, but has no coordinators yet.
+    pub(crate) async fn has_empty_file(self) -> bool {
+        let text = crate::context::files::read(self.file).await;
+        text.is_ok_and(|text| text.is_some_and(|text| text.trim().is_empty()))
+    }
+
     pub(crate) async fn values(self) -> Result<Values> {
         self.transact(Access::Admin, async |it| read_values(&*it).await)
             .await

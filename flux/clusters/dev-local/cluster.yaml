@@ -15,7 +15,6 @@ secrets_region: null
 permanent_clusters: [dev-local]
 dns_address: 10.205.0.10
 domain: null
-has_subnet_routers: false
 pages_nobody: false
 database: { backup_bucket: null, backup_replica: null }
 inferadb:

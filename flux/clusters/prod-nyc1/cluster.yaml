@@ -15,7 +15,6 @@ secrets_region: us-east-1
 permanent_clusters: [prod-nyc1, prod-sfo1]
 dns_address: 10.210.0.10
 domain: inferadb.com
-has_subnet_routers: true
 pages_nobody: false
 database:
   backup_bucket:

@@ -15,7 +15,6 @@ secrets_region: us-east-1
 permanent_clusters: [staging-nyc1]
 dns_address: 10.240.0.10
 domain: staging.inferadb.com
-has_subnet_routers: true
 pages_nobody: false
 database:
   backup_bucket:

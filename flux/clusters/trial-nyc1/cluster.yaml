@@ -15,7 +15,6 @@ secrets_region: us-east-1
 permanent_clusters: [trial-nyc1]
 dns_address: 10.206.0.10
 domain: null
-has_subnet_routers: false
 pages_nobody: false
 database: { backup_bucket: null, backup_replica: null }
 inferadb:

@@ -1,4 +1,4 @@
-# ../scripts/status.jq defines the metrics fdb_*, except the operator's fdb_operator_*.
+# flux/agent/src/status/metrics.rs defines the metrics fdb_*, except the operator's fdb_operator_*.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -30,7 +30,7 @@ spec:
             description: Check the Deployment fdb-status.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
-        # An alert cannot compare a missing value. status.jq leaves out what `status json` does not have.
+        # An alert cannot compare a missing value. The agent leaves out what `status json` does not have.
         - alert: FoundationDBStatusIncomplete
           expr: |
             max(fdb_status_timestamp_seconds) unless max(fdb_database_available) == 0 unless (

@@ -38,7 +38,15 @@ spec:
           containers:
             - name: foundationdb
               image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-              command: [tini, -g, --, /agent/fdb-agent, check-backups, "--days=${FDB_BACKUP_RETENTION_DAYS}", "--replica=${FDB_BACKUP_REPLICA}"]
+              command:
+                - tini
+                - -g
+                - --
+                - /agent/fdb-agent
+                - check-backups
+                - --days=${FDB_BACKUP_RETENTION_DAYS}
+                - --kept-since=${FDB_BACKUP_KEPT_SINCE}
+                - --replica=${FDB_BACKUP_REPLICA}
               env:
                 - name: FDB_BACKUP_URL
                   value: ${FDB_BACKUP_URL}

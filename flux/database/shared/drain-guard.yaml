@@ -40,8 +40,8 @@ spec:
           command: [tini, -g, --, sleep, infinity]
           readinessProbe:
             exec:
-              command: [/agent/fdb-agent, drain-guard, "http://fdb-status:8080/metrics"]
-            periodSeconds: 5
+              command: [/agent/fdb-agent, drain-guard, "http://fdb-status:8080/drain"]
+            periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 1
           resources:

@@ -18,6 +18,7 @@ spec:
     spec:
       backoffLimit: 1
       activeDeadlineSeconds: 21600
+      ttlSecondsAfterFinished: 172800 # long enough to read its log. The volume is billed until then
       template:
         metadata:
           labels:
@@ -36,7 +37,7 @@ spec:
             seccompProfile:
               type: RuntimeDefault
           nodeSelector:
-            inferadb.com/pool: database # for their disks
+            inferadb.com/pool: database # for their memory
           tolerations:
             - { key: dedicated, value: database, effect: NoSchedule }
           containers:
@@ -72,7 +73,14 @@ spec:
                 - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
           volumes:
             - name: scratch
-              emptyDir: { sizeLimit: 64Gi } # the kubelet deletes it however the pod ends
+              ephemeral: # it goes with the pod
+                volumeClaimTemplate:
+                  spec:
+                    accessModes: [ReadWriteOnce]
+                    storageClassName: scratch
+                    resources:
+                      requests:
+                        storage: ${FDB_RESTORE_TEST_SIZE}
             - name: fdb-cluster-file
               configMap:
                 name: inferadb-fdb-config

@@ -25,4 +25,4 @@ pub use refusal::{Advice, Reason, Refusal};
 pub use request::{Method, Request};
 pub use rules::{COMMIT_WINDOW, way_home};
 pub use run::Run;
-pub use stamp::{Epoch, Identity, Name, Stamp};
+pub use stamp::{Epoch, Identity, Name, NextCounter, Stamp};

@@ -138,6 +138,14 @@ impl Observation {
         })
     }
 
+    /// Returns the other regions that answer, but do not get the commits of `active`.
+    pub fn not_following(&self, active: Name) -> impl Iterator<Item = Name> {
+        let source = self.database(active);
+        let others = self.others(active);
+        let others = others.filter(move |other| !source.is_some_and(|it| other.follows(it)));
+        others.map(|other| other.name)
+    }
+
     /// Returns the epoch of a decided but unfinished failover. One that another failover has
     /// overtaken does not count, because finishing it would bring back old data.
     pub(crate) fn promise(&self, database: &Database) -> Option<Epoch> {

@@ -2,7 +2,7 @@
 
 use crate::database::Operation;
 use crate::loss::Loss;
-use crate::stamp::{Name, Stamp};
+use crate::stamp::{Name, NextCounter, Stamp};
 
 /// The remaining steps, if nothing else changes. Only the first one may be taken.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -103,8 +103,8 @@ pub enum Action {
     Copy(Stamp),
     /// Deletes all data, stores the operation, and starts the restore.
     Restore(Operation),
-    /// Lets the pods activate the restored data, with at least this counter.
-    Delegate(u32),
+    /// Lets the pods activate the restored data.
+    Delegate(NextCounter),
     /// Undoes `Delegate`.
     Withdraw,
     /// Waits until the restore has ended.
@@ -123,7 +123,8 @@ pub enum Action {
     Disconnect,
     /// Restarts engine and control, whose caches have the replaced data, and connects them.
     Reconnect,
-    /// Sets the role, with this region as the active one.
+    /// Sets the role, with this region as the active one. It fails if another command has set the
+    /// region's role since this run first read it.
     Pin(Name),
     /// Lets the command delete the region. It also fails if the region that keeps the data has
     /// changed.

@@ -32,6 +32,15 @@ pub struct Stamp {
     pub epoch: Epoch,
 }
 
+/// The counter for restored data, chosen before anybody knows the counter in the backup.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct NextCounter {
+    /// The lowest counter.
+    pub counter: u32,
+    /// How many counters it leaves out above that of the backup.
+    pub skipped: u32,
+}
+
 impl Stamp {
     /// Whether `replicate`, `failover` or `restore` has raised the counter above zero. The new
     /// database of a rebuilt region is not established.

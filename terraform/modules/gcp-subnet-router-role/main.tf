@@ -20,8 +20,8 @@ resource "aws_iam_role" "this" {
   })
 }
 
-resource "aws_iam_role_policy" "auth_key" {
-  name = "auth-key"
+resource "aws_iam_role_policy" "oauth_secret" {
+  name = "oauth-secret"
   role = aws_iam_role.this.id
 
   policy = jsonencode({
@@ -29,7 +29,7 @@ resource "aws_iam_role_policy" "auth_key" {
     Statement = [{
       Effect   = "Allow"
       Action   = "secretsmanager:GetSecretValue"
-      Resource = "arn:aws:secretsmanager:${var.aws_region}:*:secret:${var.auth_key_secret}-??????"
+      Resource = "arn:aws:secretsmanager:${var.aws_region}:*:secret:${var.oauth_secret}-??????"
     }]
   })
 }

@@ -8,8 +8,8 @@ variable "service_account_id" {
   type        = string
 }
 
-variable "auth_key_secret" {
-  description = "Name of the secret with the auth key."
+variable "oauth_secret" {
+  description = "Name of the secret with the routers' OAuth client."
   type        = string
 }
 

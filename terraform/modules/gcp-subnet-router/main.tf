@@ -10,7 +10,7 @@ resource "google_service_account" "this" {
 }
 
 # Terraform does not manage the secret, so the role is granted in the project.
-resource "google_project_iam_member" "auth_key" {
+resource "google_project_iam_member" "oauth_secret" {
   count = var.aws == null ? 1 : 0
 
   project = google_service_account.this.project
@@ -19,7 +19,7 @@ resource "google_project_iam_member" "auth_key" {
 
   condition {
     title      = "${var.name}-router"
-    expression = "resource.name.extract('/secrets/{name}/') == '${var.auth_key_secret}'"
+    expression = "resource.name.extract('/secrets/{name}/') == '${var.oauth_secret}'"
   }
 }
 
@@ -34,6 +34,11 @@ resource "google_compute_firewall" "this" {
     protocol = "udp"
     ports    = [41641, local.relay_port]
   }
+}
+
+# What a router only reads at its first boot.
+resource "terraform_data" "settings" {
+  input = [var.oauth_secret, var.routes, var.advertised_tags, try(var.aws.region, null)]
 }
 
 # Tailscale uses the first router that is online.
@@ -73,18 +78,19 @@ resource "google_compute_instance" "this" {
 
   metadata = { block-project-ssh-keys = "true" }
   metadata_startup_script = templatefile("${path.module}/../tailscale-subnet-router/start.sh.tftpl", {
-    hostname        = "${var.name}-${each.key}"
-    auth_key_secret = var.auth_key_secret
-    routes          = join(",", var.routes)
-    tags            = join(",", var.advertised_tags)
-    relay_port      = local.relay_port
-    gcp             = { project = google_service_account.this.project, aws = var.aws }
+    hostname     = "${var.name}-${each.key}"
+    oauth_secret = var.oauth_secret
+    routes       = join(",", var.routes)
+    tags         = join(",", var.advertised_tags)
+    relay_port   = local.relay_port
+    gcp          = { project = google_service_account.this.project, aws = var.aws }
   })
 
   lifecycle {
-    # A new image alone must not replace the routers and interrupt access.
-    ignore_changes = [boot_disk[0].initialize_params[0].image]
+    # A new image or a release's new script must not replace all routers at once, and interrupt access.
+    ignore_changes       = [boot_disk[0].initialize_params[0].image, metadata_startup_script]
+    replace_triggered_by = [terraform_data.settings]
   }
 
-  depends_on = [google_project_iam_member.auth_key]
+  depends_on = [google_project_iam_member.oauth_secret]
 }

@@ -52,7 +52,7 @@ resource "aws_vpc_security_group_egress_rule" "all" {
   ip_protocol       = "-1"
 }
 
-# The routers can only read their auth key.
+# The routers can only read the secret of their OAuth client.
 resource "aws_iam_role" "this" {
   name_prefix          = "${var.name}-"
   permissions_boundary = var.permissions_boundary
@@ -69,8 +69,8 @@ resource "aws_iam_role" "this" {
   tags = var.tags
 }
 
-resource "aws_iam_role_policy" "auth_key" {
-  name = "auth-key"
+resource "aws_iam_role_policy" "oauth_secret" {
+  name = "oauth-secret"
   role = aws_iam_role.this.id
 
   policy = jsonencode({
@@ -78,7 +78,7 @@ resource "aws_iam_role_policy" "auth_key" {
     Statement = [{
       Effect   = "Allow"
       Action   = "secretsmanager:GetSecretValue"
-      Resource = "arn:aws:secretsmanager:*:*:secret:${var.auth_key_secret}-??????"
+      Resource = "arn:aws:secretsmanager:*:*:secret:${var.oauth_secret}-??????"
     }]
   })
 }
@@ -87,6 +87,11 @@ resource "aws_iam_instance_profile" "this" {
   name_prefix = "${var.name}-"
   role        = aws_iam_role.this.name
   tags        = var.tags
+}
+
+# What a router only reads at its first boot.
+resource "terraform_data" "settings" {
+  input = [var.name, var.oauth_secret, var.routes, var.advertised_tags]
 }
 
 # One router per subnet. Tailscale uses the first one that is online.
@@ -114,23 +119,23 @@ resource "aws_instance" "this" {
     volume_size = 10
   }
 
-  user_data_replace_on_change = true
   user_data = templatefile("${path.module}/start.sh.tftpl", {
-    hostname        = "${var.name}-${each.key}"
-    auth_key_secret = var.auth_key_secret
-    routes          = join(",", var.routes)
-    tags            = join(",", var.advertised_tags)
-    relay_port      = local.relay_port
-    gcp             = null
+    hostname     = "${var.name}-${each.key}"
+    oauth_secret = var.oauth_secret
+    routes       = join(",", var.routes)
+    tags         = join(",", var.advertised_tags)
+    relay_port   = local.relay_port
+    gcp          = null
   })
 
   tags = merge(var.tags, { Name = "${var.name}-${each.key}" })
 
   lifecycle {
-    # A new image alone must not replace the routers and interrupt access.
-    ignore_changes = [ami]
+    # A new image or a release's new script must not replace all routers at once, and interrupt access.
+    ignore_changes       = [ami, user_data]
+    replace_triggered_by = [terraform_data.settings]
   }
 
-  # The first boot needs internet access and the auth key.
-  depends_on = [aws_iam_role_policy.auth_key, aws_vpc_security_group_egress_rule.all]
+  # The first boot needs internet access and the secret.
+  depends_on = [aws_iam_role_policy.oauth_secret, aws_vpc_security_group_egress_rule.all]
 }

@@ -50,13 +50,13 @@ variable "routes" {
   }
 }
 
-variable "auth_key_secret" {
-  description = "Name of the secret in AWS Secrets Manager whose JSON property `auth_key` is the tailnet's auth key, in the routers' region. Terraform does not create it, so that the key is not in the state. The key must be reusable, tagged and, if the tailnet requires device approval, pre-approved."
+variable "oauth_secret" {
+  description = "Name of the secret in AWS Secrets Manager whose JSON property `client_secret` belongs to a Tailscale OAuth client, in the routers' region. Terraform does not create it, so that the value is not in the state. The client needs the scope `auth_keys` for `advertised_tags`."
   type        = string
 
   validation {
-    condition     = can(regex("^[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$", var.auth_key_secret)) && !startswith(var.auth_key_secret, "tskey-")
-    error_message = "`auth_key_secret` must be the secret's name, such as `inferadb/production/tailscale-router`, not the auth key."
+    condition     = can(regex("^[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$", var.oauth_secret)) && !startswith(var.oauth_secret, "tskey-")
+    error_message = "`oauth_secret` must be the secret's name, such as `inferadb/production/tailscale-router`, not its value."
   }
 }
 

@@ -86,6 +86,8 @@ fn answer(message: &Message) -> Result<Reply> {
         Message::Home(_, HomeRequest::GetIngress(it)) => {
             it.reply(parse(&format!("{}.ingress", it.region))?)
         }
+        Message::Home(_, HomeRequest::ListBuckets(it)) => it.reply(Vec::new()),
+        Message::Home(_, HomeRequest::CopyState(it)) => it.reply(()),
         Message::Home(location, HomeRequest::SetRecord(it)) => {
             crash_if_asked("record")?;
             let SetRecord {

@@ -44,6 +44,7 @@ const UNRENDERED: &[(&str, &str)] = &[
     ("cluster-autoscaler", ""),
     ("external-secrets", ""),
     ("external-secrets", "/certController"),
+    ("fdb-operator", ""),
     ("flux-operator", ""),
     ("kube-prometheus-stack", "/kube-state-metrics"),
     ("kube-prometheus-stack", "/prometheusOperator"),

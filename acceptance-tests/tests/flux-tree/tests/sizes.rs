@@ -5,26 +5,30 @@ use inferadb_environment::{Draft, Environment, Size};
 use serde_json::{Value as Json, json};
 use test_support::repository;
 use test_support::resources::{
-    DAEMONS, RESOURCES, allocatable, quantity, requests, requests_outside_of_tree,
+    DAEMONS, RESOURCES, allocatable, quantity, requests, requests_on_workers,
 };
 
 use crate::apps::{find, list};
 use crate::oracle::answers_for;
 use crate::tree::{built_objects, clusters, is_full_size, region_of, setting};
 
-fn environment(cluster: &str) -> Environment {
-    Environment::open(repository(), &setting(cluster, "ENVIRONMENT")).unwrap()
+fn environment_of_size(cluster: &str, size: &str) -> Environment {
+    let draft = Draft::open(repository(), &setting(cluster, "ENVIRONMENT"));
+    let mut draft = draft.unwrap().unwrap();
+    if size == "small" {
+        draft.set_size(Size::Small).unwrap();
+    }
+    draft.start_over_everywhere();
+    draft.environment().unwrap()
 }
 
 /// Returns what a node of a pool has left beside its daemons, in thousandths.
 fn room(environment: &Environment, cluster: &str, pool: &str, resource: &str) -> u64 {
     let prices = environment.prices().unwrap();
+    let region = environment.region(&setting(cluster, "REGION")).unwrap();
+    let machine_type = json!(region.worker_pools)[pool]["machine_type"].take();
     let (_, facts) = prices
-        .instance_type(
-            region_of(cluster)["worker_pools"][pool]["machine_type"]
-                .as_str()
-                .unwrap(),
-        )
+        .instance_type(machine_type.as_str().unwrap())
         .unwrap();
     let daemons: u64 = DAEMONS
         .iter()
@@ -85,14 +89,7 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
         ("prod-nyc1", "standard", 9, "three_data_hall", 4),
         ("prod-nyc1", "small", 3, "double", 2),
     ] {
-        let mut draft = Draft::open(repository(), &setting(cluster, "ENVIRONMENT"))
-            .unwrap()
-            .unwrap();
-        if size == "small" {
-            draft.set_size(Size::Small).unwrap();
-        }
-        draft.start_over_everywhere();
-        let environment = draft.environment().unwrap();
+        let environment = environment_of_size(cluster, size);
         let files = environment.generated_files().unwrap();
         let file = |end: &str| {
             &files
@@ -155,8 +152,10 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn controllers_and_observability_fit_the_general_nodes() {
-    for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
-        let environment = environment(cluster);
+    let standard = clusters().filter(|cluster| is_full_size(cluster));
+    let standard = standard.map(|cluster| (cluster, "standard"));
+    for (cluster, size) in standard.chain([("prod-nyc1", "small"), ("prod-sfo1", "small")]) {
+        let environment = environment_of_size(cluster, size);
         let count = region_of(cluster)["worker_pools"]["general"]["count"]
             .as_u64()
             .unwrap();
@@ -177,23 +176,33 @@ fn controllers_and_observability_fit_the_general_nodes() {
                 .any(|built| built.name() == "loki" && requests(&built.object, "cpu") > 0),
             "{cluster}"
         );
+        let coredns = json!({"cpu": "200m", "memory": "140Mi"});
         for resource in RESOURCES {
             let needed = objects
                 .iter()
-                .map(|built| requests(&built.object, resource))
+                .map(|built| requests_on_workers(&built.object, resource))
                 .sum::<u64>()
-                + requests_outside_of_tree(resource);
+                + quantity(&coredns[resource]);
             let available = nodes * room(&environment, cluster, "general", resource);
             println!(
-                "{cluster}: {resource}: {}% of {nodes} nodes",
+                "{cluster}, {size}: {resource}: {}% of {nodes} nodes",
                 100 * needed / available
             );
             assert!(
                 needed <= available,
-                "{cluster}: {resource}: {needed} thousandths of {available}"
+                "{cluster}, {size}: {resource}: {needed} thousandths of {available}"
             );
         }
     }
+}
+
+#[test]
+fn the_small_production_with_a_standby_costs_at_most_2350_dollars() {
+    let estimate = environment_of_size("prod-nyc1", "small")
+        .estimate()
+        .unwrap();
+    let total = estimate.total().unwrap();
+    assert!(total <= 2350.0, "{total}");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::{Value as Json, json};
 use test_support::api_server::{ApiServer, Kubectl, wait_until};
-use test_support::schemas;
+use test_support::{repository, schemas};
 
 use crate::apps::list;
 use crate::objects::pod_template;
@@ -285,6 +285,49 @@ fn wait_until_refused(user: &Kubectl, arguments: &str, reason: &str) {
             other => Err(format!("{other:?}")),
         }
     });
+}
+
+#[test]
+#[ignore = "needs etcd, kube-apiserver, kubectl, schemas"]
+fn only_the_database_and_its_clients_get_certificates_from_its_ca() {
+    let cluster = Cluster::start();
+    let definitions = schemas().join("crd-manifests/cert-manager.io");
+    let policy =
+        repository().join("flux/optional/foundationdb/controllers/certificates-policy.yaml");
+    for path in [definitions, policy] {
+        let command = format!("apply --server-side --filename={}", path.display());
+        cluster.admin.run(&command).unwrap();
+    }
+    let namespace = |name, labels| json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "labels": labels } });
+    let label = json!({ "inferadb.com/database-client": "true" });
+    cluster.apply([namespace("client", label), namespace("other", json!({}))]);
+    for (kind, namespace, issuer, name, is_allowed) in [
+        ("Certificate", "other", "foundationdb", "fdb-client", false),
+        ("Certificate", "client", "foundationdb", "fdb-server", false),
+        ("CertificateRequest", "client", "foundationdb", "", false),
+        ("Certificate", "client", "foundationdb", "fdb-client", true),
+        (
+            "Certificate",
+            "inferadb",
+            "foundationdb",
+            "fdb-server",
+            true,
+        ),
+        ("Certificate", "other", "self-signed", "fdb-server", true),
+    ] {
+        let object = json!({
+            "apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": { "name": "a", "namespace": namespace },
+            "spec": { "commonName": name, "secretName": "a", "request": "YQ==", "issuerRef": { "kind": "ClusterIssuer", "name": issuer } },
+        });
+        wait_until(&format!("{object} is allowed: {is_allowed}"), || {
+            let command = "create --validate=false --dry-run=server";
+            match cluster.admin.send(command, &object) {
+                Ok(_) if is_allowed => Ok(()),
+                Err(error) if !is_allowed && error.contains("fdb-certificates") => Ok(()),
+                other => Err(format!("{other:?}")),
+            }
+        });
+    }
 }
 
 fn a_database_pod_changes_only_its_annotations(cluster: &Cluster) {

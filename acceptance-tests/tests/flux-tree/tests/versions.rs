@@ -262,7 +262,7 @@ fn manifests_use_the_preferred_versions() {
         "kubelet-serving-cert-approver:{}\n",
         preferred("kubelet_serving_cert_approver")
     )));
-    let snapshots = read("flux/homes/aws/with-full/controllers/etcd-snapshots/cronjob.yaml");
+    let snapshots = read("flux/common/etcd-snapshots/cronjob.yaml");
     assert!(snapshots.contains(&format!("talos-backup:v{}\n", preferred("talos_backup"))));
     for (directory, component) in [
         ("ebs-csi-driver", "ebs_csi_driver"),

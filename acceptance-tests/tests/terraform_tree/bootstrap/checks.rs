@@ -151,7 +151,7 @@ async fn secrets() {
         "flux inferadb bootstrap staging --yes --push --resolver {}",
         resolver.address
     );
-    assert_snapshot!(refusal(&laptop, &staging).await, @"the new secrets need values: `inferadb/staging/control`, `inferadb/staging/tailscale-router`, `inferadb/staging/tailscale`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`, `INFERADB_SECRET_CONTROL_SMTP_USERNAME`, `INFERADB_SECRET_CONTROL_SMTP_PASSWORD`, `INFERADB_SECRET_TAILSCALE_ROUTER_AUTH_KEY`, `INFERADB_SECRET_TAILSCALE_CLIENT_ID`, `INFERADB_SECRET_TAILSCALE_CLIENT_SECRET`, or run the command in a terminal. [2]");
+    assert_snapshot!(refusal(&laptop, &staging).await, @"the new secrets need values: `inferadb/staging/control`, `inferadb/staging/tailscale-router`, `inferadb/staging/tailscale`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`, `INFERADB_SECRET_CONTROL_SMTP_USERNAME`, `INFERADB_SECRET_CONTROL_SMTP_PASSWORD`, `INFERADB_SECRET_TAILSCALE_ROUTER_CLIENT_SECRET`, `INFERADB_SECRET_TAILSCALE_CLIENT_ID`, `INFERADB_SECRET_TAILSCALE_CLIENT_SECRET`, or run the command in a terminal. [2]");
     assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap staging sfo1").await, @"sfo1 only exists during a drill. Run `flux inferadb drill staging`. [2]");
     let location = CloudRegion::named(ProviderType::Aws, "us-east-1").unwrap();
     let request = CreateSecret {

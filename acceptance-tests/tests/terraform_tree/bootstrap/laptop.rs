@@ -44,7 +44,7 @@ impl Laptop {
             "TAILNET_DNS_NAME",
             "TAILSCALE_CLIENT_ID",
             "TAILSCALE_CLIENT_SECRET",
-            "TAILSCALE_ROUTER_AUTH_KEY",
+            "TAILSCALE_ROUTER_CLIENT_SECRET",
         ] {
             self.variables
                 .insert(format!("INFERADB_SECRET_{name}"), format!("planted-{name}"));

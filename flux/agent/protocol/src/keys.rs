@@ -5,6 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use clap::ValueEnum;
+use inferadb_recovery::NextCounter;
 use inferadb_recovery::pods::{Activity, Keys};
 use serde::{Deserialize, Serialize};
 
@@ -122,13 +123,17 @@ impl FromStr for Change {
 pub struct Delegation {
     /// `fdbrestore`'s name for the restore.
     pub tag: String,
-    /// The lowest counter of the new epoch.
-    pub counter: u32,
+    /// The counter of the new epoch.
+    pub next: NextCounter,
 }
 
 impl fmt::Display for Delegation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.tag, self.counter)
+        write!(f, "{}.{}", self.tag, self.next.counter)?;
+        match self.next.skipped {
+            0 => Ok(()),
+            skipped => write!(f, ".{skipped}"),
+        }
     }
 }
 
@@ -137,9 +142,13 @@ impl FromStr for Delegation {
 
     fn from_str(text: &str) -> Result<Self, ()> {
         let (tag, counter) = text.split_once('.').ok_or(())?;
+        let (counter, skipped) = counter.split_once('.').unwrap_or((counter, "0"));
         Ok(Self {
             tag: tag.to_owned(),
-            counter: counter.parse().map_err(drop)?,
+            next: NextCounter {
+                counter: counter.parse().map_err(drop)?,
+                skipped: skipped.parse().map_err(drop)?,
+            },
         })
     }
 }

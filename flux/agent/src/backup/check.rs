@@ -18,10 +18,31 @@ const DAY: Duration = Duration::from_hours(24);
 /// Reading the replica is billed as traffic between regions.
 const SAMPLE_BYTES: u64 = 256 << 20;
 
-pub(crate) async fn run(context: &Context, days: u16, replica: &str) -> Result<()> {
+/// What the expiry must have kept.
+#[derive(Clone, Copy)]
+pub(crate) struct Retention {
+    period: Duration,
+    /// An earlier, shorter retention may have deleted what is older.
+    since: Duration,
+}
+
+impl Retention {
+    pub(crate) fn new(days: u16, kept_since: u64) -> Self {
+        Self {
+            // The expiry counts versions, which run ahead of the clock at each recovery.
+            period: DAY * days.into() * 9 / 10,
+            since: Duration::from_secs(kept_since),
+        }
+    }
+
+    /// Returns when the oldest data was written that must exist at a time.
+    fn start(self, time: Duration) -> Duration {
+        time.saturating_sub(self.period).max(self.since)
+    }
+}
+
+pub(crate) async fn run(context: &Context, retention: Retention, replica: &str) -> Result<()> {
     let own: BackupUrl = context.require("FDB_BACKUP_URL")?.parse()?;
-    // The expiry counts versions, which run ahead of the clock at each recovery.
-    let retention = DAY * days.into() * 9 / 10;
     let mut has_failed = false;
     for name in [&*own.bucket, replica]
         .into_iter()
@@ -49,12 +70,14 @@ pub(crate) async fn run(context: &Context, days: u16, replica: &str) -> Result<(
 }
 
 /// Returns when a file was overwritten, or hidden within its retention.
-fn damage_time(file: &Original, retention: Duration) -> Option<Duration> {
+fn damage_time(file: &Original, retention: Retention) -> Option<Duration> {
     let folder = file
         .key
         .strip_prefix("data/")
         .and_then(|it| it.split('/').nth(1));
-    let hidden = file.hidden.filter(|time| *time < file.written + retention);
+    let hidden = file
+        .hidden
+        .filter(|time| file.written > retention.start(*time));
     file.overwritten
         .or(hidden)
         .filter(|_| folder != Some("properties"))
@@ -62,7 +85,7 @@ fn damage_time(file: &Original, retention: Duration) -> Option<Duration> {
 
 /// Nothing undoes such a change, so it only counts for three days. It would otherwise hide new
 /// problems for a month.
-async fn check_changes(bucket: &Bucket<'_>, retention: Duration) -> Result<()> {
+async fn check_changes(bucket: &Bucket<'_>, retention: Retention) -> Result<()> {
     let since = bucket.context.host.now().saturating_sub(3 * DAY);
     let (mut count, mut first) = (0, Duration::MAX);
     bucket
@@ -82,7 +105,7 @@ async fn check_changes(bucket: &Bucket<'_>, retention: Duration) -> Result<()> {
     Ok(())
 }
 
-async fn check_newest_backup(bucket: &Bucket<'_>, retention: Duration) -> Result<String> {
+async fn check_newest_backup(bucket: &Bucket<'_>, retention: Retention) -> Result<String> {
     let host = &bucket.context.host;
     let now = host.now();
     let is_continuous =
@@ -101,7 +124,7 @@ async fn check_newest_backup(bucket: &Bucket<'_>, retention: Duration) -> Result
     );
     let index = backup.index().await?.context("its index has disappeared")?;
     ensure!(
-        log.started <= (index.written + HOUR).max(now.saturating_sub(retention)),
+        log.started <= (index.written + HOUR).max(retention.start(now)),
         "the log of {name} is missing before {started}"
     );
 

@@ -19,6 +19,7 @@ use crate::context::client::Access;
 use crate::database::{Database, bytes_of, system_key};
 
 const PAUSE: Duration = Duration::from_secs(10);
+const MAX_CREATION: Duration = Duration::from_mins(30);
 const TIMEOUT: Duration = Duration::from_mins(1);
 const MAX_DRIFT_MILLISECONDS: u64 = 1000;
 const MAX_POINT_DISTANCE_MILLISECONDS: i64 = 6 * 60 * 60 * 1000;
@@ -26,7 +27,13 @@ const MAX_POINT_DISTANCE_MILLISECONDS: i64 = 6 * 60 * 60 * 1000;
 /// Runs `backup_agent`, and only ends if that does.
 pub(crate) async fn run(context: &Context) -> Result<()> {
     let file = context.require("FDB_CLUSTER_FILE")?;
-    let mut keeper = Keeper::new(Database::new(context, &file))?;
+    let database = Database::new(context, &file);
+    let mut keeper = Keeper::new(database)?;
+    // `backup_agent` would exit, and each restart of a new database's pod would count as a crash.
+    let deadline = context.host.uptime() + MAX_CREATION;
+    while database.has_empty_file().await && context.host.uptime() < deadline {
+        context.host.sleep(PAUSE).await;
+    }
     let command = ["backup_agent", "-C", &file];
     tokio::select! {
         error = context.keep_running(&command) => Err(error),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use inferadb_agent_protocol::{Change, Delegation, Key, RestoreStatus, Values};
 use inferadb_recovery::pods::{Availability, Beat, Keys, Pulse, restored_stamp};
-use inferadb_recovery::{Epoch, Name, Version};
+use inferadb_recovery::{Name, Version};
 use zeroize::Zeroizing;
 
 use super::epochs::Epochs;
@@ -177,14 +177,14 @@ impl Heartbeat<'_> {
         let values = &reading.values;
         // A running restore has the lock, so this does not ask for its status every second.
         let delegation = values.parse(Key::Finish)?.filter(|_| !keys.is_locked);
-        let Some(Delegation { tag, counter }) = delegation else {
+        let Some(Delegation { tag, next }) = delegation else {
             return Ok(());
         };
         let status = RestoreStatus::parse(&self.database.restore_status().await?, &tag)
             .context("cannot read the output of `fdbrestore status`")?;
         let region = self.region;
-        let (epoch, identity) = (Epoch { counter, region }, new_stamp(region).identity);
-        let Some(stamp) = restored_stamp(keys, status.state, epoch, identity) else {
+        let identity = new_stamp(region).identity;
+        let Some(stamp) = restored_stamp(keys, status.state, (next, region), identity) else {
             return Ok(());
         };
         let expected = values.entries(&[

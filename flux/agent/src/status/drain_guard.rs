@@ -1,30 +1,113 @@
-//! The readiness probe of `fdb-drain-guard`.
+//! Decides whether a database node may go down. `fdb-status` serves the decision, and the readiness
+//! probe of `fdb-drain-guard` reads it.
+//!
+//! A status only describes the processes that ran when it was read. Every start of a process has
+//! its own interface, so the cluster controller's list of interfaces shows each stop and restart.
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 
-use super::metrics::{DRAIN_ALLOWED, TIMESTAMP};
-use crate::context::Context;
+use crate::context::client::{Access, Pair};
+use crate::database::Database;
 use crate::http::{cluster_client, fetch};
 
-const MAX_AGE: Duration = Duration::from_secs(90);
+const ALLOWED: &str = "allowed";
+const MAX_STATUS_AGE: Duration = Duration::from_secs(90);
+/// Shorter than the time that the operator needs to start an evicted pod again.
+const MAX_LIST_AGE: Duration = Duration::from_secs(4);
+const MAX_PROCESSES: usize = 10_000;
 
-/// Succeeds if a recent status says that a database node may go down.
-pub(crate) async fn check(context: &Context, url: &str) -> Result<()> {
+/// `getWorkerInterfaces` in `fdbclient/ReadYourWrites.actor.cpp`.
+const INTERFACES: [&[u8]; 2] = [
+    b"\xff\xff/worker_interfaces/",
+    b"\xff\xff/worker_interfaces0",
+];
+/// `serverListKeys` in `fdbclient/SystemData.cpp`.
+const STORAGE_SERVERS: [&[u8]; 2] = [b"\xff/serverList/", b"\xff/serverList0"];
+
+/// The database's processes at an uptime.
+#[derive(Clone)]
+pub(super) struct Processes {
+    interfaces: Vec<Pair>,
+    time: Duration,
+}
+
+#[derive(Default)]
+struct Observations {
+    newest: Option<Processes>,
+    /// The processes just before the newest status, and whether that status allows a drain.
+    status: Option<(Processes, bool)>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct DrainGuard(Arc<Mutex<Observations>>);
+
+impl DrainGuard {
+    fn lock(&self) -> MutexGuard<'_, Observations> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) async fn list_processes(&self, database: Database<'_>) -> Result<()> {
+        let time = database.context.host.uptime();
+        let interfaces = read(database, INTERFACES).await?;
+        self.lock().newest = Some(Processes { interfaces, time });
+        Ok(())
+    }
+
+    pub(super) fn processes(&self) -> Option<Processes> {
+        self.lock().newest.clone()
+    }
+
+    /// Records a status that was requested after `processes` were listed.
+    pub(super) fn record_status(&self, processes: Option<Processes>, allows_drain: bool) {
+        self.lock().status = processes.map(|processes| (processes, allows_drain));
+    }
+
+    /// Returns whether a process has stopped or started since the newest status.
+    pub(super) fn has_other_processes(&self) -> bool {
+        let Observations { newest, status } = &*self.lock();
+        let known = status.as_ref().map(|(it, _)| &it.interfaces);
+        newest.as_ref().map(|it| &it.interfaces) != known
+    }
+
+    /// Returns [`ALLOWED`], or the reason to wait.
+    pub(super) fn page(&self, now: Duration) -> &'static str {
+        let Observations { newest, status } = &*self.lock();
+        let (Some(newest), Some((known, allows_drain))) = (newest, status) else {
+            return "the database has no status yet";
+        };
+        if now.saturating_sub(newest.time) > MAX_LIST_AGE
+            || now.saturating_sub(known.time) > MAX_STATUS_AGE
+        {
+            "the status of the database is out of date"
+        } else if newest.interfaces != known.interfaces {
+            "a process has stopped or started since the last status"
+        } else if *allows_drain {
+            ALLOWED
+        } else {
+            "the database is not fully replicated"
+        }
+    }
+}
+
+/// Counts the storage servers that have data, including those that are down.
+pub(super) async fn count_storage_servers(database: Database<'_>) -> Result<usize> {
+    Ok(read(database, STORAGE_SERVERS).await?.len())
+}
+
+async fn read(database: Database<'_>, [begin, end]: [&[u8]; 2]) -> Result<Vec<Pair>> {
+    database
+        .transact(Access::Admin, async |transaction| {
+            transaction.range(begin, end, MAX_PROCESSES).await
+        })
+        .await
+}
+
+/// Succeeds if the page at `url` says that a database node may go down.
+pub(crate) async fn check(url: &str) -> Result<()> {
     let page = fetch(cluster_client()?.get(url)).await?;
-    let value = |metric: &str| {
-        let mut samples = page.lines().filter_map(|line| line.split_once(' '));
-        samples.find(|(name, _)| *name == metric)?.1.parse().ok()
-    };
-    let time = Duration::from_secs(value(TIMESTAMP).unwrap_or(0));
-    ensure!(
-        context.host.now().saturating_sub(time) <= MAX_AGE,
-        "the status of the database is out of date"
-    );
-    ensure!(
-        value(DRAIN_ALLOWED) == Some(1),
-        "the database is not fully replicated, so drains wait"
-    );
+    ensure!(page == ALLOWED, "{page}, so drains wait");
     Ok(())
 }

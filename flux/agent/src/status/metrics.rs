@@ -11,8 +11,6 @@ use serde_json::Value as Json;
 
 use crate::http::Metric;
 
-pub(super) const TIMESTAMP: &str = "fdb_status_timestamp_seconds";
-pub(super) const DRAIN_ALLOWED: &str = "fdb_drain_allowed";
 const MAX_STORAGE_LAG_SECONDS: f64 = 10.0;
 
 /// The metrics that are a field of `cluster`.
@@ -79,6 +77,10 @@ const FIELDS: [(&str, &str, &str); 11] = [
 pub(crate) struct Sample<'a> {
     pub(crate) status: &'a Json,
     pub(crate) values: Option<Values>,
+    /// The number of storage servers that have data, including those that are down.
+    pub(crate) storage_servers: Option<usize>,
+    /// Whether the operator has not chosen the coordinators yet.
+    pub(crate) has_empty_cluster_file: bool,
     pub(crate) ca_expiry: Option<Duration>,
     pub(crate) now: Duration,
 }
@@ -97,6 +99,23 @@ impl Metrics {
 }
 
 impl Sample<'_> {
+    /// Returns whether a database node may go down.
+    pub(super) fn allows_drain(&self) -> bool {
+        let (client, cluster) = (&self.status["client"], &self.status["cluster"]);
+        let mut coordinators = members(&client["coordinators"]["coordinators"]);
+        let is_whole = client["database_status"]["available"] == true
+            && cluster["recovery_state"]["name"] == "fully_recovered"
+            && coordinators.all(|it| it["reachable"] == true);
+        // The data counts as healthy for a minute after a storage server has stopped.
+        let roles = members(&cluster["processes"]).flat_map(|process| members(&process["roles"]));
+        let running = roles.filter(|role| role["role"] == "storage").count();
+        let has_all_servers = self.storage_servers.is_some_and(|all| running >= all);
+        // A storage server that has just returned counts as a replica before it has caught up.
+        let lag = cluster["qos"]["worst_data_lag_storage_server"]["seconds"].as_f64();
+        let has_caught_up = lag.is_some_and(|lag| lag < MAX_STORAGE_LAG_SECONDS);
+        is_whole && cluster["data"]["state"]["healthy"] == true && has_all_servers && has_caught_up
+    }
+
     pub(crate) fn metrics(&self) -> Vec<Metric> {
         let mut metrics = Metrics::default();
         let (client, cluster) = (&self.status["client"], &self.status["cluster"]);
@@ -105,7 +124,7 @@ impl Sample<'_> {
         let is_available = client["database_status"]["available"] == true;
         let is_recovered = cluster["recovery_state"]["name"] == "fully_recovered";
         metrics.number(
-            TIMESTAMP,
+            "fdb_status_timestamp_seconds",
             "Time of this status.",
             Some(self.now.as_secs_f64().floor()),
         );
@@ -114,6 +133,12 @@ impl Sample<'_> {
             "Time at which the CA expires.",
             self.ca_expiry.map(|time| time.as_secs_f64()),
         );
+        // A database that does not exist yet has no outage. If it stays so, its status is incomplete.
+        if self.has_empty_cluster_file
+            || cluster["recovery_state"]["name"] == "configuration_never_created"
+        {
+            return metrics.0;
+        }
         metrics.flag(
             "fdb_database_available",
             "Whether it answers.",
@@ -148,7 +173,7 @@ impl Sample<'_> {
             has_probe("commit_seconds"),
         );
         if is_available {
-            add_data(&mut metrics, cluster, is_recovered && unreachable == 0);
+            add_data(&mut metrics, cluster, self.allows_drain());
             add_copies(&mut metrics, &cluster["layers"]);
             self.add_keys(&mut metrics);
         }
@@ -185,7 +210,7 @@ impl Sample<'_> {
     }
 }
 
-fn add_data(metrics: &mut Metrics, cluster: &Json, is_whole: bool) {
+fn add_data(metrics: &mut Metrics, cluster: &Json, allows_drain: bool) {
     let is_locked = cluster["database_lock_state"]["locked"] == true;
     metrics.flag(
         "fdb_database_locked",
@@ -198,11 +223,11 @@ fn add_data(metrics: &mut Metrics, cluster: &Json, is_whole: bool) {
         "Whether all data has its replicas.",
         is_healthy,
     );
-    // A storage server that has just returned counts as a replica before it has caught up.
-    let lag = cluster["qos"]["worst_data_lag_storage_server"]["seconds"].as_f64();
-    let has_caught_up = lag.is_some_and(|lag| lag < MAX_STORAGE_LAG_SECONDS);
-    let may_drain = is_healthy && is_whole && has_caught_up;
-    metrics.flag(DRAIN_ALLOWED, "Whether a node may go down.", may_drain);
+    metrics.flag(
+        "fdb_drain_allowed",
+        "Whether a node may go down.",
+        allows_drain,
+    );
     for (name, help, field) in FIELDS {
         metrics.number(name, help, cluster.pointer(field).and_then(Json::as_f64));
     }

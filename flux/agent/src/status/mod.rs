@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `/database` | what clients would find, for the gate |
 //! | `/cluster-file` | the cluster file, for standbys |
+//! | `/drain` | whether a database node may go down, for the drain guard |
 //! | `/metrics` | the status of the database. The operator has none of backups and replication |
 //! | `/live` | nothing. It fails once the client library has hung for two minutes |
 //!
@@ -27,10 +28,11 @@ use crate::database::Database;
 use crate::fencing::epochs::Epochs;
 use crate::fencing::heartbeat::{Health, Heartbeat};
 use crate::http::{exposition, serve};
+use drain_guard::DrainGuard;
 use metrics::Sample;
 
-const HEARTBEAT_PAUSE: Duration = Duration::from_secs(1);
-const SAMPLE_PAUSE: Duration = Duration::from_secs(30);
+const PAUSE: Duration = Duration::from_secs(1);
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(30);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) async fn run(context: &Context, listen: SocketAddr, epochs: Epochs) -> Result<()> {
@@ -45,9 +47,16 @@ pub(crate) async fn run(context: &Context, listen: SocketAddr, epochs: Epochs) -
     };
     let served = pages.clone();
     let _server = serve(listen, move |path, _| served.page(path))?;
+    let list_processes = async || pages.drain_guard.list_processes(database).await;
+    let sample = async || {
+        let result = pages.sample(database).await;
+        pages.wait_for_next_sample().await;
+        result
+    };
     let error = tokio::select! {
-        it = context.repeat("The heartbeat", HEARTBEAT_PAUSE, async || heartbeat.round().await) => it,
-        it = context.repeat("The status", SAMPLE_PAUSE, async || pages.sample(database).await) => it,
+        it = context.repeat("The heartbeat", PAUSE, async || heartbeat.round().await) => it,
+        it = context.repeat("The list of processes", PAUSE, list_processes) => it,
+        it = context.repeat("The status", PAUSE, sample) => it,
     };
     Err(error)
 }
@@ -57,6 +66,7 @@ pub(crate) struct Pages {
     host: Arc<dyn Host>,
     cluster_file: String,
     pub(crate) health: Health,
+    pub(crate) drain_guard: DrainGuard,
     metrics: Arc<Mutex<Option<String>>>,
 }
 
@@ -66,6 +76,7 @@ impl Pages {
             host: Arc::clone(&database.context.host),
             cluster_file: database.file.to_owned(),
             health: Health::default(),
+            drain_guard: DrainGuard::default(),
             metrics: Arc::default(),
         }
     }
@@ -75,6 +86,7 @@ impl Pages {
         match path {
             "/database" => serde_json::to_string(&self.health.availability(now)?).ok(),
             "/cluster-file" => std::fs::read_to_string(&self.cluster_file).ok(),
+            "/drain" => Some(self.drain_guard.page(now).to_owned()),
             "/metrics" => self.metrics.lock().ok()?.clone(),
             "/live" => (!self.health.hangs(now)).then(String::new),
             _ => None,
@@ -82,14 +94,23 @@ impl Pages {
     }
 
     pub(crate) async fn sample(&self, database: Database<'_>) -> Result<()> {
-        let (status, values) = tokio::join!(read_status(database), database.values());
+        let processes = self.drain_guard.processes();
+        let (status, values, storage_servers) = tokio::join!(
+            read_status(database),
+            database.values(),
+            drain_guard::count_storage_servers(database)
+        );
         let sample = Sample {
             // Without a status, the database counts as unavailable.
             status: status.as_ref().unwrap_or(&Json::Null),
             values: values.ok(),
+            storage_servers: storage_servers.ok(),
+            has_empty_cluster_file: database.has_empty_file().await,
             ca_expiry: self.ca_expiry().await,
             now: self.host.now(),
         };
+        self.drain_guard
+            .record_status(processes, sample.allows_drain());
         let metrics = sample.metrics();
         let page = exposition(&metrics)?;
         *self.metrics.lock().unwrap_or_else(PoisonError::into_inner) = Some(page);
@@ -97,6 +118,14 @@ impl Pages {
         let pairs = metrics.iter().map(|(name, _, it)| format!("{name}={it}"));
         self.host.print(&pairs.collect::<Vec<_>>().join(" "));
         status.map(drop)
+    }
+
+    /// Ends early if a process stops or starts, because drains then wait for a new status.
+    async fn wait_for_next_sample(&self) {
+        let deadline = self.host.uptime() + SAMPLE_INTERVAL;
+        while self.host.uptime() + PAUSE < deadline && !self.drain_guard.has_other_processes() {
+            self.host.sleep(PAUSE).await;
+        }
     }
 
     async fn ca_expiry(&self) -> Option<Duration> {

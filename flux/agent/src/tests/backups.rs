@@ -6,6 +6,7 @@
 use serde_json::{Value, json};
 
 use super::s3::{BackupPod, Server};
+use crate::context::host::Host as _;
 
 const NAME: &str = "nyc1-20270101-000000";
 const SNAPSHOT: &str = "snapshots/snapshot,110,120,9";
@@ -230,6 +231,10 @@ async fn the_daily_check_reads_the_bucket_and_its_replica() {
     server.hide(format!("main-replica/data/{NAME}/{LOG}"));
     pod.fails(both, "main-replica: FAILED: 1 files were hidden")
         .await;
+    // A shorter retention has held until now, and has expired that file.
+    let raised = format!("{both} --kept-since={}", pod.machine.now().as_secs());
+    let (_, output) = pod.run(&raised).await;
+    assert!(!output.contains("were hidden"), "{output}");
     store(&server, &backups, "main", "older", backup()).await;
     server.overwrite(format!("main/data/older/{RANGE}"));
     pod.fails(own, "main: FAILED: 1 files were hidden or overwritten")

@@ -35,11 +35,21 @@ async fn export(state: &str) -> (Pod, Pages, Server) {
 
     let pages = Pages::new(pod.database("nyc1"));
     assert_eq!(pages.page("/metrics"), None);
+    list_processes(&pod, &pages).await;
     let result = pages.sample(pod.database("nyc1")).await;
     assert_eq!(result.is_ok(), state != "missing");
     let served = pages.clone();
     let server = serve(([127, 0, 0, 1], 0).into(), move |path, _| served.page(path));
     (pod, pages, server.unwrap())
+}
+
+async fn list_processes(pod: &Pod, pages: &Pages) {
+    let listed = pages.drain_guard.list_processes(pod.database("nyc1"));
+    listed.await.unwrap();
+}
+
+fn guard(server: &Server) -> String {
+    format!("drain-guard http://{}/drain", server.address)
 }
 
 /// Returns the line in the log.
@@ -98,6 +108,24 @@ async fn the_exporter_tells_the_recorded_states_apart() {
 }
 
 #[tokio::test]
+async fn a_database_that_does_not_exist_yet_spends_no_error_budget() {
+    let pod = Pod::new("", "");
+    let empty = NamedTempFile::new().unwrap();
+    let status = r#"{"cluster": {"recovery_state": {"name": "configuration_never_created"}}}"#;
+    pod.store("nyc1").set("status", status);
+    for file in ["nyc1", empty.path().to_str().unwrap()] {
+        let pages = Pages::new(pod.database(file));
+        let _ = pages.sample(pod.database(file)).await;
+        let page = pages.page("/metrics").unwrap();
+        assert!(page.contains("fdb_status_timestamp_seconds"), "{page}");
+        assert!(
+            !page.contains("probe") && !page.contains("available"),
+            "{page}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn every_metric_of_an_alert_exists_and_is_missed_if_it_disappears() {
     let folders = ["flux/database", "flux/optional/foundationdb"];
     let files = folders
@@ -136,9 +164,10 @@ async fn every_metric_of_an_alert_exists_and_is_missed_if_it_disappears() {
 
 #[tokio::test]
 async fn drains_wait_unless_a_recent_status_allows_them() {
-    let guard = |server: &Server| format!("drain-guard http://{}/metrics", server.address);
-    let (pod, _, server) = export("active").await;
+    let (pod, pages, server) = export("active").await;
     pod.machine.pass(90);
+    pod.fails(&guard(&server), "out of date").await;
+    list_processes(&pod, &pages).await;
     pod.succeeds(&guard(&server)).await;
     pod.machine.pass(1);
     pod.fails(&guard(&server), "out of date").await;
@@ -150,6 +179,28 @@ async fn drains_wait_unless_a_recent_status_allows_them() {
         let (pod, _, server) = export(state).await;
         pod.fails(&guard(&server), "drains wait").await;
     }
+}
+
+#[tokio::test]
+async fn a_status_from_before_a_restart_allows_no_drain() {
+    let (pod, pages, server) = export("active").await;
+    for interface in ["first", "second", ""] {
+        pod.succeeds(&guard(&server)).await;
+        pod.store("nyc1").set("process", interface);
+        list_processes(&pod, &pages).await;
+        pod.fails(&guard(&server), "stopped or started").await;
+        pages.sample(pod.database("nyc1")).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn drains_wait_for_a_storage_server_whose_absence_the_data_does_not_show_yet() {
+    let (pod, pages, server) = export("active").await;
+    for index in 0..10 {
+        pod.store("nyc1").add(&format!("serverList/{index}=1"));
+    }
+    pages.sample(pod.database("nyc1")).await.unwrap();
+    pod.fails(&guard(&server), "not fully replicated").await;
 }
 
 /// The test's thread blocks, as it would in a call of the client library.

@@ -23,7 +23,7 @@ spec:
           expr: |
             min(fdb_heartbeat_age_seconds) > 60 and max(max_over_time(fdb_dr_complete_copy[15m])) == 1
             or max(fdb_dr_complete_copy) == 1 unless min(fdb_heartbeat_age_seconds)
-          for: 5m
+          for: 2m
           labels:
             severity: critical
             incident: replication

@@ -4,6 +4,7 @@ kind: Component
 resources:
   - agents
   - alerts.yaml
+  - images.yaml
   - network-policies.yaml
 patches:
   # The agents accept all routes that they can see, so this region must not offer a route to its own pods.

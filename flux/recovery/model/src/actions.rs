@@ -73,7 +73,7 @@ impl World {
                 self.clear(site, operation, None, parts)?;
                 self.sites[site].keys.restore = RestoreState::Running;
             }
-            Action::Delegate(counter) => it.delegated = Some(counter),
+            Action::Delegate(next) => it.delegated = Some(next),
             Action::Withdraw => it.delegated = None,
             Action::AwaitRestore => self.complete_restore(site),
             Action::AbortRestore => {

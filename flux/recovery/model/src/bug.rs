@@ -13,6 +13,8 @@ pub enum Bug {
     Decision(fn(&mut Result<Plan, Refusal>)),
     /// Transactions check nothing.
     NoGuards,
+    /// A change of a role does not check for a later one.
+    UnguardedPins,
     /// Any answer approves the current plan.
     BlankApproval,
     /// The region that answers the public name wins.

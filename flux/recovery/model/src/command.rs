@@ -31,6 +31,8 @@ pub(crate) struct Command {
     shown: Vec<Option<Content>>,
     /// What the person has read in the plan.
     stakes: Vec<Stake>,
+    /// For which history each site had its role at the start.
+    pins: Vec<Option<usize>>,
     pending: Option<Box<Pending>>,
     steps: u8,
 }
@@ -46,6 +48,8 @@ struct Pending {
     guards: Vec<Guard>,
     time: u32,
     seen: u64,
+    /// The history of the region that a `Pin` makes the active one.
+    pinned_for: Option<usize>,
 }
 
 /// What `fdb-agent step` compares.
@@ -143,6 +147,7 @@ impl Command {
             limit,
             shown: world.sites.iter().map(|site| site.content).collect(),
             stakes: plan.stakes,
+            pins: world.sites.iter().map(|site| site.pinned_for).collect(),
             pending: None,
             steps: 0,
         })
@@ -249,6 +254,10 @@ impl Command {
             guards: guarded.map(|site| Guard::of(world, site)).collect(),
             time: world.now,
             seen: world.visible_histories(self.person),
+            pinned_for: match step.action {
+                Action::Pin(active) => world.sites[index(active)].content.map(|it| it.history),
+                _ => None,
+            },
         }));
         Ok(None)
     }
@@ -275,11 +284,23 @@ impl Command {
             }
             _ => answers(site) && is_linked,
         };
+        let pins = is_reachable && matches!(step.action, Action::Pin(_));
+        let is_expected =
+            [self.pins[site], pending.pinned_for].contains(&world.sites[site].pinned_for);
+        if pins && !is_expected && !matches!(bug, Bug::UnguardedPins) {
+            return Ok(Some(End::Failed));
+        }
         if is_reachable {
             self.check(world, &pending)?;
         }
         let person = self.person.id;
         let is_taken = is_reachable && world.take(step, person, pending.seen, parts).is_some();
+        if pins {
+            world.sites[site].pinned_for = pending.pinned_for;
+            self.pins[site] = pending.pinned_for;
+        }
+        world.has_blind_restore |= matches!(self.run.request(), Request::Restore(_))
+            && self.person.sites < world.sites.len();
         world.check_writers(bug)?;
         if !is_taken && !self.run.can_skip(step) {
             return Ok(Some(End::Failed));
@@ -300,6 +321,10 @@ impl Command {
             Action::Delete(source) => {
                 world.check_retirement(site, self.stakes.contains(&Stake::GivesUp(name(site))))?;
                 source.map_or(Ok(()), |it| world.check_is_not_fed(index(it), site))
+            }
+            // A command that began after the last change of the role has seen that change.
+            Action::Pin(_) if self.pins[site] != world.sites[site].pinned_for => {
+                world.check_pin(site, pending.pinned_for)
             }
             Action::RemoveStandbys => match *self.run.request() {
                 Request::Retire { region, .. } => {

@@ -89,10 +89,9 @@ impl World {
             self.complete_restore(site);
             let it = &self.sites[site];
             let is_watched = it.is_up && it.beat(&[]) == Beat::Withdraw;
-            let stamp = it.delegated.filter(|_| is_watched).and_then(|counter| {
-                let region = name(site);
-                let epoch = Epoch { counter, region };
-                restored_stamp(&it.pod_keys(), it.keys.restore, epoch, Identity(0))
+            let stamp = it.delegated.filter(|_| is_watched).and_then(|next| {
+                let next = (next, name(site));
+                restored_stamp(&it.pod_keys(), it.keys.restore, next, Identity(0))
             });
             if let Some(stamp) = stamp {
                 self.activate(site, stamp.epoch.counter, 0);

@@ -16,6 +16,7 @@ pub enum Rule {
     BoundsLoss,
     HasWayOut,
     EndsReplication,
+    KeepsRoles,
 }
 
 #[derive(Debug)]
@@ -202,6 +203,33 @@ impl World {
         )
     }
 
+    /// Checks a change of a site's role, for a region that serves this history.
+    pub(crate) fn check_pin(&self, site: usize, history: Option<usize>) -> Checked {
+        let pair = self.sites[site].pinned_for.zip(history);
+        Rule::KeepsRoles.require(
+            !pair.is_some_and(|(earlier, own)| self.replaces(earlier, own)),
+            "a late command undoes the roles of a later failover",
+        )
+    }
+
+    /// Checks that a stamp tells a restored database from the copy that a silent region still has.
+    /// A command cannot do that for a region that its checkout lacks.
+    fn check_stamps_differ(&self) -> Checked {
+        let data = self.sites.iter().filter(|site| site.keys.is_intact());
+        let data: Vec<_> = data
+            .filter_map(|site| Some((site.keys.stamp?, site.content?.history)))
+            .filter(|(stamp, _)| stamp.is_established())
+            .collect();
+        let is_shared = |(stamp, history): &(_, usize)| {
+            let mut others = data.iter();
+            others.any(|(other, theirs)| other == stamp && theirs != history)
+        };
+        Rule::OneWriter.require(
+            self.has_blind_restore || !data.iter().any(is_shared),
+            "different data has the same stamp",
+        )
+    }
+
     fn written_histories(&self) -> Checked<Vec<usize>> {
         let history = |site: usize| Some(self.sites[site].content?.history);
         let histories: Option<_> = self.writers().into_iter().map(history).collect();
@@ -211,6 +239,7 @@ impl World {
     /// Checks what holds in every state.
     pub(crate) fn check_writers(&self, bug: Bug) -> Checked {
         let rule = Rule::OneWriter;
+        self.check_stamps_differ()?;
         let before = self.written_histories()?;
         for history in before.iter().map(|id| self.histories[*id]) {
             rule.require(

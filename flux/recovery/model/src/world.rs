@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use inferadb_recovery::pods::{Activity, Beat, Echo, Gate, Keys, Pulse};
 use inferadb_recovery::{
-    Database, Epoch, Identity, Lease, Link, Name, Observation, Observed, Region, Replication,
-    Request, RestoreState, Role, Stamp, Version,
+    Database, Epoch, Identity, Lease, Link, Name, NextCounter, Observation, Observed, Region,
+    Replication, Request, RestoreState, Role, Stamp, Version,
 };
 
 use crate::gate::opens;
@@ -31,6 +31,8 @@ pub struct World {
     /// The active site according to Git.
     pub(crate) branch: usize,
     pub(crate) is_cut: bool,
+    /// Whether somebody has restored from a checkout that lacks a region.
+    pub(crate) has_blind_restore: bool,
     pub(crate) histories: Vec<History>,
 }
 
@@ -39,7 +41,7 @@ pub struct Site {
     /// The stored keys. [`World::observe`] adds what depends on the time and the observer.
     pub(crate) keys: Database,
     pub(crate) owner: Option<u8>,
-    pub(crate) delegated: Option<u32>,
+    pub(crate) delegated: Option<NextCounter>,
     /// The history that has begun elsewhere while its restore was delegated.
     pub(crate) overtaken_by: Option<usize>,
     /// `None` unless it has the whole data of one moment.
@@ -61,6 +63,8 @@ pub struct Site {
     /// The active site according to its settings.
     pub(crate) active: usize,
     pub(crate) is_pinned: bool,
+    /// The history for which a command has last set its role. A cluster stores that history's stamp.
+    pub(crate) pinned_for: Option<usize>,
     pub(crate) is_disconnected: bool,
 }
 
@@ -142,6 +146,7 @@ impl Site {
             gate: Gate::default(),
             active,
             is_pinned: false,
+            pinned_for: None,
             is_disconnected: false,
         }
     }
@@ -191,6 +196,7 @@ impl World {
             now: 0,
             branch: 0,
             is_cut: false,
+            has_blind_restore: false,
             histories: (0..sites)
                 .map(|root| History {
                     root,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::keys::{Activity, Keys};
 use crate::database::RestoreState;
-use crate::stamp::{Epoch, Identity, Name, Stamp};
+use crate::stamp::{Epoch, Identity, Name, NextCounter, Stamp};
 
 /// A recovery takes seconds, and must not take the region out of DNS.
 const MAX_SILENCE: Duration = Duration::from_secs(30);
@@ -137,24 +137,26 @@ impl Beat {
 }
 
 /// Returns the stamp with which the pods activate restored data, or `None` if they must not yet.
-/// The command that has left the restore to them has asked for `epoch`. Data without a stamp gets
+/// The command that has left the restore to them has asked for `next`. Data without a stamp gets
 /// the `identity`.
 pub fn restored_stamp(
     keys: &Keys,
     restore: RestoreState,
-    epoch: Epoch,
+    (next, region): (NextCounter, Name),
     identity: Identity,
 ) -> Option<Stamp> {
     // An aborted restore is unlocked too.
     if restore != RestoreState::Completed || keys.is_locked || keys.fence.is_some() {
         return None;
     }
-    Some(match keys.stamp {
-        Some(stamp) => {
-            let counter = epoch.counter.max(stamp.epoch.counter.saturating_add(1));
-            stamp.in_epoch(counter, epoch.region)
-        }
-        None => Stamp { identity, epoch },
+    let above_backup = |stamp: Stamp| {
+        let increase = next.skipped.saturating_add(1);
+        stamp.epoch.counter.saturating_add(increase)
+    };
+    let counter = next.counter.max(keys.stamp.map_or(0, above_backup));
+    Some(Stamp {
+        identity: keys.stamp.map_or(identity, |stamp| stamp.identity),
+        epoch: Epoch { counter, region },
     })
 }
 
@@ -263,7 +265,12 @@ mod tests {
 
     #[test]
     fn only_a_complete_restore_that_nobody_has_fenced_is_activated() {
-        let wanted = stamp("B.4.nyc1");
+        let restored = |keys: &Keys, restore, skipped| {
+            let Stamp { identity, epoch } = stamp("B.4.nyc1");
+            let counter = epoch.counter;
+            let next = NextCounter { counter, skipped };
+            restored_stamp(keys, restore, (next, epoch.region), identity)
+        };
         for (text, restore, expected) in [
             ("stamp=A.1.sfo1", RestoreState::Completed, Some("A.4.nyc1")),
             ("stamp=A.7.sfo1", RestoreState::Completed, Some("A.8.nyc1")),
@@ -277,8 +284,9 @@ mod tests {
             ),
         ] {
             let keys = keys("nyc1", text);
-            let actual = restored_stamp(&keys, restore, wanted.epoch, wanted.identity);
-            assert_eq!(actual, expected.map(stamp), "{text}");
+            assert_eq!(restored(&keys, restore, 0), expected.map(stamp), "{text}");
         }
+        let skipping = restored(&keys("nyc1", "stamp=A.7.sfo1"), RestoreState::Completed, 10);
+        assert_eq!(skipping, Some(stamp("A.18.nyc1")));
     }
 }

@@ -6,7 +6,14 @@ use crate::observation::{Observation, Role};
 use crate::plan::{Action, Stake};
 use crate::refusal::Reason;
 use crate::request::Request;
-use crate::stamp::{Name, Stamp};
+use crate::stamp::{Name, NextCounter, Stamp};
+
+/// How many counters a restore skips if a region does not answer.
+///
+/// A rebuilt region has forgotten its earlier epochs, and the silent region can have a copy of one.
+/// With the same stamp, that copy would count as a copy of the restored data. The number is far
+/// below that of a promotion, which must still win.
+const SKIPPED_COUNTERS: u32 = 10;
 
 pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     let seen = context.seen;
@@ -96,11 +103,13 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         RestoreState::Running | RestoreState::Completed => context.reconnect(name),
     }
 
-    let counter = seen.highest_counter(None).saturating_add(1);
+    let skipped = seen.silent().next().map_or(0, |_| SKIPPED_COUNTERS);
+    let counter = seen.highest_counter(None).saturating_add(1 + skipped);
     if progress != RestoreState::Completed {
         // Without this, a closed terminal would leave the region down after the restore has ended.
         if serves && !database.is_delegated {
-            context.plan.add(name, Action::Delegate(counter));
+            let next = NextCounter { counter, skipped };
+            context.plan.add(name, Action::Delegate(next));
         }
         context.plan.add(name, Action::AwaitRestore);
     }

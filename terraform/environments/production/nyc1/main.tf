@@ -74,7 +74,7 @@ module "routers" {
   provider_region      = "us-east-1"
   routes               = ["10.10.0.0/16"]
   advertised_tags      = ["tag:subnet-router-production"]
-  auth_key_secret      = "inferadb/production/tailscale-router"
+  oauth_secret         = "inferadb/production/tailscale-router"
   permissions_boundary = "arn:aws:iam::210987654321:policy/inferadb-production-boundary"
   network_id           = module.region.network_id
   subnet_ids = {

@@ -74,7 +74,7 @@ module "routers" {
   provider_region      = "us-west-2"
   routes               = ["10.40.0.0/16"]
   advertised_tags      = ["tag:subnet-router-staging"]
-  auth_key_secret      = "inferadb/staging/tailscale-router"
+  oauth_secret         = "inferadb/staging/tailscale-router"
   permissions_boundary = "arn:aws:iam::123456789012:policy/inferadb-staging-boundary"
   network_id           = module.region.network_id
   subnet_ids = {

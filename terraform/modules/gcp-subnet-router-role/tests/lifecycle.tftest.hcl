@@ -5,7 +5,7 @@ provider "aws" {
 variables {
   name               = "test-module"
   service_account_id = "104857600123456789012"
-  auth_key_secret    = "inferadb/production/tailscale-router"
+  oauth_secret       = "inferadb/production/tailscale-router"
   aws_region         = "us-west-2"
 }
 

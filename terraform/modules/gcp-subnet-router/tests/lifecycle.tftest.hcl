@@ -7,13 +7,13 @@ variables {
   network_id      = "projects/example-project/global/networks/example"
   subnet_ids      = { us-west1-a = "projects/example-project/regions/us-west1/subnetworks/example" }
   routes          = ["10.20.0.0/16"]
-  auth_key_secret = "tailscale-router"
+  oauth_secret    = "tailscale-router"
   advertised_tags = ["tag:subnet-router-production"]
 }
 
 run "create" {
   assert {
-    condition     = endswith(one(google_project_iam_member.auth_key[0].condition).expression, "== 'tailscale-router'")
+    condition     = endswith(one(google_project_iam_member.oauth_secret[0].condition).expression, "== 'tailscale-router'")
     error_message = "The routers must read no other secret."
   }
   assert {
@@ -40,7 +40,7 @@ run "with_a_secret_on_aws" {
     error_message = "The routers must assume their role."
   }
   assert {
-    condition     = length(google_project_iam_member.auth_key) == 0
+    condition     = length(google_project_iam_member.oauth_secret) == 0
     error_message = "The routers need no role on Google Cloud."
   }
 }

@@ -7,7 +7,7 @@ provider "aws" {
 variables {
   name            = "test-nyc1"
   routes          = ["10.10.0.0/16", "10.244.0.0/16"]
-  auth_key_secret = "inferadb/test/tailscale-router"
+  oauth_secret    = "inferadb/test/tailscale-router"
   advertised_tags = ["tag:subnet-router-production"]
 }
 

@@ -1,4 +1,4 @@
-# Lets pods in the namespace `etcd-snapshots` take snapshots of etcd (flux/homes/aws/with-full/controllers/etcd-snapshots).
+# Lets pods in the namespace `etcd-snapshots` take snapshots of etcd (flux/common/etcd-snapshots).
 machine:
   features:
     kubernetesTalosAPIAccess:

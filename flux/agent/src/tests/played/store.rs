@@ -28,6 +28,8 @@ fn bytes(name: &str) -> Vec<u8> {
         "replication_id" => b"\xff\x02/db-backup-agent/\x01tagname\x00\x01default\x00".to_vec(),
         "copy" => b"\xff\x02/sharedLogRangesConfig/backupLatestVersions/log-id".to_vec(),
         "status" => b"\xff\xff/status/json".to_vec(),
+        "process" => b"\xff\xff/worker_interfaces/10.0.0.1:4500:tls".to_vec(),
+        _ if name.starts_with("serverList/") => [b"\xff/", name.as_bytes()].concat(),
         "stamp" | "secret" | "heartbeat" | "version" | "echo-sfo1" => {
             format!("inferadb-deploy/{name}").into_bytes()
         }

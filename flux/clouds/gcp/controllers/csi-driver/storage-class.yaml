@@ -18,3 +18,14 @@ parameters:
 volumeBindingMode: WaitForFirstConsumer
 allowVolumeExpansion: true
 reclaimPolicy: Retain # deleting a claim must not delete a database
+---
+# For data that only one pod needs, such as that of the restore test.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: scratch
+provisioner: pd.csi.storage.gke.io
+parameters:
+  type: pd-ssd
+volumeBindingMode: WaitForFirstConsumer
+reclaimPolicy: Delete

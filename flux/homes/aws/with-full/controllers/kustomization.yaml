@@ -1,5 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - etcd-snapshots
+  - ../../../../common/etcd-snapshots
   - role-token.yaml
+patches:
+  - path: etcd-snapshots.yaml

@@ -43,6 +43,11 @@ spec:
     serviceAccount:
       name: fdb-operator
     priorityClassName: infrastructure
+    # Its role can change every pod and read every Secret in the namespace `inferadb` (ADR 0030).
+    nodeSelector:
+      node-role.kubernetes.io/control-plane: ""
+    tolerations:
+      - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
     securityContext:
       runAsNonRoot: true
       seccompProfile:

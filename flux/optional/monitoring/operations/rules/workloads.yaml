@@ -86,6 +86,18 @@ spec:
             description: Flux cannot apply a commit. Run `flux inferadb status`.
             dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
+        # It outlasts most outages of a Git host. An expired token does not end by itself.
+        - alert: FluxCannotFetch
+          expr: max(flux_resource_info{kind="GitRepository", exported_namespace="flux-system", name="flux-system", ready!="True", suspended="False"})
+          for: 3h
+          labels:
+            severity: critical
+            incident: git
+          annotations:
+            summary: ${CLUSTER_NAME} gets no commits.
+            description: Flux' Git token may have expired. Run `flux inferadb status`.
+            dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: FluxResourceSuspended
           expr: max by (kind, exported_namespace, name) (flux_resource_info{suspended="True"})
           for: 4h

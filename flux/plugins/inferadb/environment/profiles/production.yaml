@@ -57,4 +57,5 @@ with_inferadb:
 sizes:
   standard: { nodes: 9, redundancy: three_data_hall }
   # Exactly one node in each zone: with more, `double` can keep both copies in the same zone.
-  small: { nodes: 3, redundancy: double }
+  # Two of these general nodes fit the pods' requests (acceptance-tests/tests/flux-tree/tests/sizes.rs).
+  small: { nodes: 3, redundancy: double, general: { aws: t3a.large, gcp: e2-standard-2 } }

@@ -48,6 +48,11 @@ impl Environment {
         self.bucket(region, program, self.home_region(region)?)
     }
 
+    /// Returns the bucket for the hourly snapshots of etcd, if the plugin creates one.
+    pub fn snapshot_bucket(&self, region: &Region) -> Option<Bucket> {
+        self.bucket(region, "etcd", self.home()?.api().snapshot_region(region)?)
+    }
+
     fn bucket(&self, region: &Region, suffix: &str, place: &str) -> Option<Bucket> {
         let home = self.home()?.api();
         let name = home.bucket_name(self.name(), self.settings(), region, suffix)?;

@@ -50,8 +50,6 @@ pub struct ClusterFile {
     pub dns_address: Ipv4Addr,
     /// The environment's domain.
     pub domain: Option<String>,
-    /// Whether its region has Tailscale's subnet routers.
-    pub has_subnet_routers: bool,
     /// Whether it is in production, and tells no person about an outage.
     pub pages_nobody: bool,
     /// FoundationDB, if the cluster runs it.
@@ -137,7 +135,6 @@ impl ClusterFile {
             permanent_clusters: environment.permanent_clusters(),
             dns_address: region.dns_address(),
             domain: settings.domain.clone(),
-            has_subnet_routers: settings.routed_network(region).is_some(),
             pages_nobody: settings.pages_nobody(),
             database: settings.has_database().then(database),
             inferadb: settings.has_inferadb().then(services),

@@ -209,7 +209,7 @@ impl Environment {
     /// Returns the nodes and subnet routers of a region.
     pub fn pools(&self, region: &Region) -> Vec<Pool> {
         let routers = self.settings().routed_network(region).map(|network| {
-            let machine_type = network.router_machine_type;
+            let machine_type = network.router_type(region);
             json!({ "machine_type": machine_type, "count": ROUTERS, "disk_size": 10 })
         });
         std::iter::once(json!(region.control_plane))

@@ -36,7 +36,7 @@ mod user_patches;
 mod validation;
 mod yaml_edit;
 
-pub use changes::{KeyChange, Overlap, Stage, Step};
+pub use changes::{KeyChange, Observed, Overlap, SmallerDatabase, Stage, Step};
 pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewApp, NewRegion, Size};
 pub use environment::Environment;

@@ -6,7 +6,7 @@ use std::path::Path;
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::Value as Json;
 
-use crate::changes::{self, DeployedValues, KeyChange, Overlap, Stage, Step};
+use crate::changes::{self, DeployedValues, KeyChange, Observed, Overlap, Stage, Step};
 use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
@@ -73,6 +73,12 @@ impl Environment {
         current.map(|it| it.overlap.clone()).unwrap_or_default()
     }
 
+    /// Returns the time before which a shorter retention may have deleted a region's backups, in
+    /// seconds since 1970.
+    pub(crate) fn backups_kept_since(&self, region: &str) -> Option<u64> {
+        self.deployed.applied.get(region)?.backups_kept_since
+    }
+
     /// Returns the hosts of an app, and those that will replace some of them.
     pub(crate) fn served_hosts(&self, region: &Region, name: &str, app: &App) -> Vec<String> {
         let new = self.overlap(&region.name).hosts.remove(name);
@@ -93,7 +99,7 @@ impl Environment {
         }
         self.check_changes().ok()?;
         for step in self.steps(None) {
-            self.take(&step, None);
+            self.take(&step, None, None);
         }
         let files = self.generated_files().ok()?;
         let obsolete = self.obsolete_besides(&files);
@@ -178,8 +184,8 @@ impl Environment {
     }
 
     /// Changes the deployed values as one of [`Environment::steps`] does. [`Environment::write`]
-    /// then has its commit.
-    pub fn take(&mut self, step: &Step, only: Option<&str>) {
+    /// then has its commit. A plan has nothing `observed`.
+    pub fn take(&mut self, step: &Step, only: Option<&str>, observed: Option<&Observed>) {
         let (region, stage) = match step {
             Step::Create(region) => (region, Stage::Apply),
             Step::Change(region, stage) => (region, *stage),
@@ -208,7 +214,11 @@ impl Environment {
             }
         }
         if let Some(current) = self.deployed.applied.get_mut(region) {
-            *current = current.after(stage, &desired, region);
+            let mut next = current.after(stage, &desired, region);
+            if let Some(observed) = observed {
+                next.note(observed, current);
+            }
+            *current = next;
         }
     }
 

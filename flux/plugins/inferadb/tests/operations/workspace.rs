@@ -198,7 +198,7 @@ impl Workspace {
             "provider_type": "aws", "provider_region": "us-east-1",
             "home": "aws", "home_region": "us-east-1", "secrets_region": "us-east-1",
             "permanent_clusters": [name], "dns_address": "10.210.0.10", "domain": "example.com",
-            "has_subnet_routers": false, "pages_nobody": false, "apps": {},
+            "pages_nobody": false, "apps": {},
             "database": { "backup_bucket": bucket },
             "inferadb": { "dns_record": "api", "has_public_issuer": true, "verified_images": [] },
         });

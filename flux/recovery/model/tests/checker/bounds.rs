@@ -2,7 +2,9 @@
 
 use inferadb_recovery_model::{Bounds, Bug, check, check_drill};
 
-use crate::starts::{overtaken_restore, promoted_third_region, starts};
+use crate::starts::{
+    overtaken_restore, promoted_third_region, rebuilt_beside_a_lost_standby, starts,
+};
 
 fn holds(sites: usize, commands: u8, disturbances: u8) {
     let bounds = Bounds {
@@ -52,6 +54,17 @@ fn a_promoted_region_that_an_old_checkout_does_not_have() {
         if let Err(counterexample) = check(&world, bounds, Bug::None) {
             panic!("{counterexample}");
         }
+    }
+}
+
+#[test]
+fn a_restore_into_a_rebuilt_region_whose_standby_is_lost() {
+    let bounds = Bounds {
+        commands: 1,
+        disturbances: 2,
+    };
+    if let Err(counterexample) = check(&rebuilt_beside_a_lost_standby(), bounds, Bug::None) {
+        panic!("{counterexample}");
     }
 }
 

@@ -7,7 +7,9 @@ use inferadb_recovery::{
 };
 use inferadb_recovery_model::{Bounds, Bug, Rule, World, check, name};
 
-use crate::starts::{overtaken_restore, promoted_third_region, starts};
+use crate::starts::{
+    overtaken_restore, promoted_third_region, rebuilt_beside_a_lost_standby, starts,
+};
 
 fn start(sites: usize, title: &str) -> World {
     let mut all = starts(sites).into_iter();
@@ -65,6 +67,32 @@ fn transactions_without_guards() {
         disturbances: 1,
     };
     assert!(check(&world, bounds, Bug::NoGuards).is_err());
+}
+
+#[test]
+fn a_paused_failover_that_sets_its_roles_after_a_later_one() {
+    finds(Rule::KeepsRoles, "healthy regions", Bug::UnguardedPins);
+}
+
+#[test]
+fn a_restore_that_skips_no_counters() {
+    let bug = Bug::Decision(|decision| {
+        for step in decision.iter_mut().flat_map(|plan| &mut plan.steps) {
+            if let Action::Activate(counter) = &mut step.action {
+                *counter %= 10;
+            }
+        }
+    });
+    let bounds = Bounds {
+        commands: 1,
+        disturbances: 0,
+    };
+    let world = rebuilt_beside_a_lost_standby();
+    let counterexample = check(&world, bounds, bug).expect_err("the bug was not found");
+    assert_eq!(
+        counterexample.violation.detail,
+        "different data has the same stamp"
+    );
 }
 
 #[test]

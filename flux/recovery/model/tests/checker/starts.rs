@@ -77,3 +77,8 @@ pub(crate) fn overtaken_restore(bug: Bug) -> World {
     assert_eq!(run(&mut world, &promotion, bug).unwrap(), End::Done);
     after(&world, Event::Return(1))
 }
+
+/// Only sfo1, which does not answer, knows the epoch that nyc1 had before it was rebuilt.
+pub(crate) fn rebuilt_beside_a_lost_standby() -> World {
+    after(&after(&healthy(2), Event::Outage(1)), Event::Rebuild(0))
+}

@@ -7,6 +7,6 @@ module "gcp_subnet_router_role" {
 
   name               = "production-sfo1"
   service_account_id = "104857600123456789012"
-  auth_key_secret    = "inferadb/production/tailscale-router"
+  oauth_secret       = "inferadb/production/tailscale-router"
   aws_region         = "us-west-2"
 }

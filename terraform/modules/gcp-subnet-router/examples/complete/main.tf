@@ -9,6 +9,6 @@ module "gcp_subnet_router" {
   network_id      = "projects/example-project/global/networks/example"
   subnet_ids      = { us-west1-a = "projects/example-project/regions/us-west1/subnetworks/example" }
   routes          = ["10.20.0.0/16"]
-  auth_key_secret = "tailscale-router"
+  oauth_secret    = "tailscale-router"
   advertised_tags = ["tag:subnet-router-production"]
 }

@@ -21,7 +21,7 @@ module "routers" {
   network_id      = var.network_id
   subnet_ids      = var.subnet_ids
   routes          = ["10.10.0.0/16"]
-  auth_key_secret = "inferadb/production/tailscale-router"
+  oauth_secret    = "inferadb/production/tailscale-router"
   advertised_tags = ["tag:subnet-router-production"]
 }
 

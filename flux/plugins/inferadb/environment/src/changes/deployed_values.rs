@@ -1,6 +1,7 @@
 //! The file `environments/NAME.applied/REGION.yaml`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
@@ -14,12 +15,16 @@ const HEADER: &str = "\
 # The environment's file as this region runs it. Its cluster's folder is generated from these values.
 # Only `flux inferadb apply` changes them, except for the image tags.
 ";
+const BACKUPS_KEPT_SINCE: &str = "backups_kept_since";
 
 /// What a region has deployed. Another release can have written it, so its values have no type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct DeployedValues {
     pub(crate) values: Json,
     pub(crate) overlap: Overlap,
+    /// The time before which an earlier, shorter retention may have deleted backups, in seconds since
+    /// 1970.
+    pub(crate) backups_kept_since: Option<u64>,
 }
 
 /// The values that stay in use beside the deployed values, until a change is complete.
@@ -38,6 +43,28 @@ pub struct Overlap {
     /// Hosts that will replace others, by app. They get their listeners and certificates first.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts: BTreeMap<String, BTreeSet<String>>,
+    /// What the database already shrinks to, while its nodes and disruption budgets stay.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub smaller_database: Option<SmallerDatabase>,
+}
+
+/// The database's processes after its pool has shrunk.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct SmallerDatabase {
+    /// The number of nodes that stay.
+    pub nodes: u64,
+    /// The IDs of the process groups on the other nodes.
+    pub leaving: BTreeSet<String>,
+}
+
+/// What `apply` knows at a step, and a plan does not.
+#[derive(Clone, Debug)]
+pub struct Observed {
+    /// The time since 1970.
+    pub now: Duration,
+    /// The IDs of the process groups on the nodes that the database loses.
+    pub leaving: BTreeSet<String>,
 }
 
 /// A part of a region's change. Each has at most one commit, and most changes only need `Apply`.
@@ -72,6 +99,7 @@ impl DeployedValues {
         Self {
             values: values.clone(),
             overlap: Overlap::default(),
+            backups_kept_since: None,
         }
     }
 
@@ -87,9 +115,18 @@ impl DeployedValues {
         for (app, hosts) in &overlap.hosts {
             check_value(&["apps", app, "hosts"], &json!(hosts))?;
         }
+        let mut leaving = overlap.smaller_database.iter().flat_map(|it| &it.leaving);
+        let is_id = |id: &str| id.chars().all(|it| it.is_ascii_alphanumeric() || it == '-');
+        if let Some(other) = leaving.find(|id| !is_id(id)) {
+            return Err(format!("`{other}` is not the ID of a process group"));
+        }
+        let kept_since = values.shift_remove(BACKUPS_KEPT_SINCE).unwrap_or_default();
+        let backups_kept_since = Option::deserialize(kept_since)
+            .map_err(|error| format!("`{BACKUPS_KEPT_SINCE}`: {error}"))?;
         Ok(Self {
             values: values.into(),
             overlap,
+            backups_kept_since,
         })
     }
 
@@ -97,6 +134,11 @@ impl DeployedValues {
         let mut text = HEADER.to_owned();
         for (key, value) in self.values.as_object().into_iter().flatten() {
             text += &yaml_edit::entry(key, value, 0);
+        }
+        if let Some(time) = self.backups_kept_since {
+            text +=
+                "# A shorter retention may have deleted older backups. In seconds since 1970.\n";
+            text += &yaml_edit::entry(BACKUPS_KEPT_SINCE, &json!(time), 0);
         }
         if !self.overlap.is_empty() {
             text += "# Also in use, until the change is complete.\n";
@@ -135,7 +177,27 @@ impl DeployedValues {
         match stage {
             Stage::Prepare => self.prepared(desired, region),
             Stage::Apply => self.applied(desired, region),
-            Stage::CleanUp => Self::new(&self.values),
+            Stage::CleanUp => Self {
+                overlap: Overlap::default(),
+                ..self.clone()
+            },
+        }
+    }
+
+    /// Adds what `apply` has observed at the step that led from `earlier` to these values.
+    pub(crate) fn note(&mut self, observed: &Observed, earlier: &Self) {
+        if let Some(database) = &mut self.overlap.smaller_database {
+            database.leaving.extend(observed.leaving.iter().cloned());
+        }
+        let days = |it: &Self| it.values["backup"]["restorable_days"].as_u64();
+        if let Some(old) = days(earlier).filter(|old| Some(*old) < days(self)) {
+            // The check of the backups relies on nine tenths of a retention.
+            let kept = Duration::from_hours(24).as_secs() * 9 / 10;
+            let start = observed
+                .now
+                .as_secs()
+                .saturating_sub(old.saturating_mul(kept));
+            self.backups_kept_since = self.backups_kept_since.max(Some(start));
         }
     }
 
@@ -152,7 +214,14 @@ impl DeployedValues {
                 next.overlap.hosts.extend(self.replacing_hosts(&change));
             } else if change.has_order(Order::Components) {
                 next.stop_using_buckets(desired);
-            } else if ends_a_use(&change) {
+            } else if let Some(nodes) = change.after.as_u64().filter(|_| change.shrinks_database())
+            {
+                let database = next.overlap.smaller_database.get_or_insert_default();
+                if nodes > database.nodes {
+                    database.leaving.clear();
+                }
+                database.nodes = nodes;
+            } else if change.has_order(Order::Snapshots) && change.after.is_null() {
                 let path: Vec<&str> = change.path.iter().map(String::as_str).collect();
                 yaml_edit::set_in(&mut next.values, &path, &change.after);
             }
@@ -203,16 +272,13 @@ impl DeployedValues {
             next.values = desired.clone();
         }
         next.overlap.hosts.clear();
+        next.overlap.smaller_database = None;
         for (key, others) in next.overlap.by_key() {
             others.extend(text_of(&self.values, key));
             others.retain(|other| Some(other) != text_of(desired, key).as_ref());
         }
         next
     }
-}
-
-fn ends_a_use(change: &KeyChange) -> bool {
-    change.shrinks_database() || (change.has_order(Order::Snapshots) && change.after.is_null())
 }
 
 fn release_of<'a>(values: &'a Json, region: &str) -> &'a Json {

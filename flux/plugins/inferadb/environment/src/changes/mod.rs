@@ -10,7 +10,7 @@ mod refusals;
 mod region_change;
 mod steps;
 
-pub use deployed_values::{Overlap, Stage};
+pub use deployed_values::{Observed, Overlap, SmallerDatabase, Stage};
 pub use keys::KeyChange;
 pub use steps::Step;
 

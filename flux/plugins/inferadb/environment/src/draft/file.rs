@@ -8,6 +8,7 @@ use inferadb_fleet::repository::tree::Tree;
 use serde::Deserialize as _;
 use serde_json::{Value as Json, json};
 
+use super::machine_types;
 use super::profiles::{self, Size};
 use crate::deployed::applied_folder;
 use crate::environment::{Environment, file_of};
@@ -164,7 +165,7 @@ impl Draft {
         let profile = self.profile()?;
         if !Component::FoundationDb.is_in(&self.values) {
             return Err(EnvironmentError::Usage(
-                "`--size` is that of the component `foundationdb`. Remove it.".to_owned(),
+                "`--size` requires the component `foundationdb`. Remove `--size`.".to_owned(),
             ));
         }
         let size = &profiles::read(profile)?["sizes"][size.as_str()];
@@ -179,8 +180,25 @@ impl Draft {
                 &format!("regions.{region}.worker_pools.database.count"),
                 size["nodes"].clone(),
             )?;
+            self.size_general_nodes(&region, size)?;
         }
         Ok(())
+    }
+
+    /// Gives the pool `general` the machine type of a size, if the region offers that type.
+    fn size_general_nodes(&mut self, region: &str, size: &Json) -> Result<()> {
+        let entry = &self.values["regions"][region];
+        let cloud = entry["cloud"].as_str().unwrap_or_default();
+        let standard = &profiles::for_file(self.profile()?, &self.values)?["machine_types"][cloud];
+        let wanted = size["general"].get(cloud).unwrap_or(&standard["general"]);
+        let mut nodes = json!({ "worker_pools": { "general": { "machine_type": wanted } } });
+        if let (Ok(cloud), Some(place)) = (cloud.parse(), entry["region"].as_str()) {
+            machine_types::fit(&mut nodes, cloud, place);
+        }
+        self.set(
+            &format!("regions.{region}.worker_pools.general.machine_type"),
+            nodes["worker_pools"]["general"]["machine_type"].take(),
+        )
     }
 
     /// Sets a budget whose alert at 80% is just above the estimate. Without a total, it stays.

@@ -6,11 +6,13 @@ use serde_json::{Value as Json, json};
 use crate::yaml_edit::set_in;
 
 /// The next choice for a type. It has the same architecture and vCPUs, and at least its memory.
-const SUBSTITUTES: [(&str, &str); 7] = [
+const SUBSTITUTES: [(&str, &str); 9] = [
     ("m5.xlarge", "m6i.xlarge"),
     ("n2-highmem-2", "e2-highmem-2"),
+    ("t3.large", "m6i.large"),
     ("t3.medium", "m6i.large"),
     ("t3.xlarge", "m6i.xlarge"),
+    ("t3a.large", "t3.large"),
     ("t3a.xlarge", "t3.xlarge"),
     ("t4g.large", "m6g.large"),
     ("t4g.medium", "m6g.large"),

@@ -10,9 +10,9 @@ use crate::yaml_edit;
 /// A size of production's database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Size {
-    /// Nine nodes in each region
+    /// Nine database nodes in each region
     Standard,
-    /// Three nodes in each region
+    /// Three database nodes in each region, and smaller general nodes
     Small,
 }
 

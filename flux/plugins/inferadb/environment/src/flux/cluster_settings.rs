@@ -39,7 +39,7 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
         vec![("CLUSTER_NAME", json!(environment.cluster_name(region)))],
         platform(environment, region),
         home(environment, region),
-        etcd_snapshots(settings),
+        etcd_snapshots(environment, region),
         retention(settings),
         images(settings),
         services(settings),
@@ -171,18 +171,18 @@ fn group_prefix(name: String) -> String {
     format!("{name:.46}-{:.8}", hex::encode(Sha256::digest(&name)))
 }
 
-fn etcd_snapshots(settings: &Settings) -> Values {
-    let snapshots = settings.etcd_snapshots.as_ref();
+fn etcd_snapshots(environment: &Environment, region: &Region) -> Values {
+    let settings = environment.settings();
+    let of_user = settings.etcd_snapshots.clone();
+    let of_home = environment.snapshot_bucket(region);
+    let recipient = of_home.as_ref().and(settings.secret_recipients.first());
+    let bucket = of_user.map(|it| (it.bucket, it.region));
+    let (name, place) = bucket.or(of_home.map(|it| (it.name, it.region))).unzip();
     vec![
-        ("ETCD_SNAPSHOTS_SUSPENDED", json!(snapshots.is_none())),
-        (
-            "ETCD_SNAPSHOTS_BUCKET",
-            json!(snapshots.map(|it| &it.bucket)),
-        ),
-        (
-            "ETCD_SNAPSHOTS_REGION",
-            json!(snapshots.map(|it| &it.region)),
-        ),
+        ("ETCD_SNAPSHOTS_SUSPENDED", json!(name.is_none())),
+        ("ETCD_SNAPSHOTS_BUCKET", json!(name)),
+        ("ETCD_SNAPSHOTS_REGION", json!(place)),
+        ("ETCD_SNAPSHOTS_RECIPIENT", json!(recipient)),
     ]
 }
 
@@ -275,6 +275,10 @@ fn database(environment: &Environment, region: &Region) -> Values {
         ("FDB_NODES", json!(nodes)),
         ("FDB_NODES_AVAILABLE", json!(nodes.saturating_sub(1))),
         ("FDB_VOLUME_SIZE", json!(volume_size)),
+        (
+            "FDB_RESTORE_TEST_SIZE",
+            json!(restore_test_size(environment, region, volume_size)),
+        ),
         ("FDB_BACKUP_BUCKET", json!(bucket.map(|bucket| bucket.name))),
         ("FDB_BACKUP_URL", json!(url)),
         (
@@ -290,10 +294,25 @@ fn database(environment: &Environment, region: &Region) -> Values {
             json!(backup.map_or(0, |backup| backup.restorable_days)),
         ),
         (
+            "FDB_BACKUP_KEPT_SINCE",
+            json!(environment.backups_kept_since(&region.name).unwrap_or(0)),
+        ),
+        (
             "GATE_URL",
             json!(settings.gate_url().filter(|_| settings.profile.is_full())),
         ),
     ]
+}
+
+/// Returns the size of one copy of the data, if all storage volumes are full.
+fn restore_test_size(environment: &Environment, region: &Region, volume_size: &str) -> String {
+    let copies = environment.redundancy(region).tolerated_nodes() as u64 + 1;
+    let gibibytes = volume_size.trim_end_matches("Gi").parse::<u64>().ok();
+    let total = gibibytes.map(|it| it.saturating_mul(region.database_nodes().into()));
+    total.map_or_else(
+        || volume_size.to_owned(),
+        |it| format!("{}Gi", it.div_ceil(copies)),
+    )
 }
 
 fn registries(settings: &Settings, overlap: &Overlap) -> Values {

@@ -28,6 +28,11 @@ pub(crate) trait HomeApi {
     /// Returns the home's region with the backups of a region's apps.
     fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str>;
 
+    /// Returns the home's region for the hourly snapshots of etcd, if the plugin creates their bucket.
+    fn snapshot_region<'a>(&self, _: &'a Region) -> Option<&'a str> {
+        None
+    }
+
     /// Returns the host that serves the S3 API in one of the home's regions.
     fn bucket_host(&self, region: &str) -> String;
 

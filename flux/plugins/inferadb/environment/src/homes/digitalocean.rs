@@ -54,6 +54,10 @@ impl HomeApi for DigitalOcean {
         other.or_else(|| self.state_region(region))
     }
 
+    fn snapshot_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
+        self.app_backup_region(region)
+    }
+
     fn bucket_host(&self, region: &str) -> String {
         format!("{region}.{}", self.facts().bucket_domain)
     }

@@ -65,7 +65,7 @@ pub(crate) fn region() -> Vec<Key> {
         cluster("disk_encryption", Never(Way::NewRegion)).only(&[Scope::Cloud]),
         cluster("registry_credentials", Free).only(&[Scope::Cloud]),
         cluster("restore_from", Free)
-            .only(&[Scope::Full, Scope::HomeAws])
+            .only(&[Scope::Full])
             .with(&json!({ "properties": snapshot }))
             .without("cloud_region"),
         cluster("aws", Free)

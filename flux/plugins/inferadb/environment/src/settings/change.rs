@@ -109,7 +109,9 @@ impl Order {
                 "secrets and buckets exist before their use, and until its end. `inferadb` never changes"
             }
             Self::Recipients => "the secrets are encrypted again first",
-            Self::Nodes => "the database uses nodes after their creation, and until their removal",
+            Self::Nodes => {
+                "the database uses nodes after their creation. Its data leaves a node before the node goes"
+            }
             Self::Snapshots => "the snapshots end before their access does",
             Self::Regions => "a region exists before the others refer to it",
         }

@@ -106,6 +106,15 @@ pub enum Redundancy {
 }
 
 impl Redundancy {
+    /// Returns how many nodes can fail without a loss of data.
+    pub const fn tolerated_nodes(self) -> usize {
+        match self {
+            Self::Single => 0,
+            Self::Double => 1,
+            Self::Triple | Self::ThreeDataHall => 2,
+        }
+    }
+
     /// Returns the value in the file.
     pub const fn as_str(self) -> &'static str {
         match self {

@@ -140,7 +140,8 @@ fn routers(environment: &Environment, region: &Region, network: PrivateNetwork) 
         "provider_region": region.aws_region().filter(|_| is_on_aws),
         "routes": [region.cidr_block],
         "advertised_tags": [format!("tag:subnet-router-{}", environment.name())],
-        "auth_key_secret": auth_key_secret(environment),
+        "oauth_secret": oauth_secret(environment),
+        "instance_type": network.other_router_type(region).filter(|_| is_on_aws),
         "permissions_boundary": boundary.filter(|_| is_on_aws),
     });
     let call = module(environment, region, network.router_module)
@@ -155,12 +156,12 @@ fn routers(environment: &Environment, region: &Region, network: PrivateNetwork) 
     call.expression("aws", &aws.into_object())
 }
 
-fn auth_key_secret(environment: &Environment) -> Option<String> {
+fn oauth_secret(environment: &Environment) -> Option<String> {
     let prefix = environment.home()?.secret_prefix(environment.name());
     Some(format!("{prefix}tailscale-router"))
 }
 
-/// Whether routers on Google Cloud read their auth key from AWS.
+/// Whether routers on Google Cloud read their OAuth client from AWS.
 fn has_key_on_aws(region: &Region) -> bool {
     region.cloud == ProviderType::Gcp && region.aws_region().is_some()
 }
@@ -169,7 +170,7 @@ fn router_role(environment: &Environment, region: &Region) -> Body {
     let values = json!({
         "name": format!("{}-{}", environment.name(), region.name),
         "aws_region": region.aws_region(),
-        "auth_key_secret": auth_key_secret(environment),
+        "oauth_secret": oauth_secret(environment),
         "permissions_boundary": environment.settings().permissions_boundary(environment.name()),
     });
     module(environment, region, "gcp-subnet-router-role")

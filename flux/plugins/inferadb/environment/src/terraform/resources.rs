@@ -172,6 +172,11 @@ fn cluster_options(environment: &Environment, region: &Region) -> Body {
     options["image"] = json!(region.options.image);
     options["oidc_issuer_url"] = json!(region.options.oidc_issuer_url);
     options["restore_from"] = in_home(options["restore_from"].take(), environment, region);
+    if let Some((home, bucket)) = environment.home().zip(environment.snapshot_bucket(region))
+        && options["restore_from"]["bucket"] == bucket.name
+    {
+        options["restore_from"]["cloud_region"] = json!(format!("{home}/{}", bucket.region));
+    }
     if let Some(home) = environment.home() {
         body = body
             .expression("secrets_in_state", "false")

@@ -104,6 +104,8 @@ struct Outcome {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     dns: Vec<Rewrite>,
     smoke: smoke::Outcome,
+    /// The other regions that answer, but do not copy the active one.
+    needs_replication: Vec<String>,
 }
 
 /// The failover that began the current epoch. The database stores it, so every later run reports it
@@ -160,7 +162,16 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     check_readiness(args, target, &proposal, to).await?;
     let started = Instant::now();
     session.execute().await?;
-    Box::pin(finish(args, &fleet, &regions, target, &endpoint, started)).await
+    let not_following = session.not_following(to);
+    Box::pin(finish(
+        args,
+        &fleet,
+        &regions,
+        target,
+        &endpoint,
+        (started, not_following),
+    ))
+    .await
 }
 
 impl FailoverArgs {
@@ -298,9 +309,11 @@ async fn finish(
     regions: &Regions,
     target: &Region,
     endpoint: &Target,
-    started: Instant,
+    (started, not_following): (Instant, Vec<Name>),
 ) -> Result<Status> {
     let timeout = args.common.timeout;
+    // A command that has paused would point the public name at a standby.
+    target.check_is_active().await?;
     let records = DnsRecord::all(&target.cluster);
     let dns = join_all(records.iter().map(DnsRecord::rewrite)).await;
     let instructions: Vec<String> = dns.iter().filter_map(Rewrite::instruction).collect();
@@ -312,6 +325,7 @@ async fn finish(
     // The region serves without the commit, so a failure of Git does not stop the report.
     let branch = async {
         let mut branch = Branch::synced_by(fleet, target).await?;
+        target.check_is_active().await?;
         branch.activate(&target.cluster).await.map(|()| branch)
     };
     let branch = branch
@@ -324,6 +338,7 @@ async fn finish(
         recovery_seconds: started.elapsed().as_secs(),
         dns,
         smoke,
+        needs_replication: not_following.iter().map(Name::to_string).collect(),
     };
     args.common.output.print(&outcome)?;
     // Only after the report. Until then, `--abort` and the next run must see that a failover has
@@ -394,10 +409,18 @@ impl Report for Outcome {
         let smoke = self.smoke.text();
         let table = table.text();
         let environment = &self.environment;
-        format!(
-            "\n{smoke}\n{table}\n\
-             To check the standby, and start its replication if needed, run \
-             `flux inferadb replicate {environment}`.\n"
-        )
+        let next = match &self.needs_replication[..] {
+            [] => format!(
+                "To check the standby, and start its replication if needed, run `flux inferadb \
+                 replicate {environment}`.\n"
+            ),
+            regions => regions.iter().fold(String::new(), |text, region| {
+                format!(
+                    "{text}{region} does not copy the active region. Run `flux inferadb replicate \
+                     {environment} {region}`.\n"
+                )
+            }),
+        };
+        format!("\n{smoke}\n{table}\n{next}")
     }
 }

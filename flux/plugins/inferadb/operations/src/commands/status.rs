@@ -15,9 +15,7 @@ use crate::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;
 use crate::provider::Provider;
-use crate::status::{
-    FleetStatus, Monitor, State, compare_copies, diagnose_router_keys, recovery_gaps,
-};
+use crate::status::{FleetStatus, Monitor, State, compare_copies, recovery_gaps};
 
 const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
@@ -80,7 +78,7 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
         .map(|cluster| Monitor::new(&fleet.root, &provider, cluster))
         .collect();
     let step = Step::start(format!("Checking {}", count(clusters.len(), "cluster")));
-    let mut status = check(&fleet, &provider, &mut monitors, args).await;
+    let mut status = check(&fleet, &mut monitors, args).await;
     drop(step);
     if !args.watch {
         args.output.print(&status)?;
@@ -96,21 +94,14 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
     }
     while show(&status, args.output).is_ok() {
         tokio::time::sleep(args.interval).await;
-        status = check(&fleet, &provider, &mut monitors, args).await;
+        status = check(&fleet, &mut monitors, args).await;
     }
     Ok(Status::Success)
 }
 
-async fn check(
-    fleet: &Fleet,
-    provider: &Provider,
-    monitors: &mut [Monitor<'_>],
-    args: &StatusArgs,
-) -> FleetStatus {
+async fn check(fleet: &Fleet, monitors: &mut [Monitor<'_>], args: &StatusArgs) -> FleetStatus {
     let timeout = args.timeout;
-    let deadline = tokio::time::Instant::now() + timeout;
     let mut clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
-    diagnose_router_keys(provider, fleet, deadline, &mut clusters).await;
     compare_copies(&mut clusters);
     let recovery_gaps = recovery_gaps(fleet, &clusters).await;
     if let Some(region) = &args.region {

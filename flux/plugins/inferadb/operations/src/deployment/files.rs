@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use inferadb_environment::{Environment, GeneratedFile, Step};
+use inferadb_environment::{Environment, GeneratedFile, Observed, Step};
 use inferadb_terminal::error::Result;
 
 /// Writes the files that differ, and returns their paths.
@@ -22,6 +22,7 @@ pub(crate) fn take_steps(
     environment: &str,
     steps: &[Step],
     only: Option<&str>,
+    observed: Option<Observed>,
 ) -> impl FnOnce(&Path) -> Result<Vec<String>> + Send + use<> {
     let name = environment.to_owned();
     let steps = steps.to_vec();
@@ -29,7 +30,7 @@ pub(crate) fn take_steps(
     move |root| {
         let mut environment = Environment::open(root, &name)?;
         for step in &steps {
-            environment.take(step, only.as_deref());
+            environment.take(step, only.as_deref(), observed.as_ref());
         }
         Ok(environment.write(root)?)
     }

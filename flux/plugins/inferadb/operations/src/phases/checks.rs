@@ -114,8 +114,10 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
     }
     let git = git::check(run, !without_flux.is_empty()).await;
     let git = git.inspect_err(|_| note_questions(run))?;
-    let (has_images, secrets) = if run.includes(Phase::Ready) {
+    if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
         agent_image::check(deployment, &run.clusters).await?;
+    }
+    let (has_images, secrets) = if run.includes(Phase::Ready) {
         images_and_secrets(run).await?
     } else {
         (true, secrets::prepare(run).await?)

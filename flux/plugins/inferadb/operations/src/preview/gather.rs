@@ -60,11 +60,17 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
     preview.at_merge = before
         .read(move |tree| Ok(desired.changes_at_merge(tree)?))
         .await?;
+    let is_local = |region: &&Region| environment.release(region).pinned().is_none();
+    if environment.settings().has_database() && regions.iter().any(is_local) {
+        super::database_upgrade::check_local(&before, &after).await?;
+    }
     preview.notes = notes::of(environment, &preview);
     // The objects of a removed region go with its cluster, not through Flux.
     let mut steps = environment.steps(request.region);
     steps.retain(|step| !matches!(step, Step::Forget(_)));
-    after.edit(take_steps(name, &steps, request.region)).await?;
+    after
+        .edit(take_steps(name, &steps, request.region, None))
+        .await?;
     if before.list(&[]).await? != after.list(&[]).await? {
         let clusters: BTreeSet<_> = preview.regions.iter().map(|it| &it.cluster).collect();
         let commit = after.commit("Plan", &[]).await?;

@@ -2,6 +2,7 @@
 //! `gather` builds the `report` with its `notes`, and `text` shows it.
 
 mod data_loss;
+mod database_upgrade;
 mod gather;
 mod notes;
 mod objects;
@@ -10,6 +11,7 @@ mod resources;
 mod text;
 
 pub(crate) use data_loss::unaccepted_loss;
+pub(crate) use database_upgrade::check as check_database_upgrade;
 pub(crate) use gather::{Request, gather, inputs_digest};
 pub(crate) use notes::{PAGES_NOBODY, exposure, lost_access, removals};
 pub(crate) use report::{Format, Preview, RegionChanges};

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use inferadb_environment::settings::{Change, Order};
 use inferadb_environment::{Environment, KeyChange, Step};
 use inferadb_terminal::PAGES;
+use inferadb_terminal::output::count;
 
 use super::report::Preview;
 
@@ -33,12 +34,27 @@ pub(super) fn of(environment: &Environment, preview: &Preview) -> Vec<String> {
                 .to_owned(),
         );
     }
+    notes.extend(smaller_databases(environment));
     notes.extend(lost_access(environment.name(), &keys));
     notes.extend(removals(environment));
     if environment.settings().pages_nobody() {
         notes.push(format!("Alerts: {PAGES_NOBODY}"));
     }
     notes
+}
+
+/// Says what the data survives while a pool `database` shrinks.
+fn smaller_databases(environment: &Environment) -> impl Iterator<Item = String> {
+    environment.regions().iter().filter_map(|region| {
+        let mut changes = environment.changes(&region.name).into_iter();
+        changes.find(KeyChange::shrinks_database)?;
+        Some(format!(
+            "The data of {} leaves the nodes before they go, and keeps its fault tolerance of {} \
+             throughout. Check that the remaining volumes have room for the data.",
+            environment.cluster_name(region),
+            count(environment.redundancy(region).tolerated_nodes(), "node")
+        ))
+    })
 }
 
 /// Says what one of `Settings::open_to_the_internet` opens.

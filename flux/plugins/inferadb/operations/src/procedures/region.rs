@@ -1,5 +1,6 @@
 //! A running cluster with its database.
 
+use std::cell::RefCell;
 use std::time::Duration;
 
 use inferadb_terminal::PAGES;
@@ -21,6 +22,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) struct Region {
     pub(crate) cluster: Cluster,
     pub(crate) api: Kubernetes,
+    /// The stamp of the cluster's last pin, as this command has first read or last set it.
+    pub(super) known_pin: RefCell<Option<String>>,
 }
 
 impl Region {
@@ -34,6 +37,7 @@ impl Region {
         Ok(Self {
             cluster: cluster.clone(),
             api: api.await.map_err(|error| error.context(&cluster.name))?,
+            known_pin: RefCell::default(),
         })
     }
 

@@ -2,10 +2,11 @@
 //!
 //! Git decides it. But a failover must not wait for a review or for the Git server, and a drill
 //! must not push. So they *pin* the role: they change the objects that depend on it, and tell
-//! Flux to leave those alone until Git agrees.
+//! Flux to leave those alone until Git agrees. Each pin leaves the stamp of the active data, so that
+//! a command that has paused cannot undo the roles of a later one.
 
 use inferadb_environment::{ABSENT_IN, DATABASE_CLIENT_LABEL};
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value as Json, json};
 
 use super::region::Region;
@@ -15,6 +16,18 @@ use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 const FLUX: &str = "flux-system";
 const SETTINGS: &str = "cluster-settings";
 const RECONCILE: &str = "kustomize.toolkit.fluxcd.io/reconcile";
+const PINNED_FOR: &str = "inferadb.com/pinned-for";
+/// Flux updates the status of a Kustomization several times in each run.
+const MAX_CONFLICTS: u32 = 10;
+
+/// A role that a command sets.
+pub(super) struct Pin<'a> {
+    pub(super) role: Role,
+    /// The address of the active region's DNS Service.
+    pub(super) active_dns: &'a str,
+    /// The stamp of the active region's data.
+    pub(super) stamp: String,
+}
 
 /// The settings in the cluster.
 pub(crate) struct Assignment {
@@ -59,6 +72,12 @@ pub(crate) fn is_pinned(settings: &Object) -> bool {
     settings.0["metadata"]["annotations"][RECONCILE] == "disabled"
 }
 
+/// Returns the stamp of the last pin, or an empty string.
+fn pinned_for(settings: &Object) -> &str {
+    let stamp = &settings.0["metadata"]["annotations"][PINNED_FOR];
+    stamp.as_str().unwrap_or_default()
+}
+
 /// Fails while the roles in a cluster and in Git differ. A cluster that does not answer passes,
 /// because the check would otherwise block its repair.
 pub(crate) async fn check_role(cluster: &Cluster) -> Result<()> {
@@ -81,6 +100,9 @@ pub(crate) async fn check_role(cluster: &Cluster) -> Result<()> {
 impl Region {
     pub(crate) async fn assignment(&self) -> Result<Assignment> {
         let settings = self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?;
+        self.known_pin
+            .borrow_mut()
+            .get_or_insert_with(|| pinned_for(&settings).to_owned());
         let role = settings
             .required("/data/DATABASE_ROLE")
             .and_then(str::parse);
@@ -124,38 +146,99 @@ impl Region {
         Ok(layers)
     }
 
-    pub(crate) async fn pin(&self, role: Role, active_dns: &str) -> Result<()> {
-        let metadata = json!({ "annotations": { RECONCILE: "disabled" } });
+    pub(super) async fn pin(&self, pin: &Pin<'_>) -> Result<()> {
         // The settings come first, or new DR agents would start with the old active region's
         // address.
-        let settings = json!({ "metadata": metadata, "data": { "DATABASE_ROLE": role, "ACTIVE_REGION_DNS": active_dns } });
-        self.api
-            .patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &settings)
+        let data = json!({ "DATABASE_ROLE": pin.role, "ACTIVE_REGION_DNS": pin.active_dns });
+        let settings = |_: &Object| Ok(json!({ "data": data }));
+        self.set_pin(kinds::CONFIG_MAP, SETTINGS, Some(pin), settings)
             .await?;
-        for layer in self.layers().await? {
-            let mut spec = fields_with(&layer, role).map_err(|error| error.context(self.name()))?;
+        self.known_pin.replace(Some(pin.stamp.clone()));
+        let spec = |layer: &Object| {
+            let mut spec = fields_with(layer, pin.role).map_err(|it| it.context(self.name()))?;
             // An unready chart or source must not keep the services from starting. Flux restores
             // the dependencies later.
             spec.insert("dependsOn".to_owned(), Json::Null);
-            let patch = json!({ "metadata": metadata, "spec": spec });
-            self.api
-                .patch(kinds::KUSTOMIZATION, Some(FLUX), layer.name(), &patch)
+            Ok(json!({ "spec": spec }))
+        };
+        for layer in self.layers().await? {
+            self.set_pin(kinds::KUSTOMIZATION, layer.name(), Some(pin), spec)
                 .await?;
         }
         Ok(())
     }
 
+    /// Pins an object, or unpins it without a `pin`. Fails if another command has pinned a role
+    /// since this one first looked. Such a command changes the settings first, and then this
+    /// object's `resourceVersion`.
+    async fn set_pin(
+        &self,
+        kind: Kind,
+        name: &str,
+        pin: Option<&Pin<'_>>,
+        fields: impl Fn(&Object) -> Result<Json>,
+    ) -> Result<()> {
+        let annotations = match pin {
+            Some(pin) => json!({ RECONCILE: "disabled", PINNED_FOR: pin.stamp }),
+            None => json!({ RECONCILE: null }),
+        };
+        let mut conflicts = 0;
+        loop {
+            let object = self.flux_object(kind, name).await?;
+            self.check_pin(pin).await?;
+            let mut patch = fields(&object)?;
+            patch["metadata"] = json!({
+                "annotations": annotations,
+                "resourceVersion": object.0["metadata"]["resourceVersion"],
+            });
+            match self.api.patch(kind, Some(FLUX), name, &patch).await {
+                Err(error) if error.kind() == ErrorKind::Conflict && conflicts < MAX_CONFLICTS => {
+                    conflicts += 1;
+                }
+                result => return result.map(drop),
+            }
+        }
+    }
+
+    async fn check_pin(&self, pin: Option<&Pin<'_>>) -> Result<()> {
+        let settings = self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?;
+        let current = pinned_for(&settings);
+        let is_same = pin.is_some_and(|pin| pin.stamp == current);
+        if is_same || self.known_pin.borrow().as_deref() == Some(current) {
+            Ok(())
+        } else {
+            Err(self.role_has_changed())
+        }
+    }
+
+    /// Fails if a later command has taken the role `active` from this region.
+    pub(crate) async fn check_is_active(&self) -> Result<()> {
+        match self.assignment().await?.role {
+            Role::Active => Ok(()),
+            Role::Standby => Err(self.role_has_changed()),
+        }
+    }
+
+    fn role_has_changed(&self) -> Error {
+        Error::new(format!(
+            "another command has changed the role of {} meanwhile",
+            self.name()
+        ))
+        .next(format!(
+            "Run `flux inferadb status {}`, and check which region should be active.",
+            self.cluster.environment
+        ))
+    }
+
     /// Lets Git decide again. The settings come last, because they say whether the role is pinned.
     /// Otherwise, a kill in between would leave pinned Kustomizations that no later run notices.
     pub(crate) async fn unpin(&self) -> Result<()> {
-        let patch = json!({ "metadata": { "annotations": { RECONCILE: null } } });
+        let nothing = |_: &Object| Ok(json!({}));
         for layer in self.layers().await? {
-            self.api
-                .patch(kinds::KUSTOMIZATION, Some(FLUX), layer.name(), &patch)
+            self.set_pin(kinds::KUSTOMIZATION, layer.name(), None, nothing)
                 .await?;
         }
-        self.api
-            .patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &patch)
+        self.set_pin(kinds::CONFIG_MAP, SETTINGS, None, nothing)
             .await?;
         self.reconcile(kinds::KUSTOMIZATION).await
     }

@@ -38,6 +38,7 @@ pub(crate) struct Session<'a> {
     pub(crate) restore_point: Option<RestorePoint>,
     /// The age of the standby's heartbeat when its source was locked. A drill reports it.
     pub(crate) lag: Option<Duration>,
+    last_observation: Option<Observation>,
 }
 
 impl<'a> Session<'a> {
@@ -63,6 +64,7 @@ impl<'a> Session<'a> {
             leases: Vec::new(),
             restore_point: None,
             lag: None,
+            last_observation: None,
         }
     }
 
@@ -124,6 +126,12 @@ impl<'a> Session<'a> {
             .map_err(|it| self.explain(&proposal.snapshot, &it))
     }
 
+    /// Returns the regions that did not follow `active` at the last observation.
+    pub(crate) fn not_following(&self, active: Name) -> Vec<Name> {
+        let last = self.last_observation.iter();
+        last.flat_map(|it| it.not_following(active)).collect()
+    }
+
     /// Takes the approved steps.
     pub(crate) async fn execute(&mut self) -> Result<()> {
         self.execute_and(async { Ok(()) }).await
@@ -158,7 +166,8 @@ impl<'a> Session<'a> {
         let mut failures = 0;
         for _ in 0..MAX_STEPS {
             // Only the first step is taken. The others assume that nothing else changes meanwhile.
-            let (snapshot, _, plan) = self.decide(Run::next).await?;
+            let (snapshot, observation, plan) = self.decide(Run::next).await?;
+            self.last_observation = Some(observation);
             let Some(&step) = plan.steps.first() else {
                 return Ok(());
             };

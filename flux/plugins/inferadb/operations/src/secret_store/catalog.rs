@@ -61,8 +61,8 @@ pub static SECRETS: &[Entry] = &[
     },
     asked(
         "tailscale-router",
-        &["auth_key"],
-        "auth key of the subnet routers",
+        &["client_secret"],
+        "Tailscale OAuth client of the subnet routers",
     ),
     asked(
         "tailscale",

@@ -28,7 +28,7 @@ use crate::kubernetes::{Kubernetes, Object, unreachable_advice};
 use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
 pub(crate) use copies::compare_copies;
-pub(crate) use credentials::{EXPIRES, diagnose_router_keys};
+pub(crate) use credentials::EXPIRES;
 pub(crate) use model::{ClusterStatus, DatabaseHealth, FleetStatus, Problem, Severity, State};
 pub(crate) use pod_watch::PodWatch;
 pub(crate) use recovery::recovery_gaps;

@@ -46,7 +46,7 @@ fn no_node_goes_while_the_operator_moves_data() {
     production.apply("sfo1 --yes").exits(0);
     production.slow_down_operator("needsShrink");
     production.merge(&format!("{nodes}=9"));
-    production.change("update", 9);
+    production.resize_database(12, 9, &[]);
     for options in ["", "--accept-problems"] {
         production
             .apply(&format!("sfo1 --yes --timeout 3s {options}"))
@@ -54,9 +54,74 @@ fn no_node_goes_while_the_operator_moves_data() {
             .says("the operator moves data off processes. 2 of 3 processes are up to date");
         assert_eq!(production.applied(), "");
     }
+    // The operator gets the processes on Terraform's nodes, and the budgets stay.
+    let layer = "show main:flux/clusters/prod-sfo1/role/standby/database.yaml";
+    let patch = production.on_remote(layer);
+    let leaving = (0..12).filter(|it| patch.contains(&format!("storage-10-20-0-{it}\n")));
+    assert_eq!(leaving.collect::<Vec<_>>(), [9, 10, 11], "{patch}");
+    assert_eq!(production.setting("sfo1", "FDB_NODES"), "12");
+
     production.finish_rollout(2);
+    production
+        .apply("sfo1 --yes --timeout 1s")
+        .exits(1)
+        .says("the pod storage-10-20-0-9 runs on database-9, which leaves");
+    production.workspace.write("home/sfo1.servers", "pending");
+    production
+        .apply("sfo1 --yes --timeout 1s")
+        .exits(1)
+        .says("the pod storage-pending has no node");
+    assert_eq!(production.applied(), "");
+    production.workspace.write("home/sfo1.servers", "10.20.0.8");
+    production
+        .workspace
+        .shell("rm home/fork.git/hooks/post-receive");
     production.apply("sfo1 --yes").exits(0);
     assert_eq!(production.applied(), "sfo1");
+    assert_eq!(production.setting("sfo1", "FDB_NODES"), "9");
+    assert!(
+        !production
+            .on_remote(layer)
+            .contains("processGroupsToRemove")
+    );
+}
+
+#[test]
+#[ignore = "slow, needs kustomize, schemas"]
+fn a_smaller_database_refuses_a_drain_that_its_budgets_would_block() {
+    let production = Production::new();
+    let nodes = "--set regions.sfo1.worker_pools.database.count";
+    production.merge(&format!("{nodes}=12"));
+    production.apply("sfo1 --yes").exits(0);
+    production.merge(&format!("{nodes}=9"));
+    // The drain guard runs on a general node.
+    for node in ["database-1", "general-0"] {
+        production.resize_database(12, 9, &[node]);
+        let refusal = format!("reboots or replaces {node} while the database shrinks");
+        production.apply("sfo1 --yes").exits(2).says(&refusal);
+    }
+    assert_eq!(production.commits(), [""; 0]);
+}
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn a_longer_retention_is_not_applied_to_the_past() {
+    let production = Production::new();
+    let days_kept = || {
+        let since: u64 = production
+            .setting("sfo1", "FDB_BACKUP_KEPT_SINCE")
+            .parse()
+            .unwrap();
+        (std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() - since) / 86_400
+    };
+    // The second change finds only what the first retention has left.
+    for days in [90, 365] {
+        production.merge(&format!(
+            "--set backup.restorable_days={days} --set backup.noncurrent_days={days}"
+        ));
+        production.apply("sfo1 --yes").exits(0);
+        assert_eq!(days_kept(), 27);
+    }
 }
 
 #[test]

@@ -17,7 +17,7 @@ impl Production {
         );
     }
 
-    fn on_remote(&self, arguments: &str) -> String {
+    pub(super) fn on_remote(&self, arguments: &str) -> String {
         self.workspace
             .shell(&format!("git -C home/fork.git {arguments}"))
     }
@@ -27,7 +27,7 @@ impl Production {
     }
 
     /// Returns the subjects of the commits since the last merge, the oldest first.
-    fn commits(&self) -> Vec<String> {
+    pub(super) fn commits(&self) -> Vec<String> {
         let log = self.on_remote("log --format=%s main");
         let newer = log.lines().take_while(|subject| *subject != "Change");
         let mut subjects: Vec<String> = newer
@@ -37,7 +37,7 @@ impl Production {
         subjects
     }
 
-    fn setting(&self, region: &str, key: &str) -> String {
+    pub(super) fn setting(&self, region: &str, key: &str) -> String {
         let settings = test_support::settings::merged(|file| {
             let text = self.on_remote(&format!("show main:flux/clusters/prod-{region}/{file}"));
             serde_saphyr::from_str(&text).unwrap()
@@ -70,16 +70,24 @@ fn the_database_grows_after_its_nodes_and_shrinks_before_them() {
     production
         .workspace
         .write("home/sfo1.effect", seen_by_terraform);
-    for (count, commits) in [(12, ["Apply sfo1"]), (9, ["Prepare sfo1"])] {
+    // The stand-in for the operator removes the servers when it gets the preparation.
+    let operator = "#!/bin/sh\ngit log -1 --format=%s main | grep -q Prepare && : >../sfo1.servers";
+    production.workspace.install("operator", operator);
+    let install = "install -D home/bin/operator home/fork.git/hooks/post-receive";
+    production.workspace.shell(install);
+    for (before, count, commits) in [
+        (9, 12, vec!["Apply sfo1"]),
+        (12, 9, vec!["Prepare sfo1", "Apply sfo1"]),
+    ] {
         production.merge(&format!("{nodes}={count}"));
-        production.change("update", count);
+        production.resize_database(before, count, &[]);
         production
             .run("plan production --out home/plan.json")
             .exits(0);
         production.apply("--plan home/plan.json").exits(0);
         assert_eq!(
             production.workspace.read("home/seen").trim(),
-            "FDB_NODES: \"9\""
+            format!("FDB_NODES: \"{before}\"")
         );
         assert_eq!(production.setting("sfo1", "FDB_NODES"), count.to_string());
         assert_eq!(production.commits(), commits);
@@ -252,22 +260,6 @@ fn a_removed_region_keeps_its_files_until_it_is_destroyed() {
     production.apply("--plan home/plan.json").exits(0);
     assert_eq!(production.commits(), ["Apply nyc1", "Remove prod-sfo1"]);
     assert_eq!(workspace.shell("git ls-files | grep -c sfo1 || true"), "0");
-}
-
-#[test]
-#[ignore = "needs kustomize"]
-fn status_announces_the_end_of_the_routers_key_two_weeks_ahead() {
-    let production = Production::new();
-    let workspace = &production.workspace;
-    workspace.write("provider/store/tailscale-router", "{}");
-    let status_after = |days: u32| {
-        workspace.shell(&format!(
-            "touch -d '{days} days ago 1 hour' provider/store/tailscale-router"
-        ));
-        production.run("status production").exits(0)
-    };
-    status_after(75).hides(&["subnet routers"]);
-    status_after(77).says("! Auth key of the subnet routers: expires in 13d, or earlier");
 }
 
 #[test]

@@ -157,6 +157,35 @@ impl Production {
         }
     }
 
+    /// Lets Terraform plan another number of database nodes in `sfo1`, and reboots of other nodes.
+    /// The nodes before the change have one server each.
+    pub(super) fn resize_database(&self, before: u32, after: u32, rebooted: &[&str]) {
+        let address = |index| format!("10.20.0.{index}");
+        let nodes = |count| -> Value {
+            let node = |index| json!({ "pool": "database", "private_ip": address(index) });
+            (0..count)
+                .map(|it| (format!("database-{it}"), node(it)))
+                .collect()
+        };
+        let deleted: Vec<String> = (after..before).map(|it| format!("database-{it}")).collect();
+        let rollout = json!({
+            "number": 1, "status": "planned", "disruption": "none", "steps": ["Resize"],
+            "rebooted_nodes": rebooted, "deleted_nodes": deleted, "rolled_pools": [],
+            "interrupts_api": false, "irreversible": false,
+        });
+        let change = json!({
+            "actions": ["update"],
+            "before": { "nodes": nodes(before) },
+            "after": { "nodes": nodes(after), "rollout": rollout },
+        });
+        let cluster = json!({ "address": "cluster", "type": "inferadb_cluster", "change": change });
+        let plan = json!({ "resource_changes": [cluster] }).to_string();
+        self.workspace.write("home/sfo1.plan", &plan);
+        let addresses: Vec<String> = (0..before).map(address).collect();
+        self.workspace
+            .write("home/sfo1.servers", &addresses.join(" "));
+    }
+
     /// Returns the regions that Terraform has changed, in order.
     pub(super) fn applied(&self) -> String {
         self.workspace
@@ -168,8 +197,8 @@ impl Production {
 
 /// An API with one node, the database's log, the settings in `REGION.settings`, a Deployment with the
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
-/// and a place for the baseline. `REGION.database` replaces the FoundationDBCluster, and
-/// `REGION.sample` adds to the log.
+/// and a place for the baseline. `REGION.database` replaces the FoundationDBCluster,
+/// `REGION.sample` adds to the log, and `REGION.servers` lists the addresses of the servers' nodes.
 struct Api {
     /// The path of the region's files, without an extension.
     files: PathBuf,
@@ -210,7 +239,7 @@ impl FakeApi for Api {
         }
     }
 
-    fn items(&self, path: &str, _selector: Option<&str>) -> Option<Vec<Value>> {
+    fn items(&self, path: &str, selector: Option<&str>) -> Option<Vec<Value>> {
         let (name, status) = match path.rsplit('/').next()? {
             "nodes" => {
                 let is_broken = self.file("broken").exists();
@@ -232,6 +261,16 @@ impl FakeApi for Api {
                 }
                 let version = fs::read_to_string(self.file("fdb")).ok()?;
                 ("inferadb-fdb", json!({ "runningVersion": version }))
+            }
+            "pods" if selector.is_some_and(|it| it.contains("fdb-cluster-name")) => {
+                let nodes = fs::read_to_string(self.file("servers")).ok()?;
+                let server = |address: &str| {
+                    let id = format!("storage-{}", address.replace('.', "-"));
+                    let labels = json!({ "foundationdb.org/fdb-process-group-id": id });
+                    let node = Some(address).filter(|it| *it != "pending");
+                    json!({ "metadata": { "name": id, "labels": labels }, "status": { "hostIP": node } })
+                };
+                return Some(nodes.split_whitespace().map(server).collect());
             }
             "pods" => {
                 let libraries = fs::read_to_string(self.file("libraries")).unwrap_or_default();

@@ -256,7 +256,7 @@ fn faults_of_controllers(cluster: &Cluster) {
     assert_reported(
         cluster,
         "! Git token: expires in 13d. Set `GIT_PASSWORD` to a new one, and run `flux inferadb \
-         bootstrap prod nyc1 --only flux`",
+         bootstrap prod nyc1 --only flux`. A deploy key does not expire",
     );
     // The later checks find no warning.
     token(15 * 24);

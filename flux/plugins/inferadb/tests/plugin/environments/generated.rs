@@ -123,3 +123,12 @@ fn init_accepts_the_url_that_gitlab_shows_and_says_what_ci_needs() {
         "{ran:?}"
     );
 }
+
+#[test]
+fn subnet_routers_get_a_machine_type_that_their_region_offers() {
+    let user = User::new();
+    let options = "--region me-central-1 --region-name dxb1 --backup-replica-region eu-central-1";
+    user.init(&format!("qa {} {options}", user.answers("staging")));
+    let root = user.read("terraform/environments/qa/dxb1/main.tf");
+    assert!(root.contains(r#""m6g.medium""#), "{root}");
+}

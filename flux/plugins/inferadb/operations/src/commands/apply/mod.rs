@@ -7,13 +7,13 @@
 mod approval;
 mod args;
 mod baseline;
-mod database_upgrade;
 mod health;
 mod overlap;
 mod preconditions;
 mod progression;
 mod regions;
 mod rollout;
+mod shrinking;
 
 use std::time::Duration;
 
@@ -88,7 +88,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     running.retain(|cluster| !preconditions::is_created(&steps, cluster));
     for cluster in &running {
         check_role(cluster).await?;
-        database_upgrade::check(deployment, cluster).await?;
+        preview::check_database_upgrade(deployment, cluster).await?;
     }
     preconditions::check_agents(deployment, &running).await?;
     preconditions::check_destroyed(deployment, &steps).await?;
@@ -116,6 +116,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     };
     let plans = Plans::new(deployment, region.is_none(), &clusters, Purpose::Apply).await?;
     preconditions::check_kept(&plans.regions, &steps)?;
+    let leaving = preconditions::leaving_nodes(deployment, &plans.regions)?;
     let base = format!("origin/{}", branch.name);
     let preview = Box::pin(plan(args, deployment, &plans, Some(&base))).await?;
     checked.dns_warnings.iter().for_each(|it| print_warning(it));
@@ -144,6 +145,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
         checked: &checked,
         environment: deployment.environment.clone(),
         unfinished,
+        leaving,
     };
     let mut applied = Vec::new();
     let mut stopped_at = None;

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use super::baseline::Baseline;
 use super::health::{self, Health};
+use super::shrinking::LeavingNodes;
 use crate::deployment::{Deployment, RegionPlan};
 use crate::duration::before;
 use crate::git::Branch;
@@ -128,6 +129,21 @@ pub(super) fn check_kept(plans: &[(&Cluster, RegionPlan)], steps: &[Step]) -> Re
         }
     }
     Ok(())
+}
+
+/// Returns the nodes that each cluster's database loses.
+pub(super) fn leaving_nodes(
+    deployment: &Deployment,
+    plans: &[(&Cluster, RegionPlan)],
+) -> Result<BTreeMap<String, LeavingNodes>> {
+    let mut leaving = BTreeMap::new();
+    for (cluster, plan) in plans {
+        if let RegionPlan::Ready(planned) = plan {
+            let nodes = LeavingNodes::of(&deployment.environment, cluster, &planned.plan)?;
+            leaving.insert(cluster.name.clone(), nodes);
+        }
+    }
+    Ok(leaving)
 }
 
 /// Fails if a region that has left the file still has resources. Without its root module, nothing

@@ -1,18 +1,20 @@
 //! Takes the steps of an approved plan. Their order comes from the crate `environment`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use std::time::SystemTime;
 
 use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_environment::settings::Order;
-use inferadb_environment::{Environment, SecretFiles, Stage, Step};
+use inferadb_environment::{Environment, Observed, SecretFiles, Stage, Step};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_note, print_warning};
 
 use super::args::ApplyArgs;
 use super::baseline::Baseline;
 use super::health::{Health, PublicName};
-use super::{overlap, rollout};
+use super::overlap;
+use super::shrinking::LeavingNodes;
 use crate::deployment::{Deployment, Plans, RegionPlan, take_steps};
 use crate::git::{Branch, Draft};
 use crate::inventory::Cluster;
@@ -37,6 +39,8 @@ pub(super) struct Progression<'a> {
     pub(super) environment: Environment,
     /// The baselines that earlier runs have left, by cluster.
     pub(super) unfinished: BTreeMap<String, Baseline>,
+    /// The nodes that the databases lose, by cluster.
+    pub(super) leaving: BTreeMap<String, LeavingNodes>,
 }
 
 pub(super) enum Verdict<'a> {
@@ -184,10 +188,11 @@ impl<'a> Progression<'a> {
             }
         }
         if runs_terraform
-            && let Err(error) = rollout::wait_for_shrinking(cluster, self.args.timeout).await
+            && let Some(nodes) = self.leaving.get(&cluster.name)
+            && let Err(error) = nodes.wait_until_empty(cluster, self.args.timeout).await
         {
-            let next = "No node was changed. Run the command again, to wait longer. If the database \
-                        needs a node first, use `--repair`.";
+            let next = "No node was changed. To wait longer, run the command again. To keep the \
+                        nodes, undo the smaller `count`, and apply that.";
             return Ok(Verdict::Stopped(cluster, error.next(next)));
         }
         let baseline = match unfinished {
@@ -266,7 +271,7 @@ impl<'a> Progression<'a> {
                 }
                 let unused = deployment.unused_in_home(cluster).await?;
                 unused.delete_records(deployment).await?;
-                unused.delete_keys_and_telemetry(deployment).await?;
+                unused.delete_keys_and_buckets(deployment).await?;
                 // Terraform has created an app's bucket, or an app has left its earlier region.
                 let mut changes = self.environment.changes(&cluster.region).into_iter();
                 if changes.any(|it| it.key().starts_with("apps")) {
@@ -303,15 +308,25 @@ impl<'a> Progression<'a> {
         let mut branch = deployment.fetch_branch().await?;
         let only = self.args.region.as_deref();
         let proposal = format!("apply/{}", cluster.name);
+        let mut observed = Observed {
+            now: SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default(),
+            leaving: BTreeSet::new(),
+        };
+        if let (Step::Change(_, Stage::Prepare), Some(nodes)) =
+            (step, self.leaving.get(&cluster.name))
+        {
+            observed.leaving = nodes.process_groups(cluster).await?;
+        }
         let edit = async |files: &Draft| {
             self.check_unchanged(files).await?;
             let steps = std::slice::from_ref(step);
-            files.edit(take_steps(deployment.name(), steps, only)).await
+            let edit = take_steps(deployment.name(), steps, only, Some(observed.clone()));
+            files.edit(edit).await
         };
         if branch.change(&message, Some(&proposal), edit).await? {
             progress::Step::done(&deployment.checkout().follow(&branch.commit, &message).await);
         }
-        self.environment.take(step, only);
+        self.environment.take(step, only, Some(&observed));
         Ok(branch)
     }
 

@@ -85,24 +85,14 @@ impl Database {
     }
 }
 
-/// Waits until a smaller database has moved its data, whatever problems a person has accepted.
-/// Terraform would otherwise drain nodes that have the only copies.
-pub(super) async fn wait_for_shrinking(cluster: &Cluster, timeout: Duration) -> Result<()> {
-    if !cluster.has_database() {
-        return Ok(());
-    }
-    let shrinking = async || {
-        let object = object(cluster, &Kubernetes::connect(cluster).await?).await?;
-        let object = object.filter(|it| needs(it, "needsShrink"));
-        Ok(object.as_ref().and_then(work))
-    };
-    // Terraform may be about to repair a cluster that does not answer.
-    if !matches!(shrinking().await, Result::Ok(Some(_))) {
-        return Ok(());
-    }
-    let step = Step::start(format!("Waiting for the database of {}", cluster.name));
-    let check = async || Ok(shrinking().await?.map_or(Poll::Done(()), Poll::Pending));
-    wait_until(&step, timeout, check).await
+/// Says what the operator does, if it still has processes to remove.
+pub(super) async fn removal_of_processes(
+    cluster: &Cluster,
+    api: &Kubernetes,
+) -> Result<Option<String>> {
+    let object = object(cluster, api).await?;
+    let object = object.filter(|it| needs(it, "needsShrink"));
+    Ok(object.as_ref().and_then(work))
 }
 
 async fn object(cluster: &Cluster, api: &Kubernetes) -> Result<Option<Object>> {

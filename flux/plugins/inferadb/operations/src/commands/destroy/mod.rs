@@ -134,7 +134,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             Some(retirement) => retirement.execute(delete).await?,
             None => delete.await?,
         }
-        at_home.delete_keys_and_telemetry(&deployment).await?;
+        at_home.delete_keys_and_buckets(&deployment).await?;
         if is_on_docker {
             dev_registry::delete_leftovers(&deployment).await?;
         }

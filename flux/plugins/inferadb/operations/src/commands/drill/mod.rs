@@ -85,6 +85,7 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     if !args.clean_up && !infrastructure.is_ours().await {
         infrastructure.check_absent().await?;
         phases::require_git_credentials(&deployment)?;
+        phases::agent_image::check(&deployment, &[away]).await?;
         // `replicate` at the end saves this region's data in its bucket. If that failed, the data
         // could not return from the drill's region.
         home.backups()

@@ -11,6 +11,7 @@ use super::context::{Context, missing_details};
 use crate::database::{Changes, Details, Guard, Key, Outcome};
 use crate::inventory::Role;
 use crate::procedures::clients;
+use crate::procedures::role::Pin;
 
 /// The keys that describe the previous data or epoch. If they stayed, the new data would look
 /// locked, fenced or restored.
@@ -48,9 +49,9 @@ impl Context<'_> {
                 .store(Key::Details, &self.new_details(operation)?)?
                 .set(Key::Ceiling, ceiling)
                 .clear(&[Key::Finish, Key::Outcome, Key::Unreported]),
-            Action::Delegate(counter) => {
+            Action::Delegate(next) => {
                 let tag = self.details()?.tag();
-                changes.set(Key::Finish, Delegation { tag, counter })
+                changes.set(Key::Finish, Delegation { tag, next })
             }
             Action::Withdraw => changes.clear(&[Key::Finish]),
             Action::Park(counter) => locked()?
@@ -278,10 +279,13 @@ impl Context<'_> {
         } else {
             Role::Standby
         };
-        self.region()
-            .await?
-            .pin(role, self.regions.dns(active)?)
-            .await
+        let stamp = self.snapshot.state(active)?.stamp;
+        let pin = Pin {
+            role,
+            active_dns: self.regions.dns(active)?,
+            stamp: stamp.map(|it| it.to_string()).unwrap_or_default(),
+        };
+        self.region().await?.pin(&pin).await
     }
 }
 

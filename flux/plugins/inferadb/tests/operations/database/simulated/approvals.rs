@@ -1,6 +1,9 @@
 //! An approval holds only for what was shown, and a step only for what was observed.
 
+use serde_json::json;
+
 use super::world::{NYC1, PROMOTE, RESTORE, SFO1, World};
+use crate::database::cluster::SETTINGS;
 
 fn move_back(world: &World) {
     world.run("replicate production --yes").exits(0);
@@ -121,4 +124,43 @@ fn a_lease_names_its_holder_until_it_expires_or_is_taken() {
     world.run(&format!("{dry_run} --take-over")).exits(0);
     world.pass(6);
     world.run(PROMOTE).exits(0).says("b@example.com");
+}
+
+#[test]
+fn a_command_that_has_paused_does_not_undo_the_roles_of_a_later_one() {
+    let world = World::replicating(2);
+    let later = json!({ "metadata": { "annotations": { "inferadb.com/pinned-for": "later" } } });
+    world.before("Activate", move || {
+        world.fork.clusters[SFO1].put(SETTINGS, &later);
+    });
+    world
+        .run("failover production --to sfo1 --yes")
+        .exits(2)
+        .says("another command has changed the role of prod-sfo1 meanwhile");
+    assert!(!world.fork.clusters[SFO1].runs_clients());
+    // A new run has seen that pin.
+    world.run("failover production --to sfo1 --yes").exits(0);
+    assert_eq!(world.writers(), [SFO1]);
+}
+
+#[test]
+fn nor_does_it_unpin_them() {
+    let world = World::replicating(2);
+    let later = json!({ "metadata": { "annotations": { "inferadb.com/pinned-for": "later" } } });
+    world.before("Acknowledge", move || {
+        world.fork.clusters[SFO1].put(SETTINGS, &later);
+    });
+    world
+        .run("failover production --to sfo1 --yes")
+        .exits(2)
+        .says("another command has changed the role of prod-sfo1 meanwhile");
+}
+
+#[test]
+fn a_switch_names_the_standby_that_it_leaves_behind() {
+    World::replicating(3)
+        .run("failover production --to sfo1 --yes")
+        .exits(0)
+        .says("lon1 does not copy the active region. Run `flux inferadb replicate production lon1`")
+        .hides(&["nyc1 does not copy"]);
 }

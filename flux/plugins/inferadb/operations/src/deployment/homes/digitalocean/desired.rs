@@ -19,11 +19,14 @@ use crate::secret_store::Properties;
 const INCOMPLETE_UPLOAD_DAYS: u32 = 7;
 /// How many days a bucket keeps telemetry beyond the retention of the program that writes it.
 const MARGIN_DAYS: u32 = 14;
+/// How many days a bucket keeps the hourly snapshots of etcd.
+const SNAPSHOT_DAYS: u32 = 7;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Content {
     States,
     Telemetry,
+    Snapshots,
 }
 
 #[derive(Clone)]
@@ -98,6 +101,11 @@ pub(super) fn buckets(environment: &Environment, region: &Region) -> Vec<Bucket>
             buckets.push(telemetry);
         }
     }
+    if let Some(it) = environment.snapshot_bucket(region) {
+        let mut snapshots = bucket(Content::Snapshots, it.name, it.region);
+        snapshots.spec.retention_days = Some(SNAPSHOT_DAYS);
+        buckets.push(snapshots);
+    }
     buckets
 }
 
@@ -124,6 +132,8 @@ pub(super) fn keys(
             ))
         });
     let mut keys: Vec<Key> = telemetry.collect();
+    let snapshots = environment.snapshot_bucket(region);
+    keys.extend(snapshots.map(|bucket| key("etcd", bucket.name)));
     let of_apps = environment
         .app_buckets(region)
         .filter(|(_, it)| exists(&it.name));

@@ -18,7 +18,8 @@ pub(crate) struct Leftovers<'a> {
     /// The records that point to one of the regions.
     records: Vec<DnsRecord<'a>>,
     keys: Vec<BucketKey>,
-    telemetry: Vec<Bucket>,
+    /// With telemetry, or with snapshots of etcd.
+    buckets: Vec<Bucket>,
 }
 
 impl<'a> Leftovers<'a> {
@@ -34,6 +35,11 @@ impl<'a> Leftovers<'a> {
             );
             key_names.extend(keys.into_iter().map(|key| key.name));
             found.add_telemetry(deployment, cluster, |_| true).await?;
+            // Nobody can restore them without the cluster's secrets, which go with the cluster.
+            let snapshots = deployment
+                .environment
+                .snapshot_bucket(deployment.region(cluster)?);
+            found.add_bucket(deployment, snapshots).await?;
             // An apply creates the records of new apps before a region has deployed them.
             let mut records = desired::records_of(deployment, cluster)?;
             records.extend(removed_records(deployment, cluster)?);
@@ -73,15 +79,21 @@ impl<'a> Leftovers<'a> {
     ) -> Result<()> {
         let region = deployment.region(cluster)?;
         for (component, _, program) in Component::WITH_BUCKETS {
-            if let Some(bucket) = deployment.environment.telemetry_bucket(region, program)
-                && is_selected(component)
-                && place_of(deployment, &bucket)
-                    .buckets()
-                    .await?
-                    .contains(&bucket.name)
-            {
-                self.telemetry.push(bucket);
-            }
+            let bucket = deployment.environment.telemetry_bucket(region, program);
+            self.add_bucket(deployment, bucket.filter(|_| is_selected(component)))
+                .await?;
+        }
+        Ok(())
+    }
+
+    async fn add_bucket(&mut self, deployment: &Deployment, bucket: Option<Bucket>) -> Result<()> {
+        if let Some(bucket) = bucket
+            && place_of(deployment, &bucket)
+                .buckets()
+                .await?
+                .contains(&bucket.name)
+        {
+            self.buckets.push(bucket);
         }
         Ok(())
     }
@@ -101,7 +113,7 @@ impl<'a> Leftovers<'a> {
 
     /// Adds the keys with these names, and those of the buckets, which have their names.
     async fn with_keys(mut self, deployment: &Deployment, mut names: Vec<String>) -> Result<Self> {
-        names.extend(self.telemetry.iter().map(|bucket| bucket.name.clone()));
+        names.extend(self.buckets.iter().map(|bucket| bucket.name.clone()));
         if !names.is_empty() {
             let team = desired::team(&deployment.provider, &deployment.environment);
             self.keys = team.keys().await?;
@@ -117,7 +129,7 @@ impl<'a> Leftovers<'a> {
             .iter()
             .map(|it| format!("DNS record {}", it.fqdn()));
         let keys = self.keys.iter().map(|it| format!("Spaces key {}", it.name));
-        let buckets = self.telemetry.iter();
+        let buckets = self.buckets.iter();
         let buckets =
             buckets.map(|it| format!("bucket {} in {}, with its data", it.name, it.region));
         records.chain(keys).chain(buckets).collect()
@@ -133,12 +145,12 @@ impl<'a> Leftovers<'a> {
     }
 
     /// Call it once nothing uses the buckets.
-    pub(crate) async fn delete_keys_and_telemetry(&self, deployment: &Deployment) -> Result<()> {
+    pub(crate) async fn delete_keys_and_buckets(&self, deployment: &Deployment) -> Result<()> {
         let team = desired::team(&deployment.provider, &deployment.environment);
         for key in &self.keys {
             team.delete_key(&key.id).await?;
         }
-        for bucket in &self.telemetry {
+        for bucket in &self.buckets {
             let name = &bucket.name;
             let step = Step::start(format!("Deleting the bucket {name}"));
             place_of(deployment, bucket).delete_bucket(name).await?;

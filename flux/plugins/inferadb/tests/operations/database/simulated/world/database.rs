@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use inferadb_agent_protocol::{Delegation, Entry, Key, Values};
 use inferadb_recovery::pods::{Activity, Beat, Gate, Keys, Link, Pulse, Side, restored_stamp};
-use inferadb_recovery::{Epoch, Identity, RestoreState, Stamp};
+use inferadb_recovery::{Identity, RestoreState, Stamp};
 use inferadb_recovery_model::{name, opens};
 
 use crate::database::cluster::Cluster;
@@ -326,7 +326,7 @@ impl Databases {
         for site in self.running() {
             let it = &mut self.sites[site];
             it.restore(self.restore_blocks, self.restore_blocks);
-            let Ok(Delegation { tag, counter }) = it.get("finish").parse() else {
+            let Ok(Delegation { tag, next }) = it.get("finish").parse() else {
                 continue;
             };
             let state = match it.restores[&tag].state {
@@ -334,10 +334,9 @@ impl Databases {
                 "aborted" => RestoreState::Aborted,
                 _ => RestoreState::Running,
             };
-            let region = name(site);
-            let epoch = Epoch { counter, region };
+            let next = (next, name(site));
             if it.beat(site, &[]) == Beat::Withdraw
-                && let Some(stamp) = restored_stamp(&it.keys(), state, epoch, Identity(0))
+                && let Some(stamp) = restored_stamp(&it.keys(), state, next, Identity(0))
             {
                 it.set("stamp", stamp);
                 it.set("unreported", 1);

@@ -1,3 +1,4 @@
+# Each home adds the credentials and the encryption.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -45,12 +46,6 @@ spec:
                   value: ${ETCD_SNAPSHOTS_BUCKET}
                 - name: AWS_REGION
                   value: ${ETCD_SNAPSHOTS_REGION}
-                - name: DISABLE_ENCRYPTION # the bucket encrypts with a KMS key
-                  value: "true"
-                - name: AWS_ROLE_ARN
-                  value: arn:aws:iam::${ACCOUNT_ID}:role/${ENVIRONMENT}-${REGION}-etcd-snapshots
-                - name: AWS_WEB_IDENTITY_TOKEN_FILE
-                  value: /var/run/secrets/aws/token
               resources:
                 requests:
                   cpu: 50m
@@ -68,16 +63,7 @@ spec:
                 - name: talos-api
                   mountPath: /var/run/secrets/talos.dev
                   readOnly: true
-                - name: aws-token
-                  mountPath: /var/run/secrets/aws
-                  readOnly: true
           volumes:
-            - name: aws-token
-              projected:
-                sources:
-                  - serviceAccountToken:
-                      audience: sts.amazonaws.com
-                      path: token
             - name: tmp
               emptyDir:
                 sizeLimit: 10Gi

@@ -5,16 +5,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::path::Path;
 
 use inferadb_fleet::repository::tree::Tree;
+use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::Value as Json;
 
 use crate::database::containers::{CLIENT_LABEL, NAMESPACE, STATUS};
 use crate::deployment::Deployment;
+use crate::git::Draft;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::process::blocking;
+
+const SERVERS: &str = "flux/database/base/cluster.yaml";
 
 /// A minor version, such as 7.3.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,7 +53,7 @@ struct Running {
 }
 
 /// Fails if a cluster's next release would cut clients off from its database.
-pub(super) async fn check(deployment: &Deployment, cluster: &Cluster) -> Result<()> {
+pub(crate) async fn check(deployment: &Deployment, cluster: &Cluster) -> Result<()> {
     let environment = deployment.environment.clone();
     if !cluster.has_database() || !environment.has_other_release(&cluster.region) {
         return Ok(());
@@ -78,6 +83,27 @@ pub(super) async fn check(deployment: &Deployment, cluster: &Cluster) -> Result<
             .context(&cluster.name)
             .next(format!("Nothing was changed. {advice}: {page}"))),
     }
+}
+
+/// Fails if a change of the repository's own tree would cut clients off. The release `local` deploys
+/// at the merge, so only the plan can check it.
+pub(super) async fn check_local(before: &Draft, after: &Draft) -> Result<()> {
+    let read = |root: &Path| {
+        let tree = Tree::from_folder(root).map_err(|it| Error::new(it.to_string()))?;
+        tree.has_file(SERVERS)
+            .then(|| Desired::read(&tree))
+            .transpose()
+    };
+    let (Some(old), Some(new)) = (before.read(read).await?, after.read(read).await?) else {
+        return Ok(());
+    };
+    let running = Running {
+        servers: old.servers,
+        clients: [("of each client".to_owned(), old.libraries)].into(),
+    };
+    conflict(&running, &new).map_or(Ok(()), |(problem, advice)| {
+        Err(Error::new(problem).next(format!("{advice}: {PAGES}/docs/runbooks/fdb-upgrade.md")))
+    })
 }
 
 /// Returns why a release must not be deployed yet, and what to do instead.
@@ -115,7 +141,7 @@ impl Desired {
         };
         let client = read("flux/common/foundationdb-storage/pod.yaml")?;
         Ok(Self {
-            servers: version(&read("flux/database/base/cluster.yaml")?["spec"]["version"])?,
+            servers: version(&read(SERVERS)?["spec"]["version"])?,
             libraries: libraries(&client["spec"]["template"]),
         })
     }
