@@ -572,6 +572,23 @@ plugin-barman-cloud:
   version: 0.13.0
   go: { module: tools/go-modules/postgres, package: github.com/cloudnative-pg/plugin-barman-cloud/cmd/manager }
 
+# ── The tailnet of `make test-operator`
+
+tailnet:
+  go: { module: tools/go-modules/tailnet, package: . }
+
+tailscale:
+  version: 1.102.3
+  go: { module: tools/go-modules/tailnet, package: tailscale.com/cmd/tailscale }
+
+tailscaled:
+  version: 1.102.3
+  go: { module: tools/go-modules/tailnet, package: tailscale.com/cmd/tailscaled }
+
+containerboot:
+  version: 1.102.3
+  go: { module: tools/go-modules/tailnet, package: tailscale.com/cmd/containerboot }
+
 # ── What benchmarks compare with
 
 flate:

@@ -11,6 +11,10 @@ use crate::cargo::Build;
 use crate::workspace::built;
 
 const PAGE: &str = "docs/develop/testing-the-database.md";
+const TAILNET: [&str; 4] = ["tailnet", "tailscale", "tailscaled", "containerboot"];
+/// The scenarios that [`PAGE`] lists.
+const ONE_CLUSTER: &str = "reboot restore replacement drains rotation resize";
+const TWO_CLUSTERS: &str = "switch tailnet lost rates";
 /// What the caller's folder must have. [`PAGE`] says where each comes from.
 const SUPPLIED: [&str; 10] = [
     "external-secrets",
@@ -26,22 +30,38 @@ const SUPPLIED: [&str; 10] = [
 ];
 
 pub(super) fn run(sh: &Shell, programs: &Path, scenarios: &[String]) -> Result<()> {
+    let known = || ONE_CLUSTER.split(' ').chain(TWO_CLUSTERS.split(' '));
+    for scenario in scenarios {
+        ensure!(
+            known().any(|it| scenario.contains(it)),
+            "no scenario is named `{scenario}`. See {PAGE}."
+        );
+    }
     check_supplied(programs, &SUPPLIED, PAGE)?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
     sh.set_var("FDB_CLIENT_LIB_PATH", programs);
     database::build_agent(sh)?;
-    for need in ["pods", "age", "flux-live", "schemas", "sops", "versitygw"] {
+    let needs = ["pods", "age", "flux-live", "schemas", "sops", "versitygw"];
+    for need in needs.into_iter().chain(TAILNET) {
         needs::obtain(sh, need)?;
     }
-    let name = format!("TestDatabase/({})", scenarios.join("|"));
-    let test = checks::with_pods(sh, &name, "operator")?
-        // The operator waits five minutes for a process that is missing.
-        .arg("-patience=20m")
-        .arg("-programs")
-        .arg(programs)
-        .arg("-agent")
-        .arg(built(sh, "fdb-agent"));
-    Ok(test.run()?)
+    // Each test needs its own namespaces.
+    for (name, own) in [("TestDatabase", ONE_CLUSTER), ("TestRegions", TWO_CLUSTERS)] {
+        let is_own = |scenario: &String| own.split(' ').any(|it| scenario.contains(it));
+        if !scenarios.is_empty() && !scenarios.iter().any(is_own) {
+            continue;
+        }
+        let pattern = format!("{name}/({})", scenarios.join("|"));
+        checks::with_pods(sh, &pattern, &format!("operator/{name}"))?
+            // The operator waits five minutes for a process that is missing.
+            .arg("-patience=20m")
+            .arg("-programs")
+            .arg(programs)
+            .arg("-agent")
+            .arg(built(sh, "fdb-agent"))
+            .run()?;
+    }
+    Ok(())
 }
 
 pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {

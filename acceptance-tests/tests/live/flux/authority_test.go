@@ -27,7 +27,12 @@ func newAuthority() certificateAuthority {
 		Subject: pkix.Name{CommonName: "flux-live"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(10, 0, 0),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
 	}
-	der := must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))
+	return loadAuthority(must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)), must(x509.MarshalECPrivateKey(key)))
+}
+
+// loadAuthority reads a certificate and its key in DER.
+func loadAuthority(der, privateKey []byte) certificateAuthority {
+	key := must(x509.ParseECPrivateKey(privateKey))
 	return certificateAuthority{must(x509.ParseCertificate(der)), key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
 }
 

@@ -18,8 +18,8 @@ func preferredVersion(name string) string {
 }
 
 // databaseImages returns the images of the suite `traffic`, and real ones for the database. These have the paths, variables and
-// users of their makers' Dockerfiles.
-func (c *cluster) databaseImages() map[string]image {
+// users of their makers' Dockerfiles. `app` is the program of the image `notes`.
+func (c *cluster) databaseImages(app string) map[string]image {
 	version, library := preferredVersion("foundationdb"), suppliedFile("libfdb_c.so")
 	minor := version[:strings.LastIndex(version, ".")]
 	foundationDB := map[string]string{
@@ -38,7 +38,7 @@ func (c *cluster) databaseImages() map[string]image {
 
 	// The app gets the client library from the cluster. Unlike the published one, a local build needs other libraries.
 	notes := librariesOf(library)
-	notes["/app.py"] = filepath.Join(*repository, "examples/database-app/app.py")
+	notes["/app.py"] = app
 	maps.Copy(notes, python())
 	maps.Copy(notes, filesBelow(suppliedFile("fdb"), "/fdb"))
 

@@ -5,8 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -74,11 +72,13 @@ func (w *writer) longestPause(since time.Time) (longest time.Duration) {
 type databaseScenario struct {
 	scenario
 	*writer
+	user
 }
 
 func (s scenario) testDatabase(t *testing.T) {
 	s.client.roots.AppendCertsFromPEM(acmeRoot())
-	d := databaseScenario{s, &writer{host: notesHost}}
+	d := databaseScenario{s, &writer{host: notesHost}, user{s.root, filepath.Dir(s.kubeconfig)}}
+	d.addRegion("nyc1", s.kubeconfig, loadBalancerAddress, acmeRoot())
 	go d.writer.run(t.Context(), s.client)
 	d.awaitDatabase()
 
@@ -94,6 +94,7 @@ func (s scenario) testDatabase(t *testing.T) {
 		{"replacement", databaseScenario.testReplacement, false},
 		{"drains", databaseScenario.testDrains, false},
 		{"rotation", databaseScenario.testRotation, false},
+		{"resize", databaseScenario.testResize, false},
 	} {
 		passed := t.Run(test.name, func(t *testing.T) {
 			count++
@@ -127,12 +128,12 @@ func (d databaseScenario) awaitDatabase() {
 	lastChange := start
 	d.eventually("the database is healthy", func() (err error) {
 		places := map[string]bool{}
-		servers := d.cluster.servers()
+		servers, count := d.cluster.servers(), 3*(len(d.cluster.list("Node"))-1)
 		for _, pod := range servers {
 			err = cmp.Or(err, expect(pod.is("Ready") && !pod.deleted(), "%s is %s, and not ready", pod.id(), pod.text("status", "phase")))
 			places[pod.text("spec", "nodeName")+pod.text("metadata", "labels", classLabel)] = true
 		}
-		if err = cmp.Or(err, expect(len(servers) == 9 && len(places) == 9, "%d servers run in %d places", len(servers), len(places))); err != nil {
+		if err = cmp.Or(err, expect(len(servers) == count && len(places) == count, "%d servers run in %d places", len(servers), len(places))); err != nil {
 			lastChange = time.Now()
 			return err
 		}
@@ -177,20 +178,10 @@ func (d databaseScenario) expectAllNotes() {
 
 func isMissing(err error) bool { return err != nil && err.Error() == "404 " }
 
-// command runs the plugin as the user does. A stand-in for the provider gives it the cluster's credentials.
 func (d databaseScenario) command(args ...string) {
 	d.Helper()
-	folder := filepath.Dir(d.kubeconfig)
-	if args[0] != "backup" {
-		args = append(args, "--connect-to", loadBalancerAddress, "--ca-file", write(filepath.Join(folder, "acme.crt"), acmeRoot()))
-	}
-	cmd := exec.Command(*plugin, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = d.root, os.Stdout, os.Stdout
-	cmd.Env = append(os.Environ(), "INFERADB_PROVIDER="+testdata("provider"), "CLUSTER_KUBECONFIG="+d.kubeconfig,
-		"SOPS_AGE_KEY_FILE="+filepath.Join(folder, "person.age"), "PATH="+filepath.Join(*build, "bin")+":"+os.Getenv("PATH"),
-		"GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.com", "GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.com")
-	if err := cmd.Run(); err != nil {
-		d.Fatalf("flux inferadb %v: %v", args, err)
+	if err := d.user.run(loadBalancerAddress, args...); err != nil {
+		d.Fatal(err)
 	}
 }
 

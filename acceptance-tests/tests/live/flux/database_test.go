@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -20,7 +21,9 @@ const (
 	databaseCluster     = "qa-nyc1"
 	notesHost           = "notes.example.com"
 	gitURL              = "https://git.example.com/deploy.git"
-	bucketHost          = "sfo3.digitaloceanspaces.com"
+	bucketRegion        = "sfo3"
+	bucketHost          = bucketRegion + ".digitaloceanspaces.com"
+	digitalOceanTeam    = "11111111-1111-4111-8111-111111111111"
 	bucketKey           = "backup"
 	bucketAddress       = "10.5.0.8"
 	loadBalancerAddress = "10.5.0.9"
@@ -38,52 +41,80 @@ func TestDatabase(t *testing.T) {
 		t.Skip("`make test-operator` starts it")
 	}
 	c := newOfflineCluster(t)
-	person := c.newAgeKey("person.age")
-	root := c.generateRepository(func(tree string) { addOverlays(tree, "staging", "offline", "pebble", "database") },
-		[]string{"init", databaseEnvironment, "--profile=staging", "--cloud=digitalocean", "--components=monitoring,rate-limits,foundationdb",
-			"--digitalocean-team=11111111-1111-4111-8111-111111111111", "--secret-recipients=" + person, "--git-url=" + gitURL,
-			"--domain=example.com", "--allowed-client-cidrs=10.0.0.0/8", "--admin-cidrs=192.0.2.0/24", "--no-lock"},
-		[]string{"create", "app", "notes", "--image=example.com/notes:1", "--port=8080", "--health=/ready", "--host=" + notesHost, "--database", "--user=65532"})
-	c.readSettings(root, databaseCluster)
+	root := c.generateDatabaseEnvironment(nil, "rate-limits")
 	write(c.path("hosts"), fmt.Appendf(nil, "%s %s\n%s %s\n", bucketAddress, bucketHost, loadBalancerAddress, notesHost))
 
-	nodes := []*realNode{c.startOffline(c.databaseImages(), map[string]string{"external-secrets": suppliedFile("external-secrets-chart")})}
-	check(c.patch(c.get("Node", "", "node"), object{"metadata": object{"labels": object{controlPlaneRole: "", "inferadb.com/pool": "general"}}}))
-	for i := range c.region.number("worker_pools", "database", "count") {
-		nodes = append(nodes, c.startFurtherNode(fmt.Sprint("database-", i+1), fmt.Sprint("10.5.0.", i+3), "database",
-			c.region.texts("worker_pools", "database", "taints")...))
+	first := c.startDatabasePlatform(c.databaseImages(filepath.Join(*repository, "examples/database-app/app.py")), "general")
+	nodes := &pool{c: c}
+	for range c.region.number("worker_pools", "database", "count") {
+		nodes.grow()
 	}
-	for _, node := range c.list("Node") {
-		check(c.patch(node, object{"metadata": object{"labels": object{zoneLabel: c.region.text("region")}}}))
-	}
-	c.rebootOnRequest(nodes)
-	c.standIn("PersistentVolumeClaim", c.provision)
-	c.standIn("ResourceSet.fluxcd.controlplane.io", c.copyConfigMaps)
+	nodes.playTerraform(root)
+	c.rebootOnRequest(append([]*realNode{first}, nodes.nodes...))
 	c.startLoadBalancer("443", "")
-	c.serveOperatorSource()
-	ca := newAuthority()
-	account := object{"api_key": bucketKey, "secret": c.startBucket(c.settings.text("FDB_BACKUP_BUCKET"), c.region.text("backup_region"))}
-	clusterKey := c.writeSecrets(root, person, "notes", map[string]object{
-		"foundationdb-ca":    {"certificate": ca.pem, "key": pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(ca.key))})},
-		"bucket-nyc1-backup": {"credentials": encode(object{"accounts": object{"@" + bucketHost: account}})},
-	})
-	c.bootstrapWithSecrets(root, clusterKey)
+	addAddress(bucketAddress)
+	clusterKey := c.writeSecrets(root, "notes", databaseSecrets(c.startBuckets(bucketAddress, bucketRegion, c.settings.text("FDB_BACKUP_BUCKET")), "nyc1"))
+	c.bootstrapWithSecrets(root, c.publishDeployment(root), clusterKey)
 	c.startACME([]string{notesHost})
+	c.newUser(root)
 	c.deployAndTest(root)
 }
 
-// bootstrapWithSecrets starts Flux with the key for the SOPS files. The repository in root gets Flux' source as `origin`.
-func (c *cluster) bootstrapWithSecrets(root string, clusterKey []byte) {
-	origin := c.bootstrap(root, func(s *source) {
-		for _, folder := range []string{"environments", "secrets"} {
-			check(os.CopyFS(filepath.Join(s.dir, folder), os.DirFS(filepath.Join(root, folder))))
-		}
-	})
-	c.install("kubectl", newObject("v1", "Secret", fluxNamespace, "secret-store-key", object{"data": object{"age.agekey": clusterKey}}))
+// generateDatabaseEnvironment returns a user's repository with the app `notes`. The commands run between `init` and `create app`.
+func (c *cluster) generateDatabaseEnvironment(overlays []string, component string, commands ...[]string) string {
+	create := []string{"create", "app", "notes", "--image=example.com/notes:1", "--port=8080", "--health=/ready", "--host=" + notesHost, "--database", "--user=65532"}
+	first := []string{"init", databaseEnvironment, "--profile=staging", "--cloud=digitalocean", "--components=monitoring,foundationdb," + component,
+		"--digitalocean-team=" + digitalOceanTeam, "--secret-recipients=" + c.newAgeKey("person.age"), "--git-url=" + gitURL,
+		"--domain=example.com", "--allowed-client-cidrs=10.0.0.0/8", "--admin-cidrs=192.0.2.0/24", "--no-lock"}
+	prepare := func(tree string) {
+		addOverlays(tree, "staging", append([]string{"offline", "pebble", "database"}, overlays...)...)
+	}
+	root := c.generateRepository(prepare, slices.Concat([][]string{first}, commands, [][]string{create})...)
+	c.readSettings(root, databaseCluster)
+	return root
+}
+
+// startDatabasePlatform starts Kubernetes with a control-plane node that is also in a pool, and the stand-ins that the database needs.
+func (c *cluster) startDatabasePlatform(images map[string]image, pool string) *realNode {
+	node := c.startOffline(images, map[string]string{"external-secrets": suppliedFile("external-secrets-chart")})
+	labels := object{controlPlaneRole: "", "inferadb.com/pool": pool, zoneLabel: c.region.text("region")}
+	check(c.patch(c.get("Node", "", "node"), object{"metadata": object{"labels": labels}}))
+	c.standIn("PersistentVolumeClaim", c.provision)
+	c.standIn("ResourceSet.fluxcd.controlplane.io", c.copyConfigMaps)
+	c.serveOperatorSource()
+	return node
+}
+
+// databaseSecrets returns a new CA for the database, and the key of each region for the buckets.
+func databaseSecrets(bucketSecret string, regions ...string) map[string]object {
+	ca := newAuthority()
+	key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(ca.key))})
+	secrets := map[string]object{"foundationdb-ca": {"certificate": ca.pem, "key": key}}
+	for _, region := range regions {
+		accounts := object{"@" + bucketHost: object{"api_key": bucketKey, "secret": bucketSecret}}
+		secrets["bucket-"+region+"-backup"] = object{"credentials": encode(object{"accounts": accounts})}
+	}
+	return secrets
+}
+
+// publishDeployment pushes the repository in root to a Git server, which becomes its `origin`.
+func (c *cluster) publishDeployment(root string) *source {
+	origin := c.newSource(root, c.fluxInstance(root).at("spec", "sync"))
+	origin.git(root, "add", "--all")
+	origin.git(root, "checkout-index", "--all", "--force", "--prefix="+origin.dir+"/")
+	origin.publish()
 	origin.git(root, "remote", "add", "origin", gitURL)
 	origin.git(root, "config", "url."+origin.dir+".insteadOf", gitURL)
 	origin.git(root, "fetch", "origin", "main")
+	origin.git(root, "symbolic-ref", "HEAD", "refs/heads/main")
 	origin.git(root, "reset", "FETCH_HEAD")
+	return origin
+}
+
+// bootstrapWithSecrets starts Flux with the key for the SOPS files.
+func (c *cluster) bootstrapWithSecrets(root string, origin *source, clusterKey []byte) {
+	c.bootstrapFrom(root, origin)
+	c.install("kubectl", newObject("v1", "Secret", fluxNamespace, "secret-store-key", object{"data": object{"age.agekey": clusterKey}}))
 }
 
 // copyConfigMaps plays flux-operator for the ResourceSets that give apps the cluster file.
@@ -112,14 +143,15 @@ func (c *cluster) serveOperatorSource() {
 	serveHTTP(c.t, operatorGitAddress, gitBackend(filepath.Dir(s.dir)).ServeHTTP)
 }
 
-// startBucket starts an S3 server with the backups' bucket. It returns the secret of bucketKey.
-func (c *cluster) startBucket(name, region string) string {
-	addAddress(bucketAddress)
+// startBuckets starts an S3 server with these buckets. It returns the secret of bucketKey.
+func (c *cluster) startBuckets(address, region string, names ...string) string {
 	certificate, key := authority.files(bucketHost)
 	secret := rand.Text()
-	check(os.MkdirAll(c.path("buckets", name), 0o700))
+	for _, name := range names {
+		check(os.MkdirAll(c.path("buckets", name), 0o700))
+	}
 	check(os.MkdirAll(c.path("versions"), 0o700))
-	c.serve("versitygw", "--access="+bucketKey, "--secret="+secret, "--region="+region, "--port="+bucketAddress+":443",
+	c.serve("versitygw", "--access="+bucketKey, "--secret="+secret, "--region="+region, "--port="+address+":443",
 		"--cert="+write(c.path("bucket.crt"), certificate), "--key="+write(c.path("bucket.key"), key), "--quiet",
 		"posix", "--versioning-dir="+c.path("versions"), c.path("buckets"))
 	return secret
@@ -132,7 +164,8 @@ func (c *cluster) newAgeKey(file string) string {
 }
 
 // writeSecrets writes the SOPS files that `flux inferadb bootstrap` would for one app, and returns the clusters' age key.
-func (c *cluster) writeSecrets(root, person, app string, secrets map[string]object) []byte {
+func (c *cluster) writeSecrets(root, app string, secrets map[string]object) []byte {
+	person := strings.TrimSpace(string(must(c.run("age-keygen", "-y", "person.age"))))
 	clusters, ofApp := c.newAgeKey("clusters.age"), c.newAgeKey("app.age")
 	clusterKey := []byte(read(c.path("clusters.age")))
 	notes := map[string]any{"cluster": clusters, "key-" + app: ofApp}
@@ -144,6 +177,9 @@ func (c *cluster) writeSecrets(root, person, app string, secrets map[string]obje
 	}
 	encrypt(".cluster-key", "cluster", object{"key": clusterKey}, person)
 	secrets["dns"] = object{"token": []byte("unused")}
+	for _, region := range regionNames {
+		secrets["bucket-"+region+"-etcd"] = object{"id": []byte("unused"), "secret": []byte("unused")}
+	}
 	secrets["key-"+app] = object{"key": []byte(read(c.path("app.age")))}
 	for name, data := range secrets {
 		encrypt("/"+name+".yaml", name, data, person+","+clusters)

@@ -19,12 +19,23 @@ const (
 
 // bootstrap does what `flux inferadb bootstrap` and flux-operator do, and returns the source that Flux syncs.
 func (c *cluster) bootstrap(root string, edits ...func(*source)) *source {
-	directory := filepath.Join(root, "flux/clusters", c.name)
-	instance := parse(read(directory, "flux-system/flux-instance.yaml"))[0]
-	s := c.newSource(root, instance.at("spec", "sync"))
+	s := c.newSource(root, c.fluxInstance(root).at("spec", "sync"))
 	for _, edit := range edits {
 		edit(s)
 	}
+	s.publish()
+	c.bootstrapFrom(root, s)
+	return s
+}
+
+func (c *cluster) fluxInstance(root string) object {
+	return parse(read(root, "flux/clusters", c.name, "flux-system/flux-instance.yaml"))[0]
+}
+
+// bootstrapFrom does the same for a source that has the files.
+func (c *cluster) bootstrapFrom(root string, s *source) {
+	directory, instance := filepath.Join(root, "flux/clusters", c.name), c.fluxInstance(root)
+	s.sync = instance.at("spec", "sync")
 	c.defineFlux()
 
 	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"), instance)
@@ -34,9 +45,7 @@ func (c *cluster) bootstrap(root string, edits ...func(*source)) *source {
 		c.install("kubectl", newObject("v1", "Secret", fluxNamespace, name, object{"data": credentials}))
 	}
 
-	s.publish()
 	c.startFlux(instance, s)
-	return s
 }
 
 func (c *cluster) defineFlux() {

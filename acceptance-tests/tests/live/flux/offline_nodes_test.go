@@ -16,6 +16,7 @@ const rebootRequest = "flux-live.inferadb.com/reboot"
 // realNode has its own kubelet and containerd. All nodes share the network, and the pods' bridge.
 type realNode struct {
 	name        string
+	address     string
 	flags       []string // of its kubelet
 	stopKubelet func()
 }
@@ -54,7 +55,7 @@ func (c *cluster) startRealNode(name, address string, flags ...string) *realNode
 	check(wait.PollUntilContextTimeout(c.ctx, batch, *patience, true, func(context.Context) (bool, error) {
 		return strings.Contains(read(c.log(name+"-containerd")), "successfully booted"), nil
 	}))
-	node := &realNode{name: name, flags: append(flags, "--config="+name+"/kubelet.yaml", "--kubeconfig=kubeconfig", "--hostname-override="+name,
+	node := &realNode{name: name, address: address, flags: append(flags, "--config="+name+"/kubelet.yaml", "--kubeconfig=kubeconfig", "--hostname-override="+name,
 		"--address="+address, "--node-ip="+address, "--root-dir="+c.path(name, "kubelet"))}
 	c.startKubelet(node)
 	c.await(name+" is ready", func() error { return c.need("Node", "", name, "Ready") })

@@ -68,13 +68,17 @@ func (c *cluster) startOffline(images map[string]image, charts map[string]string
 
 // deployAndTest lets Flux install the charts. It then runs the scenarios, or keeps the cluster for TestTraffic.
 func (c *cluster) deployAndTest(root string) {
-	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=1s")
+	c.startHelmController()
 	if *keep {
 		<-c.ctx.Done()
 		c.t.Fatal(context.Cause(c.ctx))
 	}
 	c.awaitReady("")
 	runScenarios(c.t, root, c.path("kubeconfig"), nodeAddress+":30443", "")
+}
+
+func (c *cluster) startHelmController() {
+	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=1s")
 }
 
 // reportDatabase plays FoundationDB's operator without pods. The stand-in for the services has its own store.

@@ -30,7 +30,7 @@ func TestPostgres(t *testing.T) {
 	// Staging has the same database as production, and a smaller platform.
 	root := c.generateRepository(func(tree string) { addOverlays(tree, "staging", "offline", "pebble", "postgres") },
 		[]string{"init", "production", "--profile=staging", "--cloud=digitalocean", "--components=monitoring",
-			"--digitalocean-team=11111111-1111-4111-8111-111111111111", "--secret-recipients=" + person, "--git-url=" + gitURL,
+			"--digitalocean-team=" + digitalOceanTeam, "--secret-recipients=" + person, "--git-url=" + gitURL,
 			"--domain=example.com", "--allowed-client-cidrs=10.0.0.0/8", "--admin-cidrs=192.0.2.0/24", "--no-lock"})
 	g := c.newGuide(root)
 	g.follow(t, blocks(djangoGuide, "Create the app")...)
@@ -61,9 +61,10 @@ func TestPostgres(t *testing.T) {
 	check(c.define("*external-secrets.io"))
 	c.startExternalSecrets()
 	c.standIn("PersistentVolumeClaim", c.provision)
+	addAddress(bucketAddress)
 	// Spaces accepts the region that boto3 uses by default.
-	secret := c.startBucket(parse(read(folder, "cluster.yaml"))[0].text("apps", "shop", "backup_bucket", "name"), "us-east-1")
-	clusterKey := c.writeSecrets(root, person, "shop", map[string]object{
+	secret := c.startBuckets(bucketAddress, "us-east-1", parse(read(folder, "cluster.yaml"))[0].text("apps", "shop", "backup_bucket", "name"))
+	clusterKey := c.writeSecrets(root, "shop", map[string]object{
 		"bucket-nyc1-pg-shop": {"id": []byte(bucketKey), "secret": []byte(secret)},
 	})
 	// What `bootstrap` asks for.
@@ -71,9 +72,9 @@ func TestPostgres(t *testing.T) {
 	write(filepath.Join(root, "secrets/production.apps/shop/env.yaml"), must(c.run("sops", "--encrypt", "--encrypted-regex=^data$", "--output-type=yaml",
 		"--age="+person+","+string(must(c.run("age-keygen", "-y", "app.age"))[:len(person)]), write(c.path("secret.json"), encode(env)))))
 
-	c.bootstrapWithSecrets(root, clusterKey)
+	c.bootstrapWithSecrets(root, c.publishDeployment(root), clusterKey)
 	c.startACME([]string{shopHost})
-	c.serve("helm-controller", "--metrics-addr=0", "--health-addr=0", "--requeue-dependency=1s")
+	c.startHelmController()
 	c.awaitReady("")
 	s := newScenario(t, root, c.path("kubeconfig"), nodeAddress+":30443", "")
 	postgresScenario{s, &writer{host: shopHost}, g, c, nodes}.test(t)

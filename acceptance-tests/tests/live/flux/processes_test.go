@@ -15,15 +15,18 @@ import (
 // It ignores signals to the process group, after which kube-apiserver would keep waiting for etcd.
 const supervise = `trap "" HUP INT TERM; exec 3<&0; "$@" 3<&- & child=$!; { read -r _ <&3; kill -KILL "$child" 2>/dev/null; } >/dev/null 2>&1 & wait "$child"`
 
-// command returns a program of .build/bin that ignores the user's settings and clusters.
+// command returns a program of .build/bin, or one with an absolute path, that ignores the user's settings and clusters.
 func (c *cluster) command(ctx context.Context, name string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", supervise, "sh", filepath.Join(*build, "bin", name)}, args...)...)
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(*build, "bin", name)
+	}
+	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", supervise, "sh", name}, args...)...)
 	cmd.Dir = c.dir
 	cmd.Env = []string{
 		"PATH=" + filepath.Join(*build, "bin") + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + c.dir, "TMPDIR=" + c.dir, "KUBECONFIG=" + c.path("kubeconfig"),
 		"HELM_PLUGINS=" + c.path("helm-plugins"),
-		"PEBBLE_AUTHZREUSE=0", // each renewal needs a challenge
+		"PEBBLE_AUTHZREUSE=0",         // each renewal needs a challenge
 		"GOGC=400", "GOMEMLIMIT=3GiB", // less CPU time for more memory
 	}
 	cmd.Cancel = must(cmd.StdinPipe()).Close

@@ -45,6 +45,12 @@ type record struct {
 	err     error
 }
 
+func newClient(gateway string) *client {
+	c := &client{gateway: gateway, roots: x509.NewCertPool()}
+	c.http = c.from("10.5.1.1")
+	return c
+}
+
 // from returns a client that has an address, in the header that a load balancer sends.
 func (c *client) from(address string) *http.Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dial(ctx, address) }

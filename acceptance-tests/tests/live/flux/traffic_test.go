@@ -3,7 +3,6 @@ package live
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -49,16 +48,20 @@ type scenario struct {
 }
 
 func newScenario(t *testing.T, root, kubeconfig, gateway, registry string) scenario {
+	s := connect(t, root, kubeconfig, gateway)
+	s.registry, s.pager = registry, startPager(t)
+	return s
+}
+
+// connect returns a scenario without a pager.
+func connect(t *testing.T, root, kubeconfig, gateway string) scenario {
 	c := &cluster{t: t, config: must(clientcmd.BuildConfigFromFlags("", kubeconfig))}
 	c.ctx, c.stop = context.WithCancelCause(t.Context())
 	c.config.QPS, c.config.WarningHandler = -1, rest.NoWarnings{}
 	c.client = must(dynamic.NewForConfig(c.config))
 	c.builtIn = restmapper.NewDiscoveryRESTMapper(must(restmapper.GetAPIGroupResources(must(discovery.NewDiscoveryClientForConfig(c.config)))))
 
-	s := scenario{T: t, cluster: c, root: root, kubeconfig: kubeconfig, registry: registry, pager: startPager(t), start: time.Now()}
-	s.client = &client{gateway: gateway, roots: x509.NewCertPool()}
-	s.client.http = s.client.from("10.5.1.1")
-	return s
+	return scenario{T: t, cluster: c, root: root, kubeconfig: kubeconfig, client: newClient(gateway), start: time.Now()}
 }
 
 func runScenarios(t *testing.T, root, kubeconfig, gateway, registry string) {

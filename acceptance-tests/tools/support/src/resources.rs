@@ -7,6 +7,8 @@ pub const RESOURCES: [&str; 2] = ["cpu", "memory"];
 /// The releases with a pod on every node.
 pub const DAEMONS: [&str; 2] = ["alloy", "node-exporter"];
 
+const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
+
 /// Parses a Kubernetes quantity into thousandths.
 pub fn quantity(value: &Json) -> u64 {
     let text = value
@@ -52,6 +54,22 @@ pub fn requests(value: &Json, resource: &str) -> u64 {
         }
         _ => 0,
     }
+}
+
+/// Like [`requests`], without what a `nodeSelector` keeps on the control plane.
+pub fn requests_on_workers(value: &Json, resource: &str) -> u64 {
+    fn strip(value: &mut Json) {
+        let selects = |it: &Json| it["nodeSelector"][CONTROL_PLANE].is_string();
+        if selects(value) || selects(&value["global"]) {
+            // Trivy's server and scans are not the operator's pods.
+            *value = json!({ "trivy": value["trivy"] });
+        } else if let Some(fields) = value.as_object_mut() {
+            fields.values_mut().for_each(strip);
+        }
+    }
+    let mut value = value.clone();
+    strip(&mut value);
+    requests(&value, resource)
 }
 
 /// Returns what a node has left for the tree's pods, in thousandths. `facts` are those of its

@@ -72,6 +72,9 @@ EtcdSnapshotOverdue:
 ExternalSecretNotSynced:
   fires: externalsecret_status_condition = 1
   silent: externalsecret_status_condition = 1 for 10m
+FluxCannotFetch:
+  fires: flux_resource_info{kind="GitRepository"} = 1
+  silent: flux_resource_info{kind="GitRepository"} = 1 for 2h
 FluxResourceNotReady:
   fires: flux_resource_info{ready="Unknown", suspended="False"} = 1
   silent: flux_resource_info{ready="Unknown", suspended="False"} = 1 for 15m

@@ -201,7 +201,7 @@ backup bucket denied:
 Git token expired:
   duration: 35m
   active:
-    - flux_resource_info{ready="False", suspended="False"} = 1
+    - flux_resource_info{kind="Kustomization", ready="False", suspended="False"} = 1
   warnings: [FluxResourceNotReady]
 etcd quorum lost:
   duration: 15m
