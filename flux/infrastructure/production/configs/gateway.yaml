@@ -12,5 +12,5 @@ spec:
         container:
           resources:
             requests:
-              cpu: 500m
+              cpu: 100m # Envoy Gateway's default. There is no limit, so a busy Envoy gets more
               memory: 512Mi
