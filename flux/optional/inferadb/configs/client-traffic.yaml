@@ -16,6 +16,7 @@ spec:
     alpnProtocols: [h2, http/1.1]
   connection:
     connectionLimit:
+      maxConnectionDuration: 1m
       # Ends slow uploads: a route's `requestTimeout` only starts after the last byte. Only the routes of streams set their own
       # duration, because Envoy then ignores their `requestTimeout` (`FilterUtility::finalTimeout`).
       maxStreamDuration: 15s

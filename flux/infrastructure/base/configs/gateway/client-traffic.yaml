@@ -19,6 +19,10 @@ spec:
     escapedSlashesAction: KeepUnchanged
   headers:
     withUnderscoresAction: Allow
+  connection:
+    connectionLimit:
+      # After a failover, a busy client would otherwise keep its connection to the old region. Running requests are not cut.
+      maxConnectionDuration: 1m
   timeout:
     http:
       requestHeadersReceivedTimeout: 10s
