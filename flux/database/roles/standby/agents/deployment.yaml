@@ -158,6 +158,16 @@ spec:
         # Not an init container: `fdbdr abort` must also work while Tailscale is down.
         - name: tailscale
           image: docker.io/tailscale/tailscale:v1.102.3
+          # A router from this region's time as the active one keeps its routes while it is offline. Without these rules, which come
+          # before Tailscale's, the agents would look for their own database behind that router.
+          command: [sh, -ec]
+          args:
+            - |
+              ip rule flush priority 2500
+              for own in ${POD_CIDR} $(sed -n 's/^nameserver //p' /etc/resolv.conf); do
+                ip rule add to "$own" priority 2500 lookup main
+              done
+              exec containerboot
           env:
             - name: CLIENT_SECRET
               valueFrom:
