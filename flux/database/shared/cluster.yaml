@@ -4,11 +4,6 @@ metadata:
   name: inferadb-fdb
   namespace: inferadb
 spec:
-  # A drain can evict a node's log server while the guard holds back its storage server. If the log server is a coordinator, the
-  # guard waits until the operator has chosen another. Log servers stay eligible, or no storage server could be replaced.
-  coordinatorSelection:
-    - { processClass: storage, priority: 10 }
-    - { processClass: log, priority: 0 }
   processCounts: # one of each class on every node
     storage: ${FDB_NODES}
     log: ${FDB_NODES}
