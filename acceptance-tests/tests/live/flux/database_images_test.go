@@ -29,6 +29,8 @@ func (c *cluster) databaseImages(app string) map[string]image {
 		"/var/fdb/version":                                    write(c.path("version"), []byte(version+"\n")),
 		"/etc/pki/tls/certs/ca-bundle.crt":                    write(c.path("public.crt"), authority.pem),
 	}
+	// The agent runs in this image. The published one has the C runtime that it needs.
+	maps.Copy(foundationDB, librariesOf(*agentProgram))
 	for _, name := range []string{"fdb-kubernetes-monitor", "fdbserver", "fdbcli"} {
 		foundationDB["/usr/bin/"+name] = suppliedFile(name)
 	}

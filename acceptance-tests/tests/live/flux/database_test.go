@@ -61,9 +61,9 @@ func TestDatabase(t *testing.T) {
 }
 
 // generateDatabaseEnvironment returns a user's repository with the app `notes`. The commands run between `init` and `create app`.
-func (c *cluster) generateDatabaseEnvironment(overlays []string, component string, commands ...[]string) string {
+func (c *cluster) generateDatabaseEnvironment(overlays []string, components string, commands ...[]string) string {
 	create := []string{"create", "app", "notes", "--image=example.com/notes:1", "--port=8080", "--health=/ready", "--host=" + notesHost, "--database", "--user=65532"}
-	first := []string{"init", databaseEnvironment, "--profile=staging", "--cloud=digitalocean", "--components=monitoring,foundationdb," + component,
+	first := []string{"init", databaseEnvironment, "--profile=staging", "--cloud=digitalocean", "--components=monitoring,foundationdb," + components,
 		"--digitalocean-team=" + digitalOceanTeam, "--secret-recipients=" + c.newAgeKey("person.age"), "--git-url=" + gitURL,
 		"--domain=example.com", "--allowed-client-cidrs=10.0.0.0/8", "--admin-cidrs=192.0.2.0/24", "--no-lock"}
 	prepare := func(tree string) {

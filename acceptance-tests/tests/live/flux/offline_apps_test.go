@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"k8s.io/client-go/tools/clientcmd"
 )
 
 // The addresses of Pebble and of the API for DNS challenges, as in testdata/pebble/configs.yaml.
@@ -118,7 +120,7 @@ func (c *cluster) startACME(hosts []string, patches ...string) {
 	}
 	values := release.at("values")
 	start := sync.OnceFunc(func() {
-		c.serve("cert-manager", "-kubeconfig=kubeconfig", "-nameserver", nodeAddress+":53", "-config", write(c.path("cert-manager.json"), encode(values.at("config"))),
+		c.serve("cert-manager", "-kubeconfig="+c.kubeconfigOf("cert-manager", "cert-manager"), "-nameserver", nodeAddress+":53", "-config", write(c.path("cert-manager.json"), encode(values.at("config"))),
 			fmt.Sprint("-dns01-recursive-nameservers-only=", values["dns01RecursiveNameserversOnly"] == true))
 	})
 	c.standIn("Node", func(object) error {
@@ -144,4 +146,14 @@ func acmeRoot() []byte {
 	root := must(unverified.Get("https://" + acmeRootAddress + "/roots/0")).Body
 	defer root.Close()
 	return must(io.ReadAll(root))
+}
+
+// kubeconfigOf returns a file with an admin's rights and the name of a service account, which admission policies can ask for.
+func (c *cluster) kubeconfigOf(namespace, account string) string {
+	config := must(clientcmd.LoadFromFile(c.path("kubeconfig")))
+	for _, user := range config.AuthInfos {
+		user.Impersonate = "system:serviceaccount:" + namespace + ":" + account
+		user.ImpersonateGroups = []string{"system:masters"}
+	}
+	return write(c.path(account+".kubeconfig"), must(clientcmd.Write(*config)))
 }

@@ -21,7 +21,7 @@ import (
 const registryAddress = "127.0.0.1:5000"
 
 // The programs of this machine that scripts and probes call. Every image has them.
-const utilities = "bash cat cp curl date dirname env grep head jq mktemp mv ncat openssl paste rm sed seq sh sleep test timeout tini touch tr wget"
+const utilities = "bash cat cp curl date dirname env grep head jq mktemp mv ncat openssl paste rm sed seq sh sleep test timeout tini touch tr true wget"
 
 // image has programs and other files by their path in the image.
 type image struct {

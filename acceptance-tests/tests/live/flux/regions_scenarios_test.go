@@ -29,9 +29,11 @@ type regionsScenario struct {
 }
 
 func (r *regionsScenario) test(t *testing.T) {
-	r.T = t
+	r.T, r.start = t, time.Now()
 	go r.writer.run(t.Context(), r.client)
 	r.awaitTransfer()
+	// Flux is ready up to a minute before the kubelet has given the cluster file to the pods.
+	r.awaitMetric("tor1", "has a database", "max(fdb_database_available) == 1")
 	r.command("replicate", databaseEnvironment, "tor1", "--yes")
 	r.awaitCopyIn("tor1")
 
@@ -73,9 +75,13 @@ func (r *regionsScenario) awaitTransfer() {
 // awaitCopyIn waits until a standby has a complete copy, with a heartbeat from after the call.
 func (r *regionsScenario) awaitCopyIn(region string) {
 	const query = "max(fdb_dr_complete_copy) == 1 and max(fdb_status_timestamp_seconds - fdb_heartbeat_age_seconds) > %d"
-	start := time.Now().Unix()
-	r.eventually(region+" has a current copy", func() error {
-		samples, err := r.regions[region].query(fmt.Sprintf(query, start))
+	r.awaitMetric(region, "has a current copy", fmt.Sprintf(query, time.Now().Unix()))
+}
+
+// awaitMetric waits until a query to a region's Prometheus has a result.
+func (r *regionsScenario) awaitMetric(region, state, query string) {
+	r.eventually(region+" "+state, func() error {
+		samples, err := r.regions[region].query(query)
 		return cmp.Or(err, expect(samples != nil, "it has not"))
 	})
 }
@@ -148,10 +154,7 @@ func (r *regionsScenario) testLostRegion() {
 	go direct.run(r.Context(), r.regions["nyc1"].client)
 	run("ip link set nyc1 master " + internetBridge)
 	returned := time.Now()
-	r.eventually("nyc1 has locked itself", func() error {
-		samples, err := r.regions["nyc1"].query("max(fdb_fenced) == 1 and max(fdb_database_locked) == 1")
-		return cmp.Or(err, expect(samples != nil, "it has not"))
-	})
+	r.awaitMetric("nyc1", "has locked itself", "max(fdb_fenced) == 1 and max(fdb_database_locked) == 1")
 	r.command("replicate", databaseEnvironment, "nyc1", "--yes")
 	r.awaitCopyIn("nyc1")
 	served := direct.notes()

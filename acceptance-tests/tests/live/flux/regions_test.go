@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/tools/clientcmd"
 )
@@ -46,7 +47,7 @@ func TestRegions(t *testing.T) {
 	for _, region := range regionNames {
 		nodes = append(nodes, "--set=regions."+region+".worker_pools.database.count=1")
 	}
-	root := c.generateDatabaseEnvironment([]string{"paging", "regions"}, "tailscale",
+	root := c.generateDatabaseEnvironment([]string{"paging", "regions"}, "rate-limits,tailscale",
 		[]string{"init", databaseEnvironment, "--region=tor1", "--backup-region=sfo3", "--no-lock"},
 		append([]string{"init", databaseEnvironment, "--force", "--no-lock", "--set=database.redundancy=single"}, nodes...))
 
@@ -98,9 +99,10 @@ func (c *cluster) startRegion(region, setupFile string) {
 func (c *cluster) connectToRegions(u user) *regionsScenario {
 	r := &regionsScenario{user: u, regions: map[string]scenario{}, pager: startPager(c.t), writer: &writer{host: notesHost}}
 	r.client = newClient(publicAddress + ":443")
+	start := time.Now()
 	for _, region := range regionNames {
 		authorityFile, kubeconfig := c.path("shared", region+".crt"), c.path("shared", region+".kubeconfig")
-		scenario{T: c.t}.eventually(region+" is ready", func() error {
+		scenario{T: c.t, start: start}.eventually(region+" is ready", func() error {
 			if c.ctx.Err() != nil {
 				c.t.Fatal(context.Cause(c.ctx))
 			}
@@ -139,6 +141,8 @@ func TestRegion(t *testing.T) {
 	images := c.databaseImages(testdata("bank.py"))
 	images["tailscale"] = c.tailscaleImage()
 	c.startDatabasePlatform(images, "database")
+	c.install("kubectl", parse(read(testdata("small-requests.yaml")))...)
+	c.exposeDNS()
 	check(c.define("tailscale.com"))
 	c.standIn("Connector.tailscale.com", c.runConnector)
 	c.bootstrapWithSecrets(shared.Root, &source{c: c, url: shared.GitURL, password: shared.GitPassword}, shared.ClusterKey)
@@ -158,4 +162,20 @@ func (c *cluster) occupyFluxDeployments() {
 		pod := restrictedPod(object{"app": name}, object{"name": "manager", "image": "pause", "securityContext": object{"runAsUser": 65534}})
 		c.install("flux-operator", newWorkload("Deployment", fluxNamespace, name, 1, pod))
 	}
+}
+
+// exposeDNS gives CoreDNS, which runs outside of pods here, the address of Talos' Service. A standby asks it through the tailnet.
+func (c *cluster) exposeDNS() {
+	ports := []object{{"name": "dns", "protocol": "UDP", "port": 53}, {"name": "dns-tcp", "protocol": "TCP", "port": 53}}
+	c.install("talos",
+		newObject("v1", "Service", "kube-system", "kube-dns", object{"spec": object{"clusterIP": dnsAddress(c.region), "ports": ports}}),
+		newObject("discovery.k8s.io/v1", "EndpointSlice", "kube-system", "kube-dns", object{
+			"metadata":    object{"labels": object{"kubernetes.io/service-name": "kube-dns"}},
+			"addressType": "IPv4", "endpoints": []object{{"addresses": []string{nodeAddress}}}, "ports": ports,
+		}))
+}
+
+// dnsAddress returns the tenth address of a region's services.
+func dnsAddress(region object) string {
+	return strings.TrimSuffix(region.text("service_cidr"), "0/16") + "10"
 }

@@ -13,8 +13,7 @@ var tailnetHosts = []string{"controlplane.tailscale.com", "api.tailscale.com"}
 func (c *cluster) startTailnet(regions []object) {
 	approvers := object{}
 	for _, region := range regions {
-		dns := strings.TrimSuffix(region.text("service_cidr"), "0/16") + "10/32"
-		for _, route := range []string{region.text("pod_cidr"), dns} {
+		for _, route := range []string{region.text("pod_cidr"), dnsAddress(region) + "/32"} {
 			approvers[route] = []string{"tag:fdb-" + databaseEnvironment}
 		}
 	}
@@ -25,7 +24,7 @@ func (c *cluster) startTailnet(regions []object) {
 
 // tailscaleImage has the programs and the command of Tailscale's Dockerfile.
 func (c *cluster) tailscaleImage() image {
-	files := map[string]string{"/etc/ssl/certs/ca-certificates.crt": write(c.path("public.crt"), authority.pem)}
+	files := map[string]string{"/etc/ssl/certs/ca-certificates.crt": write(c.path("public.crt"), authority.pem), "/bin/ip": "/usr/bin/ip"}
 	for _, name := range []string{"containerboot", "tailscale", "tailscaled"} {
 		files["/bin/"+name] = filepath.Join(*build, "bin", name)
 	}
@@ -57,7 +56,7 @@ func (c *cluster) runConnector(connector object) error {
 			"containers":     container("tailscale", object{"env": variables}),
 		},
 	}
-	if err := c.create(connector, newWorkload("Deployment", "tailscale", "ts-"+connector.name(), connector.number("spec", "replicas"), pod)); err != nil {
+	if err := c.create(connector, newWorkload("Deployment", "tailscale", "ts-"+connector.name(), connector.number("spec", "replicas"), as[object](pod))); err != nil {
 		return err
 	}
 	ready := merged(condition("ConnectorReady", "ConnectorCreated", "", nil), object{"observedGeneration": connector.generation()})

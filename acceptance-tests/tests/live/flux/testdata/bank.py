@@ -19,22 +19,22 @@ database.options.set_transaction_timeout(2500)
 
 
 @fdb.transactional
-def transfer(transaction, name):
-    if transaction[TRANSFERS.pack((name,))].present():  # an earlier attempt has committed
+def transfer(tr, name):
+    if tr[TRANSFERS.pack((name,))].present():  # an earlier attempt has committed
         return
     source, target = random.sample(range(ACCOUNTS), 2)
     amount = random.randint(1, 100)
-    transaction.add(BALANCES.pack((source,)), struct.pack("<q", -amount))
-    transaction.add(BALANCES.pack((target,)), struct.pack("<q", amount))
-    transaction[TRANSFERS.pack((name,))] = fdb.tuple.pack((source, target, amount))
+    tr.add(BALANCES.pack((source,)), struct.pack("<q", -amount))
+    tr.add(BALANCES.pack((target,)), struct.pack("<q", amount))
+    tr[TRANSFERS.pack((name,))] = fdb.tuple.pack((source, target, amount))
 
 
 @fdb.transactional
-def audit(transaction):
+def audit(tr):
     """Returns the sum of the balances, whether the transfers explain each balance, and their names."""
-    balances = {BALANCES.unpack(key)[0]: struct.unpack("<q", value)[0] for key, value in transaction[BALANCES.range()]}
+    balances = {BALANCES.unpack(key)[0]: struct.unpack("<q", value)[0] for key, value in tr[BALANCES.range()]}
     total, names = sum(balances.values()), []
-    for key, value in transaction[TRANSFERS.range()]:
+    for key, value in tr[TRANSFERS.range()]:
         source, target, amount = fdb.tuple.unpack(value)
         balances[source] = balances.get(source, 0) + amount
         balances[target] = balances.get(target, 0) - amount
@@ -43,10 +43,10 @@ def audit(transaction):
 
 
 @fdb.transactional
-def fill(transaction, name):
+def fill(tr, name):
     """Writes 500 kB that cannot be compressed."""
     for index in range(50):
-        transaction[FILLING.pack((name, index))] = os.urandom(10_000)
+        tr[FILLING.pack((name, index))] = os.urandom(10_000)
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -5,7 +5,7 @@ patches:
     patch: |
       - { op: add, path: /spec/chart/metadata, value: { labels: { flux-live.inferadb.com/on-loopback: "true" } } }
   # They need the cloud or Talos.
-  - target: { kind: Deployment|DaemonSet, name: csi-.*|kubelet-serving-cert-approver }
+  - target: { kind: CronJob|Deployment|DaemonSet, name: csi-.*|etcd-snapshots|kubelet-serving-cert-approver }
     patch: |
       $patch: delete
       apiVersion: v1
