@@ -24,13 +24,18 @@ fn every_request_has_a_deadline_and_no_client_can_fill_a_pool() {
     assert_eq!(documented.len(), POLICIES.len());
     let listener = spec("prod-nyc1", "ClientTrafficPolicy", "inferadb");
     // It replaces the policy of the whole gateway. InferaDB keeps Envoy's strict defaults for requests.
-    let own = ["headers", "path", "targetRefs"];
+    let own = ["connection", "headers", "path", "targetRefs"];
     let general = spec("prod-nyc1", "ClientTrafficPolicy", "public");
     for (key, value) in general.as_object().unwrap() {
         assert!(
             own.contains(&key.as_str()) || listener[key] == *value,
             "{key}"
         );
+    }
+    // A client must follow a failover, even if it never pauses.
+    for policy in [&general, &listener] {
+        let limit = &policy["connection"]["connectionLimit"];
+        assert_eq!(limit["maxConnectionDuration"], "1m");
     }
     let default_duration = seconds(&listener["connection"]["connectionLimit"]["maxStreamDuration"]);
     for row in documented {
