@@ -74,12 +74,10 @@ impl Exercise<'_> {
         let regions = Regions::of_deployment(deployment).await?;
         self.return_home(&regions).await?;
         // Otherwise, the permanent region keeps every mutation for a standby that no longer exists.
-        self.perform(
-            &regions,
-            Request::EndDrill(Regions::name_of(&self.home.cluster)?),
-        )
-        .await?;
-        self.home.unpin().await
+        let home = Regions::name_of(&self.home.cluster)?;
+        self.perform(&regions, Request::EndDrill(home)).await?;
+        // Only this connection knows which pin the drill has left.
+        regions.get(home).await?.unpin().await
     }
 
     /// Makes the permanent region the active one, from any point of a drill and without loss.
