@@ -12,9 +12,6 @@ import (
 	"time"
 )
 
-// A DNS health check needs three answers, ten seconds apart, before it sends clients to a region that has returned.
-const healthCheckDelay = 20 * time.Second
-
 var fillMegabytes = flag.Int64("fill", 2000, "how many megabytes TestRegions/rates writes")
 
 // regionsScenario moves the database between the regions while the writer transfers money through the public name.
@@ -32,8 +29,6 @@ func (r *regionsScenario) test(t *testing.T) {
 	r.T, r.start = t, time.Now()
 	go r.writer.run(t.Context(), r.client)
 	r.awaitTransfer()
-	// Flux is ready up to a minute before the kubelet has given the cluster file to the pods.
-	r.awaitMetric("tor1", "has a database", "max(fdb_database_available) == 1")
 	r.command("replicate", databaseEnvironment, "tor1", "--yes")
 	r.awaitCopyIn("tor1")
 
@@ -149,7 +144,7 @@ func (r *regionsScenario) testLostRegion() {
 	r.audit(true)
 
 	// The gate only counts a minute without internet as an outage.
-	r.eventually("two minutes have passed", func() error { return expect(time.Since(r.start) > 2*time.Minute, "they have not") })
+	r.eventually("three minutes have passed", func() error { return expect(time.Since(r.start) > 3*time.Minute, "they have not") })
 	direct := &writer{host: notesHost}
 	go direct.run(r.Context(), r.regions["nyc1"].client)
 	run("ip link set nyc1 master " + internetBridge)
@@ -159,7 +154,7 @@ func (r *regionsScenario) testLostRegion() {
 	r.awaitCopyIn("nyc1")
 	served := direct.notes()
 	r.report("after its return, nyc1 has served %d transfers of a client that ignores DNS: %v", len(served), r.regions["nyc1"].client.since(returned))
-	if len(served) > 0 && served[len(served)-1].time.Sub(returned) > healthCheckDelay {
+	if len(served) > 0 {
 		r.Errorf("nyc1 has still served %s after its return", served[len(served)-1].time.Sub(returned))
 	}
 }

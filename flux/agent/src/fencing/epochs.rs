@@ -24,6 +24,10 @@ pub(crate) const HEADER: &str = "inferadb-epoch";
 const OWN: &str = "own";
 /// The start of the name of a file for each higher epoch.
 const HEARD: &str = "heard-";
+/// The file that a request through the gateway leaves for the region's own gate.
+const REACHED: &str = "reached";
+/// Envoy adds this header to each request.
+pub(crate) const GATEWAY_HEADER: &str = "x-forwarded-proto";
 
 /// A stamp with its signature, written as `STAMP.HMAC`.
 #[derive(Clone, Deserialize, Serialize)]
@@ -89,6 +93,8 @@ pub(crate) struct Answer {
     pub(crate) claim: Claim,
     /// How the claim of the request compares with it.
     pub(crate) verdict: Verdict,
+    /// Whether a request has come through the gateway since the region's own gate last asked.
+    pub(crate) is_reachable: bool,
 }
 
 /// The folder that both containers have.
@@ -137,7 +143,20 @@ impl Epochs {
                 let _ = std::fs::write(self.0.join(format!("{HEARD}{}", other.stamp)), "");
             }
         }
-        let claim = Claim::sign(stamp, secret);
-        serde_json::to_string(&Answer { claim, verdict }).ok()
+        let answer = Answer {
+            claim: Claim::sign(stamp, secret),
+            verdict,
+            is_reachable: self.note_reachability(headers),
+        };
+        serde_json::to_string(&answer).ok()
+    }
+
+    fn note_reachability(&self, headers: &HeaderMap) -> bool {
+        let file = self.0.join(REACHED);
+        if headers.contains_key(GATEWAY_HEADER) {
+            std::fs::write(file, "").is_ok()
+        } else {
+            std::fs::remove_file(file).is_ok()
+        }
     }
 }

@@ -125,6 +125,7 @@ fn describe(gate: Gate, reason: Reason, sight: &Sight) -> String {
         Reason::Locked => "the database is locked",
         Reason::Unavailable => "the database is unavailable",
         Reason::CutOff => "the internet is unreachable",
+        Reason::Isolated => "the region is isolated, and the standby may have been promoted",
         Reason::Unconfirmed => "the standby has not confirmed that it was not promoted",
         Reason::Free => "no region with newer or unrelated data serves the public name",
     };
@@ -178,6 +179,8 @@ impl Scout {
             self.outside.get(self.public.clone()).send(),
             exchange(&self.inside, &self.own_epoch, None)
         );
+        // Without an answer, nothing shows that the region is isolated.
+        let is_reachable = own.as_ref().is_none_or(|answer| answer.is_reachable);
         let own = own.map(|answer| answer.claim);
         let public = match response {
             Ok(response) => match response.headers().get(REGION_HEADER) {
@@ -194,7 +197,7 @@ impl Scout {
                 _ => Public::NoOtherRegion,
             },
             Err(_) if self.has_internet().await => Public::NoOtherRegion,
-            Err(_) => Public::CutOff,
+            Err(_) => Public::CutOff { is_reachable },
         };
         Sight {
             public,

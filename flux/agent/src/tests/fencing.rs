@@ -13,7 +13,7 @@ use test_server::Response;
 
 use super::played::{Pod, Program, expand};
 use crate::context::client::Hangs;
-use crate::fencing::epochs::{Answer, Claim, Epochs, HEADER};
+use crate::fencing::epochs::{Answer, Claim, Epochs, GATEWAY_HEADER, HEADER};
 use crate::fencing::gate::Gatekeeper;
 use crate::fencing::heartbeat::Heartbeat;
 use crate::http::{Server, serve};
@@ -312,6 +312,22 @@ async fn a_gate_without_the_internet_keeps_its_state() {
         .machine
         .set("PUBLIC_URL", "http://127.0.0.1:1/healthz");
     assert_eq!(regions.open_after(&[0]).await, REGIONS[..1]);
+}
+
+#[tokio::test]
+async fn a_gate_closes_while_nobody_can_reach_its_region() {
+    let regions = Regions::new("stamp=A.1.nyc1 standby=1", "");
+    let nyc1 = &regions.all[0];
+    regions.set_down("sfo1", true);
+    assert_eq!(regions.open_after(&[55; 7]).await, REGIONS[..1]);
+    regions.internet.lock().unwrap().is_cut_off = true;
+    let from_outside =
+        HeaderMap::from_iter([(GATEWAY_HEADER.parse().unwrap(), "https".parse().unwrap())]);
+    for _ in 0..3 {
+        nyc1.epochs().answer(&from_outside).unwrap();
+        assert_eq!(regions.open_after(&[55]).await, REGIONS[..1]);
+    }
+    assert_eq!(regions.open_after(&[55, 5]).await, [""; 0]);
 }
 
 #[tokio::test]

@@ -50,7 +50,10 @@ pub struct Sight {
 #[derive(Clone, Copy, Debug)]
 pub enum Public {
     /// Nothing on the internet answers.
-    CutOff,
+    CutOff {
+        /// Whether a request from outside has arrived since the last round.
+        is_reachable: bool,
+    },
     /// The gate's own region, or none.
     NoOtherRegion,
     /// Another region.
@@ -87,6 +90,8 @@ pub enum Reason {
     Unavailable,
     /// Without the internet, the state stays as it is.
     CutOff,
+    /// Nothing has passed in either direction for a minute, and a standby may have been promoted.
+    Isolated,
     /// After an outage, no standby has confirmed that it was not promoted.
     Unconfirmed,
     /// Nothing speaks against serving.
@@ -101,6 +106,8 @@ pub struct Gate {
     other_region: Option<Duration>,
     outage: Option<Duration>,
     online: Option<Duration>,
+    /// The last traffic to or from the internet.
+    contact: Option<Duration>,
 }
 
 impl Gate {
@@ -122,6 +129,7 @@ impl Gate {
             | Reason::OtherRegionServes
             | Reason::OtherRegionHasServed
             | Reason::OtherData
+            | Reason::Isolated
             | Reason::Locked
             | Reason::Unavailable => Some(false),
         };
@@ -132,6 +140,11 @@ impl Gate {
         let within = |limit, event: Option<Duration>| {
             event.is_some_and(|time| now.saturating_sub(time) < limit)
         };
+        let is_silent = matches!(sight.public, Public::CutOff { is_reachable } if !is_reachable);
+        // A new gate has not watched for a minute yet.
+        if !is_silent || self.contact.is_none() {
+            self.contact = Some(now);
+        }
         let is_established = sight.stamp.is_some_and(Stamp::is_established);
         if let Public::Other(peer) = sight.public
             && let Some(reason) = self.meet(&peer, is_established, now)
@@ -154,7 +167,11 @@ impl Gate {
             self.outage = Some(now);
             return reason;
         }
-        if matches!(sight.public, Public::CutOff) {
+        // No client arrives now. Those that arrive after the outage are faster than the next round.
+        if !within(MINUTE, self.contact) && sight.database == Some(Availability::Unconfirmed) {
+            return Reason::Isolated;
+        }
+        if matches!(sight.public, Public::CutOff { .. }) {
             return Reason::CutOff;
         }
         // The region may have been gone before the gate started, or while it was cut off.
@@ -319,13 +336,30 @@ mod tests {
         }
     }
 
-    #[test]
-    fn without_the_internet_only_the_database_changes_it() {
-        let cut_off = |database| Sight {
-            public: Public::CutOff,
+    fn offline(is_reachable: bool, database: Availability) -> Sight {
+        Sight {
+            public: Public::CutOff { is_reachable },
             database: Some(database),
             ..alone("A.1.nyc1")
-        };
+        }
+    }
+
+    #[test]
+    fn an_isolated_region_with_a_silent_standby_is_closed_before_it_returns() {
+        let mut watch = Watch::default();
+        watch.after(0, &alone("A.1.nyc1"));
+        // Only the NAT gateway has failed.
+        assert_eq!(watch.after(600, &offline(true, Unconfirmed)).1, Some(true));
+        assert_eq!(watch.after(59, &offline(false, Unconfirmed)).1, Some(true));
+        let isolated = watch.after(1, &offline(false, Unconfirmed));
+        assert_eq!(isolated, (Reason::Isolated, Some(false)));
+        assert_eq!(watch.after(5, &offline(true, Unconfirmed)).1, Some(false));
+        assert_eq!(watch.after(5, &alone("A.1.nyc1")).1, Some(true));
+    }
+
+    #[test]
+    fn without_the_internet_only_the_database_changes_it() {
+        let cut_off = |database| offline(false, database);
         let mut watch = Watch::default();
         assert_eq!(watch.after(0, &cut_off(Available)), (Reason::CutOff, None));
         watch.after(5, &alone("A.1.nyc1"));
