@@ -26,6 +26,12 @@ pub trait BackupApi: Send + Sync {
         ownership_id: &OwnershipId,
         force: bool,
     ) -> Result<()>;
+
+    /// Lists the account's buckets in all regions. Empty on a cloud whose replicas are no buckets
+    /// of their own.
+    async fn possible_replicas(&self) -> Result<Vec<String>> {
+        Ok(Vec::new())
+    }
 }
 
 /// Who can delete a locked version of an object.

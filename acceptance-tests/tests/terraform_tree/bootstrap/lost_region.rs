@@ -30,7 +30,8 @@ async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     );
     let first = format!(
         "--region {LOST} --region-name nyc1 --domain example.com --require-signatures=false \
-         --set subnet_routers=false --admin-cidrs 127.0.0.0/8 --set database.redundancy=single"
+         --set subnet_routers=false --admin-cidrs 127.0.0.0/8 --set database.redundancy=single \
+         --set deletion_protection=false"
     );
     add_region(&laptop, 0, "nyc1", &first).await;
     let second = format!("--region us-west-2 --backup-replica-region {LOST}");
@@ -83,6 +84,14 @@ async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     laptop.run(&format!("{bootstrap} secrets")).await.succeeds();
     let copy = laptop.secret("eu-central-1", "production/control").await;
     assert!(copy.contains("master_key") && copy == master_key);
+    let destroy = "flux inferadb destroy production --confirm production";
+    let remains = laptop.run(destroy).await.output;
+    let mut replicas = remains.lines().filter(|it| it.starts_with("replica of"));
+    let is_of_nyc1 = |line: &str| line.contains("nyc1-fdb-backup-replica-");
+    assert!(
+        replicas.next().is_some_and(is_of_nyc1) && replicas.next().is_none(),
+        "{remains}"
+    );
     let calls = laptop.sandbox.ledger().calls_after(before).into_iter();
     let to_lost: Vec<_> = calls
         .filter(|it| it.plane == Plane::Cloud && format!("{it:?}").contains(LOST))

@@ -36,6 +36,11 @@ pub(crate) async fn client(aws: &Aws, region: &str) -> Result<Client> {
 
 /// Lists the names of the account's buckets in a region.
 pub(crate) async fn names(aws: &Aws, region: &str) -> Result<Vec<String>> {
+    list(aws, region, Some(region)).await
+}
+
+/// Asks a region for the names of the account's buckets, in one region or in all.
+pub(crate) async fn list(aws: &Aws, region: &str, only_in: Option<&str>) -> Result<Vec<String>> {
     let client = &client(aws, region).await?;
     let buckets = pages(
         aws,
@@ -45,7 +50,7 @@ pub(crate) async fn names(aws: &Aws, region: &str) -> Result<Vec<String>> {
         |token| {
             client
                 .list_buckets()
-                .bucket_region(region)
+                .set_bucket_region(only_in.map(str::to_owned))
                 .max_buckets(PAGE)
                 .set_continuation_token(token)
                 .send()

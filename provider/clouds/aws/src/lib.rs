@@ -541,4 +541,8 @@ impl BackupApi for Aws {
     ) -> Result<()> {
         backup::delete(self, anchor_id, ownership_id, force).await
     }
+
+    async fn possible_replicas(&self) -> Result<Vec<String>> {
+        bucket::list(self, self.region(), None).await
+    }
 }

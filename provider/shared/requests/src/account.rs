@@ -25,6 +25,8 @@ requests! {
     } -> Account;
     /// Deletes a backup store that a destroy has kept, with its replicas in the same account.
     DeleteKeptBackups { bucket: String } -> ();
+    /// Lists the buckets in all regions, if a replica of backups is a bucket of its own.
+    ListPossibleReplicas {} -> Vec<String>;
     /// Lists the volumes of a cluster's claims, also after the cluster was deleted.
     ListVolumes { cluster: ClusterName } -> Vec<Volume>;
     /// Deletes some of these volumes by their IDs, unless a machine uses them.

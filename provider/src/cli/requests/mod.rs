@@ -65,6 +65,10 @@ async fn answer(connectors: Connectors, message: &Message) -> Result<Reply, Diag
             let cloud = connect(provider, location).await?;
             it.reply(kept_backups::delete(&*cloud, location, &it.bucket).await?)
         }
+        Message::Account(location, AccountRequest::ListPossibleReplicas(it)) => {
+            let buckets = connect(provider, location).await?.possible_replicas().await;
+            it.reply(buckets.map_err(|error| read_error("Cannot list the buckets", &error))?)
+        }
         Message::Account(location, AccountRequest::ListVolumes(it)) => {
             let cloud = connect(provider, location).await?;
             let volumes = volumes::list(&*cloud, location.descriptor(), &it.cluster).await;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clouds::CloudRegion;
 use inferadb_terminal::error::{Error, Result};
-use provider_requests::account::{DeleteKeptBackups, DescribeAccount};
+use provider_requests::account::{DeleteKeptBackups, DescribeAccount, ListPossibleReplicas};
 
 use super::Deployment;
 use crate::progress::Step;
@@ -64,6 +64,31 @@ pub(crate) async fn list(
             .filter(|it| it.is_kept && region.is_none_or(|region| it.region == region));
         buckets.extend(kept.map(|kept| (kept.name, place.clone())));
     }
+    Ok(buckets)
+}
+
+/// Returns the replicas whose backup store was in a lost region. No store leads to them any more.
+pub(super) async fn orphaned_replicas(deployment: &Deployment) -> Result<Vec<String>> {
+    let settings = deployment.settings();
+    let (Some(home), Some(prefix), Some(place), false) = (
+        deployment.environment.home(),
+        settings.bucket_prefix(),
+        deployment.places().pop_first(),
+        settings.lost_regions.is_empty(),
+    ) else {
+        return Ok(Vec::new());
+    };
+    let prefix = format!("{prefix}-{}-", deployment.name());
+    let stores = list(deployment, None).await?;
+    let place = location(home.cloud(), place);
+    let mut buckets = deployment
+        .provider
+        .ask(place, ListPossibleReplicas {})
+        .await?;
+    buckets.retain(|name| {
+        let source = name.rsplit_once("-replica-").map(|(source, _)| source);
+        source.is_some_and(|it| it.starts_with(&prefix) && !stores.contains_key(it))
+    });
     Ok(buckets)
 }
 

@@ -4,7 +4,7 @@ use inferadb_environment::Environment;
 use inferadb_terminal::error::Result;
 
 use super::remainder::Remainder;
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, kept_backups};
 
 pub(super) async fn remainders(deployment: &Deployment) -> Result<Vec<Remainder>> {
     let prices = deployment.read(Environment::prices).await?;
@@ -27,6 +27,9 @@ pub(super) async fn remainders(deployment: &Deployment) -> Result<Vec<Remainder>
         ("budget", "aws_budgets_budget", "name", 0.0),
     ];
     let mut remaining = Remainder::of_account(deployment, &kinds).await?;
+    for name in kept_backups::orphaned_replicas(deployment).await? {
+        remaining.push(Remainder::new("replica of a lost region", &name, 0.0));
+    }
     if let Some((domain, _)) = deployment.domain().zip(deployment.zone().await?) {
         let price = prices.get("month", "hosted_zone")?;
         remaining.push(Remainder::new("DNS zone", domain, price));
