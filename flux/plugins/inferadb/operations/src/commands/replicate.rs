@@ -16,13 +16,13 @@ use crate::procedures::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resum
 
 /// Make a region a standby of the one with the newest data.
 ///
-/// Use it after a promotion, after a restore, and for a new region. It saves the region's own data
-/// as a backup, empties its database, starts the replication, and waits for a current copy. A
-/// standby that already replicates stays as it is. If the command is interrupted, run it again: it
-/// resumes. To move the clients back afterwards, run `flux inferadb failover`.
+/// Use `replicate` after a promotion, after a restore, and for a new region. The command saves the
+/// region's data as a backup, empties the region's database, starts the replication, and waits for
+/// a current copy. A standby that already replicates is not changed. After an interruption, run the
+/// command again to resume. To move the clients back afterwards, run `flux inferadb failover`.
 ///
-/// Exit codes: 0 for success, 2 if a check or a step fails or you cancel, 3 if it cannot reach a
-/// server.
+/// Exit codes: 0 for success, 2 if a check or a step fails or you cancel, 3 if a server is
+/// unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Replicate to the region that was active before an outage
@@ -70,7 +70,12 @@ pub(crate) async fn run(args: &ReplicateArgs) -> Result<Status> {
     if args.abort {
         return abort::run(session, &args.common, "replicate").await;
     }
-    let mut proposal = session.propose().await?;
+    let mut proposal = match session.propose().await {
+        Err(_) if regions.await_new_databases(args.common.timeout).await? => {
+            session.propose().await?
+        }
+        proposal => proposal?,
+    };
     let Some(&Stake::Follows(standby, data)) = proposal.plan.stakes.first() else {
         return Err(Error::new("the plan names no standby")
             .next("This is a bug in the plugin. Please report it."));

@@ -46,6 +46,14 @@ impl<'a> Database<'a> {
         State::parse(&self.run(&[PROGRAM, "state", self.file, region]).await?)
     }
 
+    /// Whether the cluster file is still empty. The kubelet gives the operator's file to the pods up
+    /// to a minute after a new database is ready.
+    pub(crate) async fn has_empty_file(&self) -> bool {
+        let command = ["test", "-s", self.file];
+        let answer = self.api.exec(self.container, &command, TIMEOUT).await;
+        answer.is_err_and(|error| error.kind() == ErrorKind::Exit(1))
+    }
+
     /// Returns `status json`.
     pub(crate) async fn status(&self) -> Result<Json> {
         let output = self.fdbcli("status json").await?;

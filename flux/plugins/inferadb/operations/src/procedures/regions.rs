@@ -13,10 +13,12 @@ use tokio::time::Instant;
 use super::clients;
 use super::region::Region;
 use super::snapshot::{ClusterReading, DatabaseReading, Reading, Snapshot, no_cluster};
+use super::wait::until;
 use crate::database::{Database, State};
 use crate::deployment::Deployment;
 use crate::duration::before;
 use crate::inventory::{self, Cluster, Fleet};
+use crate::progress::Step;
 
 /// The timeout for a region that did not answer last time. It is short because every step of a
 /// promotion observes again, and so waits this long for a lost region.
@@ -130,6 +132,23 @@ impl Regions {
     pub(crate) fn answering(&self) -> impl Iterator<Item = &Region> {
         let sites = self.sites.values().filter(|site| !site.is_silent.get());
         sites.filter_map(|site| site.region.get())
+    }
+
+    /// Waits for the databases that were silent because they have only just been created. Returns
+    /// whether there was one.
+    pub(crate) async fn await_new_databases(&self, patience: Duration) -> Result<bool> {
+        let mut has_waited = false;
+        let silent = self.sites.values().filter(|site| site.is_silent.get());
+        for region in silent.filter_map(|site| site.region.get()) {
+            let database = region.database();
+            if database.has_empty_file().await {
+                let step = Step::start(format!("Waiting for the database of {}", region.name()));
+                let has_file = async || Ok(!database.has_empty_file().await);
+                until(&step, patience, "its cluster file is empty", has_file).await?;
+                has_waited = true;
+            }
+        }
+        Ok(has_waited)
     }
 
     pub(super) fn dns(&self, name: Name) -> Result<&str> {

@@ -16,6 +16,15 @@ fn a_new_region_gets_a_copy() {
 }
 
 #[test]
+fn it_waits_until_a_new_region_has_its_cluster_file() {
+    let world = World::new(2);
+    world.databases().sites[SFO1].empty_file_checks = 2;
+    let run = world.run(REPLICATE).exits(0);
+    run.says("Waiting for the database of prod-sfo1");
+    assert_eq!(world.writes(SFO1), [0]);
+}
+
+#[test]
 fn the_way_back_keeps_all_commits() {
     let world = World::promoted();
     // The checkout still has the roles from before the failover.

@@ -49,6 +49,8 @@ pub(crate) struct Database {
     pub(super) restores: BTreeMap<String, Restore>,
     /// Whether the last program has asked for the progress of a restore.
     pub(super) is_watched: bool,
+    /// The cluster file stays empty for this many checks.
+    pub(crate) empty_file_checks: usize,
     /// What its gate remembers of its start.
     pub(super) gate: Gate,
     /// Milliseconds by which its clock is ahead.

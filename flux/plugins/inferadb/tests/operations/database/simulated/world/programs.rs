@@ -38,9 +38,14 @@ impl Databases {
                 .find(|word| word.starts_with("/var/run/fdb/"))
                 .unwrap_or(&""),
         )?;
+        if self.sites[site].empty_file_checks > 0 {
+            self.sites[site].empty_file_checks -= usize::from(words[0] == "test");
+            return require(false, "Connection string invalid (2104)");
+        }
         let was_watched = site == pod && std::mem::take(&mut self.sites[site].is_watched);
         match words {
             [PROGRAM, ..] => self.answer(pod, site, Request::try_parse_from(words).unwrap()),
+            ["test", "-s", "/var/run/fdb/cluster-file"] => Ok(String::new()),
             ["test", "-s", _] => require(self.copies_back(pod), ""),
             ["date", _] => Ok(self.clock(pod).to_string()),
             ["fdbcli", .., "status json"] => Ok(self.status(site).to_string()),
