@@ -54,8 +54,23 @@ pub(crate) struct ImageRepository {
 }
 
 impl ImageRepository {
+    /// Returns the repository from which nodes pull a tag. Nodes ask the mirror first, without
+    /// credentials.
+    pub(crate) fn for_nodes(
+        name: &str,
+        tag: &str,
+        mirror: Option<&str>,
+        authorization: Option<Secret>,
+    ) -> Result<Self> {
+        let mirror = mirror.map(|name| Self::new(name, None)).transpose()?;
+        match mirror.filter(|it| matches!(it.manifest(tag), Ok(Some(_)))) {
+            Some(mirror) => Ok(mirror),
+            None => Self::new(name, authorization),
+        }
+    }
+
     /// As with Docker, only a registry on loopback has no TLS.
-    pub(crate) fn new(name: &str, authorization: Option<Secret>) -> Result<Self> {
+    fn new(name: &str, authorization: Option<Secret>) -> Result<Self> {
         let scheme = if name.starts_with("127.0.0.1:") {
             "http"
         } else {
@@ -253,6 +268,21 @@ mod tests {
             ["index", "single", "missing"].map(read),
             [Some("amd64".to_owned()), Some("arm64".to_owned()), None]
         );
+    }
+
+    #[test]
+    fn images_are_checked_where_nodes_pull_them() {
+        let tagged = |path, text: &str| serve(vec![(path, text.to_owned())]);
+        let mirror = format!("{}/hub/a", tagged("/v2/hub/a/manifests/1", "mirror"));
+        let registry = format!("{}/a", tagged("/v2/a/manifests/2", "registry"));
+        for (name, tag, expected) in [
+            ("127.0.0.1:1/a", "1", "mirror"),
+            (&registry, "2", "registry"),
+        ] {
+            let repository = ImageRepository::for_nodes(name, tag, Some(&mirror), None).unwrap();
+            let manifest = repository.manifest(tag).unwrap().unwrap();
+            assert_eq!(manifest, expected.as_bytes());
+        }
     }
 
     #[test]

@@ -32,7 +32,11 @@ pub(crate) async fn check(deployment: &Deployment, clusters: &[&Cluster]) -> Res
             " ARCHITECTURE=amd64"
         };
         let build = format!("make agent-image REPOSITORY=REPOSITORY TAG={tag}{architecture}");
-        match blocking(move || ImageRepository::new(&name, None)?.manifest(&tag)).await {
+        let mirror = deployment.settings().mirrored(&name);
+        let manifest = blocking(move || {
+            ImageRepository::for_nodes(&name, &tag, mirror.as_deref(), None)?.manifest(&tag)
+        });
+        match manifest.await {
             Ok(Some(_)) => {}
             Ok(None) => {
                 let problem =

@@ -47,8 +47,12 @@ async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Re
         let reference = format!("{}:{}", image.name, image.tag);
         let environment = deployment.name().to_owned();
         let authorization = authorization.clone();
-        let architectures =
-            blocking(move || inspect(&image, &environment, authorization, needs_signature)).await?;
+        let mirror = deployment.settings().mirrored(&image.name);
+        let architectures = blocking(move || {
+            let mirror = mirror.as_deref();
+            inspect(&image, mirror, &environment, authorization, needs_signature)
+        });
+        let architectures = architectures.await?;
         // Docker builds for the user's own processor by default. This is only a warning, because
         // AWS also has machine types with ARM.
         if !(deployment.is_on_docker()
@@ -76,6 +80,7 @@ async fn check_all(deployment: &Deployment, authorization: Option<Secret>) -> Re
 /// Returns the architectures of an image that the clusters can use.
 fn inspect(
     image: &Image,
+    mirror: Option<&str>,
     environment: &str,
     authorization: Option<Secret>,
     needs_signature: bool,
@@ -86,24 +91,26 @@ fn inspect(
         Some(_) => "the secret `registry` cannot read it",
         None => "is not public",
     };
-    let repository = ImageRepository::new(name, authorization)?;
     // Nodes ignore the tag in `TAG@DIGEST`.
     let reference = tag
         .split_once('@')
         .map_or(tag.as_str(), |(_, digest)| digest);
+    // Kyverno reads signatures from the registry itself.
+    let mirror = mirror.filter(|_| !needs_signature);
+    let repository = ImageRepository::for_nodes(name, reference, mirror, authorization)?;
     let manifest = repository.manifest(reference)?.ok_or_else(|| {
         Error::new(format!("the image {name}:{tag} does not exist or {reason}")).next(format!(
-            "Push it as {PAGES}/docs/deploy/images.md describes, or run `{init} --image-tag \
-             {service}=TAG`."
+            "Push the image as {PAGES}/docs/deploy/images.md describes, or run `{init} \
+             --image-tag {service}=TAG`."
         ))
     })?;
     // This only checks that a signature exists. Kyverno verifies the signer.
     if needs_signature && !repository.has_referrers(&manifest)? {
         return Err(Error::new(format!(
-            "the image {name}:{tag} has no signature, so {environment} would refuse it"
+            "the image {name}:{tag} has no signature, so {environment} would refuse the image"
         ))
         .next(format!(
-            "Sign it as {PAGES}/docs/reference/supply-chain.md describes, or run `{init} \
+            "Sign the image as {PAGES}/docs/reference/supply-chain.md describes, or run `{init} \
              --require-signatures=false`."
         )));
     }

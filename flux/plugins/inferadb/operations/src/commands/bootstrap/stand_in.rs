@@ -22,15 +22,16 @@ pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
     let settings = deployment.settings().clone();
     let Some((repository, tag)) = blocking(move || Ok(find(&settings))).await? else {
         print_note(&format!(
-            "no stand-in for the services was found. To build it, see \
+            "no stand-in for the services was found. To build the stand-in, see \
              {PAGES}/docs/deploy/images.md."
         ));
         return Ok(false);
     };
     let name = deployment.name().to_owned();
     print_note(&format!(
-        "a stand-in can serve requests until you have the images. {STAND_IN_CAUTION} To use it, run `flux \
-         inferadb init {name} --image-repository {repository} --image-tag {tag}`."
+        "a stand-in can serve requests until you have the images. {STAND_IN_CAUTION} To use the \
+         stand-in, run `flux inferadb init {name} --image-repository {repository} --image-tag \
+         {tag}`."
     ));
     // `--yes` approves the plan. It does not approve replacing the user's images.
     if run.options.yes || run.options.dry_run || !std::io::stdin().is_terminal() {
@@ -62,7 +63,8 @@ fn find(settings: &Settings) -> Option<(String, String)> {
     };
     let is_complete = |repository: &String| {
         SERVICES.iter().all(|service| {
-            ImageRepository::new(&format!("{repository}/{service}"), None)
+            let name = format!("{repository}/{service}");
+            ImageRepository::for_nodes(&name, &tag, settings.mirrored(&name).as_deref(), None)
                 .and_then(|images| images.manifest(&tag))
                 .is_ok_and(|manifest| manifest.is_some())
         })
