@@ -38,11 +38,11 @@ async fn files_and_tools() {
     let laptop = with_trial().await;
     assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap prod").await, @"unknown environment `prod`. Use one of: trial. [2]");
     assert_snapshot!(refusal(&laptop, "mkdir ~/empty; flux inferadb bootstrap staging --repo ~/empty").await, @"this repository has no environments. Run `flux inferadb init staging` to create one. [2]");
-    assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap trial lon1").await, @"trial has no cluster in `lon1`. Use nyc1, or add it with `flux inferadb init trial --region`. [2]");
+    assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap trial lon1").await, @"trial has no cluster in `lon1`. Use nyc1, or add the region with `flux inferadb init trial --region`. [2]");
     assert_snapshot!(refusal(&laptop, &format!("INFERADB_PROVIDER=none {TRIAL}")).await, @"`none` is not a file. Correct or unset `INFERADB_PROVIDER`. [2]");
-    assert_snapshot!(refusal(&laptop, &format!("TF_BIN=none {TRIAL}")).await, @"cannot find Terraform or OpenTofu. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("TF_BIN=none {TRIAL}")).await, @"cannot find Terraform or OpenTofu. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to the program's path. [2]");
     laptop.install("old-terraform", "echo Terraform v1.9.8");
-    assert_snapshot!(refusal(&laptop, &format!("TF_BIN=old-terraform {TRIAL}")).await, @"Terraform 1.9.8 is too old. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("TF_BIN=old-terraform {TRIAL}")).await, @"Terraform 1.9.8 is too old. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to the program's path. [2]");
     assert_snapshot!(refusal(&laptop, &format!("{TRIAL} --age-key-file none")).await, @"cannot read `none`: No such file or directory (os error 2). Correct `--age-key-file`. [2]");
     let lock = std::fs::File::create(laptop.path(".inferadb/trial/lock")).unwrap();
     lock.lock().unwrap();
@@ -110,10 +110,10 @@ async fn git_and_images() {
         .run("flux inferadb init trial --image-tag control=v2")
         .await
         .succeeds();
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`environments/trial.applied/nyc1.yaml` and 2 other files differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
-    assert_snapshot!(refusal(&laptop, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`environments/trial.applied/nyc1.yaml` and 3 other files differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`environments/trial.applied/nyc1.yaml` and 2 other files differ from `main`, which Flux reads. Commit and push your changes to `main`, or run `git pull`. [2]");
+    assert_snapshot!(refusal(&laptop, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`environments/trial.applied/nyc1.yaml` and 3 other files differ from `main`, which Flux reads. Commit and push your changes to `main`, or run `git pull`. [2]");
     laptop.push().await;
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push it as https://github.com/inferadb/deploy/blob/main/docs/deploy/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push the image as https://github.com/inferadb/deploy/blob/main/docs/deploy/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
     laptop
         .run(&format!(
             "flux inferadb init trial --force --image-repository {}/private",
@@ -124,7 +124,7 @@ async fn git_and_images() {
     // `init` holds this change back, and `bootstrap` writes it once it finds no cluster.
     assert!(refusal(&laptop, TRIAL).await.contains("differ from `main`"));
     laptop.push().await;
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push it as https://github.com/inferadb/deploy/blob/main/docs/deploy/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push the image as https://github.com/inferadb/deploy/blob/main/docs/deploy/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
     let colleague = format!(
         "(git clone -q {} ~/second; cd ~/second; git commit -q --allow-empty -m Other; git push \
          -q)",
@@ -163,5 +163,5 @@ async fn secrets() {
             .await
             .unwrap()
     );
-    assert_snapshot!(refusal(&laptop, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add it to the store. This command never changes an existing secret. [2]");
+    assert_snapshot!(refusal(&laptop, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add the property to the store. This command never changes an existing secret. [2]");
 }

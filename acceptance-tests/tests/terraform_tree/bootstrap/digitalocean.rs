@@ -378,7 +378,7 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
         .await
         .succeeds();
     laptop.push().await;
-    assert_fails(&laptop, &bootstrap, "need its master key").await;
+    assert_fails(&laptop, &bootstrap, "need the secret's master key").await;
     laptop
         .run(&format!("{destroy} --delete-backups"))
         .await

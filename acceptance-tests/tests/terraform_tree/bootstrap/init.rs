@@ -336,5 +336,5 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
     let mut session = laptop.spawn_on_terminal(check).await;
     session.answer("Create it? [y/N]", "y").await;
     let output = session.finish().await.succeeds();
-    assert!(output.contains("was revoked") && output.contains("Revoke it, unless"));
+    assert!(output.contains("was revoked") && output.contains("Revoke that key, unless"));
 }

@@ -98,7 +98,9 @@ impl Staging {
     /// Follows the advice for the lock of a run that was killed elsewhere.
     async fn unlock(&self) {
         let output = self.apply("").await.output;
-        let (_, advice) = output.split_once("If it was killed, run `").expect(&output);
+        let (_, advice) = output
+            .split_once("If that run was killed, run `")
+            .expect(&output);
         let [command, _, folder, ..] = advice.split('`').collect::<Vec<_>>()[..] else {
             panic!("{advice}")
         };

@@ -15,8 +15,8 @@ use inferadb_terminal::{Status, output};
 /// Deploy and operate InferaDB. Build, check and compare the clusters of a Flux repository offline,
 /// as Flux 2.9 does.
 ///
-/// Exit codes: 0 for success, 1 if the command finds problems, 2 if it fails, 3 if it cannot reach
-/// a server.
+/// Exit codes: 0 for success, 1 if the command finds problems, 2 if it fails, 3 if a server is
+/// unreachable.
 #[derive(Debug, Parser)]
 #[command(
     name = "flux-inferadb",

@@ -59,7 +59,8 @@ impl Draft {
             // The file can exist although Git does not list it, and a new draft would overwrite it.
             if root.join(&file).symlink_metadata().is_ok() {
                 return Err(EnvironmentError::Usage(format!(
-                    "`{file}` is a link, or Git ignores it. Make it a file that Git tracks."
+                    "`{file}` is a link, or is ignored by Git. Use a regular file that Git \
+                     tracks."
                 )));
             }
             return Ok(None);

@@ -23,7 +23,7 @@ const VOLUME_GROUP: u32 = 1000;
 /// What the user chooses about a new app.
 #[derive(Args, Clone, Debug)]
 pub struct NewApp {
-    /// Name of the app and of its namespace, such as `shop`
+    /// Name of the app and of the app's namespace, such as `shop`
     #[arg(value_name = "NAME")]
     pub name: String,
     /// Image with a tag or a digest, such as `ghcr.io/stefanprodan/podinfo:6.9.0`
@@ -50,7 +50,7 @@ pub struct NewApp {
     /// Variable whose secret value `bootstrap` or `apply` asks for; can be repeated
     #[arg(long = "secret", value_name = "VARIABLE", value_delimiter = ',')]
     pub secrets: Vec<String>,
-    /// Give it a PostgreSQL database in `DATABASE_URL`, and add the component `postgres`
+    /// Give the app a PostgreSQL database in `DATABASE_URL`, and add the component `postgres`
     #[arg(long)]
     pub postgres: bool,
     /// Mount a volume of 10 GiB at this path. The app then has one pod
@@ -62,7 +62,7 @@ pub struct NewApp {
     /// Region that runs it [default: the active region]
     #[arg(long, conflicts_with = "database")]
     pub region: Option<String>,
-    /// Connect it to the environment's FoundationDB
+    /// Connect the app to the environment's FoundationDB
     #[arg(long)]
     pub database: bool,
 }
@@ -81,7 +81,7 @@ impl Draft {
         check_value(&["apps"], &json!({ name: entry })).map_err(usage)?;
         if !self.values["apps"][name].is_null() || self.tree.has_folder(&folder) {
             return Err(usage(format!(
-                "{} already has the app `{name}`. Change it in the environment's file and in \
+                "{} already has the app `{name}`. Change the app in the environment's file and in \
                  `{folder}`, or choose another name.",
                 self.name
             )));

@@ -23,8 +23,8 @@ pub struct NewRegion {
     /// Cloud of the region [default: that of the home, or else aws, or docker in the profile dev]
     #[arg(long, value_parser = clouds())]
     pub cloud: Option<ProviderType>,
-    /// The cloud's name of the region, such as `eu-central-1`. An existing environment gets it as
-    /// a further region [default: one near New York]
+    /// The cloud's name of the region, such as `eu-central-1`. In an existing environment, this
+    /// option adds a region [default: one near New York]
     #[arg(long)]
     pub region: Option<String>,
     /// Name of the region in the environment [default: a short name, such as `fra1`]
@@ -124,8 +124,8 @@ impl Draft {
                 return Ok(None);
             }
             return Err(usage(format!(
-                "{} already has a different region `{name}`. Change it in the environment's file, \
-                 or pass another `--region-name`.",
+                "{} already has a different region `{name}`. Change the region in the \
+                 environment's file, or pass another `--region-name`.",
                 self.name
             )));
         }

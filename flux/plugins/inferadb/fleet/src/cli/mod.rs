@@ -28,10 +28,9 @@ pub enum Command {
 
 /// Print the objects that Flux would apply to each cluster.
 ///
-/// Objects are grouped by Kustomization, in the order in which Flux applies them. The objects of a
-/// Helm release are printed after its HelmRelease, if helm and the chart are available on this
-/// machine. If a Kustomization fails to build, the others are still printed, and the exit code
-/// is 1.
+/// Objects are grouped by Kustomization, in Flux' order. The objects of a Helm release are printed
+/// after the HelmRelease, if helm and the chart are available on this machine. If a Kustomization
+/// fails to build, the others are still printed, and the exit code is 1.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Print the objects of one cluster
@@ -48,11 +47,12 @@ pub enum Command {
 pub struct BuildArgs {
     #[command(flatten)]
     pub(crate) clusters: ClusterArgs,
-    /// Kustomization, ResourceSet or HelmRelease to show, with all that it creates; can be repeated
+    /// Kustomization, ResourceSet or HelmRelease to show, including the created objects; can be
+    /// repeated
     #[arg(long, value_name = "[[KIND/]NAMESPACE/]NAME")]
     pub(crate) only: Vec<String>,
     /// Output format: YAML documents, a JSON document that also contains errors, the images of
-    /// all containers, or the files that each object came from, in the order in which they applied
+    /// all containers, or the files that each object came from, in the order of their use
     #[arg(long, short, value_enum, default_value_t = BuildOutput::Yaml)]
     pub(crate) output: BuildOutput,
     #[command(flatten)]
@@ -71,9 +71,9 @@ pub(crate) enum BuildOutput {
 
 /// Print the dependency graph of each cluster.
 ///
-/// The graph shows Kustomizations and Helm releases. It links each one to the Kustomization that
-/// creates it, and to its dependencies (`dependsOn`). The exit code is 1 if a Kustomization fails
-/// to build, or if dependencies are missing or form a cycle.
+/// The graph shows Kustomizations and Helm releases. The links show which Kustomization creates
+/// which, and the dependencies (`dependsOn`). The exit code is 1 if a Kustomization fails to build,
+/// or if dependencies are missing or form a cycle.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Print the graphs of all clusters as trees
@@ -102,9 +102,10 @@ pub(crate) enum GraphOutput {
 /// Show what a change does to each cluster.
 ///
 /// Compares the objects that Flux applies before and after the change. New findings of `validate`
-/// and updates that the API server rejects come first. Deleted objects follow, starting with those
-/// that hold data. Values of Secrets are masked. Changed files whose effect is unknown are listed as
-/// not compared. Network access that the change opens or closes is listed after the objects.
+/// and updates that the API server rejects come first. Deleted objects follow, starting with the
+/// objects that hold data. Values of Secrets are masked. Changed files whose effect is unknown are
+/// listed as not compared. Network access that the change opens or closes is listed after the
+/// objects.
 ///
 /// One revision, or `OLD...NEW`, shows what a merge would do: the comparison starts at the merge
 /// base. Two revisions are compared as they are.
@@ -131,7 +132,8 @@ pub struct DiffArgs {
     /// Cluster to compare; can be repeated [default: all]
     #[arg(long = "cluster", value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
-    /// Kustomization, ResourceSet or HelmRelease to show, with all that it creates; can be repeated
+    /// Kustomization, ResourceSet or HelmRelease to show, including the created objects; can be
+    /// repeated
     #[arg(long, value_name = "[[KIND/]NAMESPACE/]NAME")]
     pub(crate) only: Vec<String>,
     /// Output format
@@ -172,7 +174,8 @@ pub(crate) enum DiffOutput {
 /// The rules cover builds, references, variables, versions, network policies and schemas. Each
 /// finding names the file, the line and the next step. To waive a rule for an object, annotate the
 /// object with `waive.inferadb.com/RULE: REASON`. The exit code is 1 if there are findings that are
-/// not waived. With `--strict`, it is 2 if `flux inferadb schemas` has not downloaded the schemas.
+/// not waived. With `--strict`, the exit code is 2 if `flux inferadb schemas` has not downloaded
+/// the schemas.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Check all clusters, and list what could not be checked
@@ -195,21 +198,22 @@ pub struct ValidateArgs {
     #[arg(long, value_name = "PATH")]
     pub(crate) crd_location: Vec<PathBuf>,
     /// Report a finding if an object has no schema, or if this plugin cannot evaluate a CEL rule of
-    /// its CRD
+    /// the object's CRD
     #[arg(long)]
     pub(crate) require_schemas: bool,
-    /// Also check the strict rules. They are off by default because healthy clusters often violate
-    /// them. To always check them, set `strict: true` in `.flux-inferadb.yaml`
+    /// Also check the strict rules. These rules are off by default, because healthy clusters often
+    /// fail them. To always check these rules, set `strict: true` in `.flux-inferadb.yaml`
     #[arg(long)]
     pub(crate) strict: bool,
-    /// Rule to skip; can be repeated. To always skip a rule, add it to `skip-rules` in
+    /// Rule to skip; can be repeated. To always skip a rule, add the rule to `skip-rules` in
     /// `.flux-inferadb.yaml`
     #[arg(long, value_name = "RULE", value_delimiter = ',')]
     pub(crate) skip_rule: Vec<String>,
-    /// List waived findings too, with their reasons
+    /// List waived findings too, with the reasons
     #[arg(long)]
     pub(crate) waived: bool,
-    /// List the objects that a rule could not check, with the reasons. JSON output always has them
+    /// List the objects that a rule could not check, with the reasons. JSON output always includes
+    /// waived findings
     #[arg(long)]
     pub(crate) not_checked: bool,
     /// List the rules and exit

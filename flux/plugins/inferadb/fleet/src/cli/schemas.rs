@@ -8,11 +8,12 @@ use super::{ClusterArgs, RenderArgs};
 
 /// Download the schemas and charts of the versions that the clusters pin.
 ///
-/// The other commands then find them offline. Downloads the schemas of Kubernetes and Flux, the
-/// charts of Helm releases with their CustomResourceDefinitions, and the files in `schemas.crds` of
-/// `.flux-inferadb.yaml`. Run it again after you change a version: it only downloads what is
-/// missing, and looks up version ranges again. With `--download`, it includes the charts that other
-/// sources define. It uses HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR.
+/// The other commands then find the schemas offline. Downloads the schemas of Kubernetes and Flux,
+/// the charts of Helm releases with the charts' CustomResourceDefinitions, and the files in
+/// `schemas.crds` of `.flux-inferadb.yaml`. Run the command again after you change a version. The
+/// command only downloads what is missing, and looks up version ranges again. `--download` adds the
+/// charts that other sources define. The downloads use HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and
+/// SSL_CERT_DIR.
 ///
 /// Exit codes: 0 for success, 2 if the command fails, 3 if a server cannot be reached.
 #[derive(Args, Debug)]
@@ -25,8 +26,8 @@ use super::{ClusterArgs, RenderArgs};
 pub struct SchemasArgs {
     #[command(flatten)]
     pub(crate) clusters: ClusterArgs,
-    /// Folder to write to. Other commands read it if $INFERADB_SCHEMA_DIR names it
-    /// [default: $INFERADB_SCHEMA_DIR, or `schemas` in the cache]
+    /// Folder to write to. Other commands read the folder that $INFERADB_SCHEMA_DIR names [default:
+    /// $INFERADB_SCHEMA_DIR, or `schemas` in the cache]
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,
     /// Kubernetes version of all clusters [default: `schemas.kubernetes` in `.flux-inferadb.yaml`,

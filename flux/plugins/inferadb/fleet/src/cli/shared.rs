@@ -27,8 +27,8 @@ pub(crate) struct RenderArgs {
     #[command(flatten)]
     pub(crate) repository: RepositoryArgs,
     /// YAML file with Secrets and other objects that are not in Git. The file can also set
-    /// post-build variables, as `NAME: VALUE`. To always read a file of the repository, add it to
-    /// `vars` in `.flux-inferadb.yaml`
+    /// post-build variables, as `NAME: VALUE`. To always read a file of the repository, add the
+    /// file to `vars` in `.flux-inferadb.yaml`
     #[arg(long, value_name = "FILE", help_heading = "Build options")]
     pub(crate) vars: Vec<PathBuf>,
     /// Value of a post-build variable whose ConfigMap or Secret (`substituteFrom`) is not in Git
@@ -89,7 +89,8 @@ pub(crate) struct ReleaseArgs {
     #[arg(long, value_name = "VERSION")]
     pub(crate) kube_version: Option<String>,
     /// Additional API versions that charts see, as GROUP/VERSION or GROUP/VERSION/KIND. Built-in
-    /// ones and those that the cluster's objects and rendered charts define are included
+    /// schemas are always included, and so are the schemas that the cluster's objects and rendered
+    /// charts define
     #[arg(long, value_name = "VERSION", value_delimiter = ',')]
     pub(crate) api_versions: Vec<String>,
 }
@@ -99,9 +100,9 @@ pub(crate) struct ReleaseArgs {
 pub(crate) enum RenderReleases {
     /// Do not render releases
     Never,
-    /// Render releases if helm and their chart are available on this machine
+    /// Render releases if helm and the chart are available on this machine
     Auto,
-    /// Render all releases, and report those that cannot be rendered as errors
+    /// Render all releases, and report an error for each release that cannot be rendered
     Always,
 }
 

@@ -35,8 +35,8 @@ enum Command {
 
 /// Show the times that can be restored.
 ///
-/// Exit codes: 0 if something can be restored, 1 if not, 2 if it cannot read the bucket, 3 if it
-/// cannot reach the cluster.
+/// Exit codes: 0 if something can be restored, 1 if not, 2 if the bucket cannot be read, 3 if the
+/// cluster is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb backup list production nyc1
@@ -61,7 +61,7 @@ struct ListArgs {
 ///
 /// The backup is continuous, so this needs no new snapshot, and usually takes less than a minute.
 ///
-/// Exit codes: 0 for success, 2 if the backup does not catch up, 3 if it cannot reach the cluster.
+/// Exit codes: 0 for success, 2 if the backup does not catch up, 3 if the cluster is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb backup now production nyc1")]

@@ -25,11 +25,11 @@ enum Kind {
     App(AppArgs),
 }
 
-/// Add an app to an environment's file, and write its manifests.
+/// Add an app to an environment's file, and write the app's manifests.
 ///
-/// The manifests go into `apps/ENVIRONMENT/NAME`. They are yours, and no command changes them again.
-/// They pass the cluster's policies. The app gets its namespace, names and certificate with
-/// `bootstrap` or `apply`.
+/// The manifests go into `apps/ENVIRONMENT/NAME`. The manifests are yours, and no command changes
+/// these files again. The manifests pass the cluster's policies. The app gets a namespace, host
+/// names and a certificate with `bootstrap` or `apply`.
 ///
 /// Exit codes: 0 for success, 2 if a value is invalid, or if the app exists.
 #[derive(Args, Debug)]

@@ -31,18 +31,19 @@ const CANARY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Make a standby the active region.
 ///
-/// If both regions run, it switches without loss. Otherwise, it shows how many seconds of data
-/// would be lost, asks, locks the old database if it can, and promotes the standby. It then pushes
-/// the commit that changes the roles, runs the smoke test, and waits for a new backup. It needs
-/// neither the old region nor Terraform's state. If it is interrupted, run it again: it resumes.
+/// If both regions run, `failover` switches without loss. Otherwise, `failover` shows how many
+/// seconds of data would be lost, asks, locks the old database if possible, and promotes the
+/// standby. The command then pushes the commit that changes the roles, runs the smoke test, and
+/// waits for a new backup. A failover needs neither the old region nor Terraform's state. After an
+/// interruption, run the command again to resume.
 ///
-/// With the home DigitalOcean, it also points the DNS record to the region. If it cannot, it
-/// continues, and prints the record to change.
+/// With the home DigitalOcean, `failover` also points the DNS record to the region. If that fails,
+/// the command continues, and prints the record to change.
 ///
 /// If `allowed_client_cidrs` does not admit this machine, the smoke test ends after `/healthz`.
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails or the DNS record has not changed, 2 if a
-/// check or a step fails or you cancel, 3 if it cannot reach a server.
+/// check or a step fails or you cancel, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # See what a failover would lose
@@ -75,10 +76,11 @@ pub struct FailoverArgs {
     /// Promote without locking the old database, which may answer but commit nothing
     #[arg(long)]
     no_lock: bool,
-    /// Continue although the standby is missing its secrets, its images or Flux' artifact
+    /// Continue although the standby is missing secrets, images or Flux' artifact
     #[arg(long)]
     allow_unready: bool,
-    /// Give up unrelated data with this identity. Its region is locked until it becomes a standby
+    /// Give up unrelated data with this identity. The region with the abandoned data stays locked
+    /// until `replicate` makes the region a standby
     #[arg(long, value_name = "IDENTITY")]
     discard: Vec<Identity>,
     /// Cancel the failover, and unlock the old database

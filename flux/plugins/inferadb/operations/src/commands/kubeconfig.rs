@@ -17,11 +17,11 @@ use crate::output::{OutputArgs, Report, count};
 use crate::progress::Step;
 use crate::provider::Provider;
 
-/// Add a cluster to your kubeconfig, and make it the current context.
+/// Add a cluster to your kubeconfig, and switch to the cluster's context.
 ///
-/// The file keeps its other contexts. An admin's context does not expire: kubectl renews its
-/// certificate with your credentials for the cloud. With `--group`, `--user` or `--static`, the file
-/// contains the certificate, and needs no such credentials.
+/// The other contexts in the file stay. An admin's context does not expire: kubectl renews the
+/// certificate with your credentials for the cloud. With `--group`, `--user` or `--static`, the
+/// file contains the certificate, and needs no such credentials.
 ///
 /// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
@@ -43,7 +43,7 @@ pub struct KubeconfigArgs {
     /// Name of the user in the audit log [default: your name in the cloud]
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Store an admin's certificate in the file, instead of renewing it
+    /// Store an admin's certificate in the file, instead of a command that renews the certificate
     #[arg(long = "static")]
     is_static: bool,
     /// Log in with the environment's `oidc`. kubectl needs the plugin `oidc-login`
@@ -54,10 +54,10 @@ pub struct KubeconfigArgs {
     file: Option<PathBuf>,
 }
 
-/// Add a cluster to your talosconfig, and make it the current context.
+/// Add a cluster to your talosconfig, and switch to the cluster's context.
 ///
-/// The file keeps its other contexts. The context expires after `--ttl`. Its default node is the
-/// first control-plane node.
+/// The other contexts in the file stay. The context expires after `--ttl`. The context's default
+/// node is the first control-plane node.
 ///
 /// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
@@ -83,7 +83,7 @@ pub struct TalosconfigArgs {
 struct CommonArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// How long the certificate is valid. It cannot be revoked
+    /// How long the certificate is valid. A certificate cannot be revoked
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = duration::parse)]
     ttl: Duration,
     #[command(flatten)]

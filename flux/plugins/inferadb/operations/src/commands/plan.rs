@@ -17,17 +17,19 @@ use crate::process::blocking;
 
 /// Show what the working tree would change in an environment.
 ///
-/// Compares with what is deployed, so it also shows what is merged but not applied. It reports the
-/// changed keys, Terraform's changes with the steps for nodes, Flux' objects, and the monthly cost.
-/// It works on any branch, changes nothing, and takes no lock on a state. Terraform runs the
-/// branch's code with your credentials, so only plan branches that you trust, or use `--offline`.
+/// Compares with what is deployed, so the plan also shows what is merged but not applied. The plan
+/// reports the changed keys, Terraform's changes with the steps for nodes, Flux' objects, and the
+/// monthly cost. The command works on any branch, changes nothing, and takes no lock on a state.
+/// Terraform runs the branch's code with your credentials, so only plan branches that you trust, or
+/// use `--offline`.
 ///
-/// With `--base`, as in the check of a pull request, it fails for a change that may lose data. A
-/// line `Accept-Data-Loss: NAMESPACE/NAME` in the message of a commit accepts that for one object.
+/// With `--base`, as in the check of a pull request, `plan` fails for a change that may lose data.
+/// A line `Accept-Data-Loss: NAMESPACE/NAME` in the message of a commit accepts that for one
+/// object.
 ///
 /// Exit codes: 0 for success, 1 if a changed object is predicted to fail or to lose data, or if
 /// there are changes and `--exit-code` is set, 2 if the command fails, or if objects were not compared without
-/// `--offline`, 3 if it cannot reach a server.
+/// `--offline`, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Preview a change
@@ -73,7 +75,7 @@ pub(super) struct ReportArgs {
     /// Also keep the report in one comment on the job's pull request, as `diff --comment` does
     #[arg(long)]
     comment: bool,
-    /// Also write the report as JSON, for `apply --plan`. It contains no secrets
+    /// Also write the report as JSON, for `apply --plan`. The report contains no secrets
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Exit with code 1 if there are changes, and fail if a node cannot be checked
@@ -180,7 +182,8 @@ async fn report(
     let is_own_head = args.base.is_none() && !environment.profile().is_on_cloud();
     if !is_own_head && !checkout.includes(base).await {
         preview.notes.push(format!(
-            "{base} has commits that this checkout lacks, so the plan undoes them. Merge it first."
+            "{base} has commits that this checkout does not have, so the plan undoes those \
+             commits. Merge {base} first."
         ));
     }
     // Without `--base`, a person or an approval decides before the apply.

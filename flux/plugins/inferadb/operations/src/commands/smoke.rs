@@ -11,14 +11,14 @@ use crate::process::blocking;
 use crate::progress::Step;
 use crate::smoke::{self, Target, TargetArgs};
 
-/// Check that a cluster serves InferaDB, through its public name.
+/// Check that a cluster serves InferaDB, through the public name.
 ///
 /// Verifies the certificate and the region that answers. Then gets a token from control, writes a
-/// relationship, and checks that the engine allows it and denies another. For that, it registers a
-/// temporary user, and deletes the user again.
+/// relationship, and checks that the engine allows that access and denies another access. The test
+/// registers a temporary user, and deletes the user again.
 ///
-/// Exit codes: 0 if all checks pass, 1 if one fails, 2 if the test cannot start, 3 if it needs the
-/// cluster's CA and cannot reach the Kubernetes API.
+/// Exit codes: 0 if all checks pass, 1 if one fails, 2 if the test cannot start, 3 if the test
+/// needs the cluster's CA and cannot reach the Kubernetes API.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Test a cluster
@@ -32,8 +32,8 @@ use crate::smoke::{self, Target, TargetArgs};
 pub struct SmokeArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// Also try the inputs to which InferaDB's images are known to give wrong answers. It fails for
-    /// each that is not among the environment's `accepted_bugs`
+    /// Also try the inputs to which InferaDB's images are known to give wrong answers. The test
+    /// fails for each bug that is not among the environment's `accepted_bugs`
     #[arg(long)]
     known_bugs: bool,
     #[command(flatten)]

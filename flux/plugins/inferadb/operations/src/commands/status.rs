@@ -21,11 +21,11 @@ const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
 /// Show how each cluster is doing, and why something is not ready.
 ///
-/// Prints one row for each cluster, its error budgets, and then its problems and firing alerts,
-/// with causes before their effects. LAG is how far the standby is behind, BACKUP the age of the
-/// latest point that can be restored, and CERTS the time until the first certificate expires. A
-/// cluster that does not answer is a row, too. Finally, it lists what a failover or a restore would
-/// lack today. The command changes nothing.
+/// Prints one row for each cluster, the error budgets, and then the problems and firing alerts,
+/// with causes before effects. LAG is how far the standby is behind, BACKUP the age of the latest
+/// point that can be restored, and CERTS the time until the first certificate expires. A cluster
+/// that does not answer is a row, too. Finally, `status` lists what is missing for a failover or a
+/// restore. The command changes nothing.
 ///
 /// Exit codes: 0 for success, 1 if `--exit-code` is set and a cluster is degraded, unreachable or
 /// not found, 2 if the command fails.
@@ -43,10 +43,10 @@ pub struct StatusArgs {
     /// Environment to show [default: all]
     #[arg(value_name = "ENV")]
     environment: Option<String>,
-    /// Region to show. The others are still read, to compare their data [default: all]
+    /// Region to show. The other regions are still read, to compare the data [default: all]
     #[arg(value_name = "REGION")]
     region: Option<String>,
-    /// Check again until you interrupt it. JSON then has one line for each check
+    /// Check again until you interrupt the command. JSON then has one line for each check
     #[arg(long, short)]
     watch: bool,
     /// Pause between the checks of `--watch`

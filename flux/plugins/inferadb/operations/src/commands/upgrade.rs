@@ -17,12 +17,12 @@ use crate::releases;
 
 /// Move an environment's files to another release, and show the plan.
 ///
-/// Sets `release` in the environment's file, and regenerates its files with the plugin of that
-/// release, which must be installed. It changes no size and no other environment. Clusters keep
-/// their release after the merge, until `apply` moves them.
+/// Sets `release` in the environment's file, and regenerates the environment's files with the
+/// plugin of that release, which must be installed. `upgrade` changes no size and no other
+/// environment. After the merge, clusters keep the old release until you run `apply`.
 ///
 /// Exit codes: 0 for success, 1 if there are changes and `--exit-code` is set, 2 if something was
-/// not compared or the command fails, 3 if it cannot reach a server.
+/// not compared or the command fails, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Move staging to a published release
@@ -37,7 +37,7 @@ pub struct UpgradeArgs {
     /// Region that gets the release [default: all]
     #[arg(value_name = "REGION")]
     region: Option<String>,
-    /// Version or commit of an installed release. It can be an earlier one
+    /// Version or commit of an installed release. An earlier release is allowed
     #[arg(long, value_name = "RELEASE")]
     to: String,
     #[command(flatten)]

@@ -21,7 +21,7 @@ pub(crate) struct DnsArgs {
     /// DNS server that finds the name servers of a domain [default: the first in /etc/resolv.conf]
     #[arg(long, value_name = "ADDRESS:PORT")]
     resolver: Option<SocketAddr>,
-    /// Do not wait for the delegation or the DNS records, because you have checked them yourself
+    /// Do not wait for the delegation or the DNS records, because you have checked DNS yourself
     #[arg(long)]
     skip_dns_check: bool,
 }

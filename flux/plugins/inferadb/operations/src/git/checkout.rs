@@ -63,7 +63,7 @@ impl Checkout<'_> {
             "`{first}` {others} from `{branch}`, which Flux reads"
         ))
         .next(format!(
-            "Commit your changes and push them to `{branch}`, or run `git pull`."
+            "Commit and push your changes to `{branch}`, or run `git pull`."
         )))
     }
 

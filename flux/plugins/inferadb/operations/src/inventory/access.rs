@@ -63,7 +63,7 @@ impl AccessArgs {
                     "no context of `{}` has the name of a cluster",
                     file.display()
                 ))
-                .next("Make it the current context, and pass `--kubeconfig CLUSTER=FILE`."));
+                .next("Switch to the cluster's context, and pass `--kubeconfig CLUSTER=FILE`."));
             }
             for (cluster, name) in matches {
                 let file = file.to_owned();

@@ -173,7 +173,7 @@ impl Fleet {
                     .map(|cluster| cluster.region.as_str())
                     .collect();
                 Error::new(format!("{environment} has no cluster in `{region}`")).next(format!(
-                    "Use {}, or add it with `flux inferadb init {environment} --region`.",
+                    "Use {}, or add the region with `flux inferadb init {environment} --region`.",
                     regions.join(" or ")
                 ))
             })
@@ -184,7 +184,8 @@ impl Fleet {
         let mut clusters = self.environment(environment)?.into_iter();
         clusters.find(|it| !it.is_standby()).ok_or_else(|| {
             Error::new(format!("the active region of {environment} has no cluster")).next(format!(
-                "Restore its folder or `environments/{environment}.roles.yaml` from Git's history."
+                "Restore the cluster's folder or `environments/{environment}.roles.yaml` from \
+                 Git's history."
             ))
         })
     }

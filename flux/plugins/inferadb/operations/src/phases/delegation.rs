@@ -59,16 +59,16 @@ async fn losses(dns: &Dns, domain: &str) -> Result<Vec<String>> {
     let mut warnings = Vec::new();
     if !found.is_empty() {
         warnings.push(format!(
-            "{domain} is in use. Its delegation ends these records, and all others below it: {}. \
-             Mail and sites would stop. Copy the records to the new zone first, or choose an unused \
-             subdomain as `domain`.",
+            "{domain} is in use. The delegation ends these records, and all other records below \
+             the domain: {}. Mail and sites would stop. Copy the records to the new zone first, \
+             or choose an unused subdomain as `domain`.",
             found.join(", ")
         ));
     }
     if !dns.values(domain, TYPE::DS).await?.is_empty() {
         warnings.push(format!(
-            "{domain} uses DNSSEC, and the new zone does not. Delete its DS record a day before the \
-             delegation, or none of its names will resolve."
+            "{domain} uses DNSSEC, and the new zone does not. Delete the DS record a day before \
+             the delegation, or no name in the domain will resolve."
         ));
     }
     Ok(warnings)

@@ -56,7 +56,7 @@ pub(super) fn check_synced_path(run: &Run<'_>, cluster: &Cluster, running: &Obje
         "Flux in {} syncs `{synced}`, which is not the folder of that cluster",
         cluster.name
     ))
-    .next("Nothing was changed. Check the cluster's name in its `cluster.yaml`."))
+    .next("Nothing was changed. Check the cluster's name in `cluster.yaml`."))
 }
 
 /// Whether Flux reads the repository that the working tree names. Otherwise, it may never see the

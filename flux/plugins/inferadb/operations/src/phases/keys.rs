@@ -26,7 +26,11 @@ pub(crate) async fn confirm_viewers(run: &Run<'_>) -> Result<()> {
     if viewers.is_empty() {
         return Ok(());
     }
-    prompt::confirm("Do you trust them with the clusters?", run.options.yes).await
+    prompt::confirm(
+        "Do you trust these viewers with the clusters?",
+        run.options.yes,
+    )
+    .await
 }
 
 fn warning(viewers: &[String]) -> String {

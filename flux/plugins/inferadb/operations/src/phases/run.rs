@@ -12,13 +12,13 @@ use crate::terraform::Disruption;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(crate) enum Phase {
-    /// The state buckets and the DNS zone. With the home DigitalOcean, all buckets and their keys
+    /// The state buckets and the DNS zone. With the home DigitalOcean, all buckets and access keys
     Account,
     /// The secrets that do not exist yet
     Secrets,
     /// Networks, clusters, roles and buckets
     Infrastructure,
-    /// Flux, with its Git token
+    /// Flux, with the Git token
     Flux,
     /// Wait for each Kustomization
     Ready,

@@ -79,7 +79,10 @@ pub(crate) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
                     "the secret `{}` has no `{missing}`",
                     store.name(entry.key)
                 ))
-                .next("Add it to the store. This command never changes an existing secret."));
+                .next(
+                    "Add the property to the store. This command never changes an existing \
+                     secret.",
+                ));
             }
             secrets.existing.push(entry.key);
         } else if run.includes(Phase::Secrets) {
@@ -195,11 +198,11 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
         .find(|it| kept_backups::is_of_foundationdb(it))
     {
         return Err(Error::new(format!(
-            "`{name}` does not exist, but the backups in `{bucket}` need its master key"
+            "`{name}` does not exist, but the backups in `{bucket}` need the secret's master key"
         ))
         .next(format!(
-            "Nothing was changed. Bring it back with `flux inferadb secrets import`. If it is \
-             lost, create `control` as {PAGES}/flux/inferadb/README.md describes."
+            "Nothing was changed. Restore the secret with `flux inferadb secrets import`. If the \
+             secret is lost, create `control` as {PAGES}/flux/inferadb/README.md describes."
         )));
     }
     for cluster in clusters {

@@ -33,7 +33,7 @@ pub(crate) struct RecoveryArgs {
 /// The option `--take-over`.
 #[derive(Args, Clone, Copy, Debug, Default)]
 pub(crate) struct LeaseArgs {
-    /// Take the lease from another person, which stops their command
+    /// Take the lease from another person, which stops that person's command
     #[arg(long)]
     pub(crate) take_over: bool,
 }

@@ -57,7 +57,7 @@ impl Terraform {
             field(output, "Who").unwrap_or("someone else")
         ))
         .next(format!(
-            "Wait for that run. If it was killed, run `{}{} force-unlock {id}` in `{}`.",
+            "Wait for that run. If that run was killed, run `{}{} force-unlock {id}` in `{}`.",
             self.backend_variables(),
             self.tool.path.file_name().unwrap_or_default().display(),
             self.folder.display()

@@ -12,7 +12,7 @@ use crate::process::Program;
 /// cover.
 const OLDEST: [(&str, u32); 2] = [("Terraform", 11), ("OpenTofu", 12)];
 const INSTALL: &str =
-    "Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path.";
+    "Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to the program's path.";
 
 /// The program.
 #[derive(Clone, Debug)]

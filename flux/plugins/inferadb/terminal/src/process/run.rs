@@ -183,7 +183,7 @@ fn output_within(
             None => command.spawn(),
         };
         let mut child = spawned.map_err(|source| {
-            let advice = "Install it, or add its folder to PATH.";
+            let advice = "Install the program, or add the program's folder to PATH.";
             ProcessError::Start {
                 program: program.clone(),
                 source,

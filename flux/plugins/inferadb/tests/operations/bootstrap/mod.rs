@@ -108,7 +108,7 @@ fn generates_no_master_key_while_kept_backups_need_one() {
     });
     run(&workspace, "bootstrap trial --only secrets --yes")
         .exits(2)
-        .says("need its master key");
+        .says("need the secret's master key");
     assert_eq!(workspace.shell("ls provider/store"), "");
 }
 

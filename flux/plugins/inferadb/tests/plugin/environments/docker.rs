@@ -76,7 +76,7 @@ fn a_repository_without_a_commit_has_a_plan() {
     assert!(git.unwrap().success());
     let plan = user.succeeds("plan dev --offline");
     assert!(
-        plan.contains("app-shop") && !plan.contains("Merge it first"),
+        plan.contains("app-shop") && !plan.contains("the plan undoes"),
         "{plan}"
     );
 }

@@ -71,8 +71,10 @@ pub(super) fn check_unattended(plan: &Preview) -> Result<()> {
         Some(flux) if !flux.complete => "has objects that were not compared",
         _ => return Ok(()),
     };
-    Err(Error::new(format!("the plan {risk}"))
-        .next("Nothing was changed. Run it without `--yes`, or approve it with `--plan`."))
+    Err(Error::new(format!("the plan {risk}")).next(
+        "Nothing was changed. Run `apply` without `--yes`, or approve the change with \
+             `--plan`.",
+    ))
 }
 
 #[cfg(test)]

@@ -15,14 +15,15 @@ use crate::terraform::{Disruption, Rollout};
 
 /// Apply the merged changes of an environment, one region at a time, with standbys first.
 ///
-/// Plans again, and asks. It stores new secrets, and creates new regions. For each other region,
-/// it runs Terraform, gives Flux the new values with a commit, and waits for Flux. It stops if
-/// `status` has a new error, or if the smoke test no longer passes. It never changes which region is
-/// active. If it stops or is interrupted, run it again: it continues once that region is as healthy
-/// as before. New secrets and regions need the same variables as `bootstrap`.
+/// Plans again, and asks. `apply` stores new secrets, and creates new regions. For each other
+/// region, `apply` runs Terraform, gives Flux the new values with a commit, and waits for Flux.
+/// `apply` stops if `status` has a new error, or if the smoke test no longer passes. `apply` never
+/// changes which region is active. If the command stops or is interrupted, run the command again.
+/// `apply` continues once the changed region is as healthy as before. New secrets and regions need
+/// the same variables as `bootstrap`.
 ///
-/// Exit codes: 0 for success, 1 if the environment has become worse or its public name fails, 2 if
-/// a check or a step fails or you cancel, 3 if it cannot reach a server.
+/// Exit codes: 0 for success, 1 if the environment has become worse or the public name fails, 2 if
+/// a check or a step fails or you cancel, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Show the plan, and ask
@@ -40,7 +41,7 @@ pub struct ApplyArgs {
     /// Region to change [default: all, and the account]
     #[arg(value_name = "REGION")]
     pub(super) region: Option<String>,
-    /// Approved report from `plan --out`. Do not ask, and refuse whatever it does not show
+    /// Approved report from `plan --out`. Do not ask, and refuse whatever the report does not show
     #[arg(long, value_name = "FILE", conflicts_with = "yes")]
     pub(super) plan: Option<PathBuf>,
     /// Do not ask. A plan that deletes or replaces resources or data is then refused
@@ -50,8 +51,8 @@ pub struct ApplyArgs {
     /// the plan shows]
     #[arg(long, value_enum, value_name = "LEVEL")]
     max_disruption: Option<Disruption>,
-    /// Change only the region's cluster, from the working tree and without health checks. It needs
-    /// no other region, no IAM, no Route 53 and no push
+    /// Change only the region's cluster, from the working tree and without health checks. A repair
+    /// needs no other region, no IAM, no Route 53 and no push
     #[arg(long, requires = "region", conflicts_with = "plan")]
     pub(super) repair: bool,
     /// List and accept the problems that exist before the change. New problems still stop the apply

@@ -150,7 +150,9 @@ impl<'a> Health<'a> {
             Err(error) if changes_release => {
                 return Err(error
                     .context(format!("cannot check a new release in {}", cluster.name))
-                    .next("It was not changed. Repair it first, with `--repair`."));
+                    .next(
+                        "The region was not changed. Repair the region first, with `--repair`.",
+                    ));
             }
             Err(error) => print_warning(&format!(
                 "if this apply stops, the next one will not know what worked before: {}",

@@ -133,7 +133,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
         retirement.execute(async { Ok(()) }).await?;
     }
     if preview.has_changes() {
-        print_note("if this apply is interrupted, run it again. It resumes.");
+        print_note("if this apply is interrupted, run `apply` again to resume.");
     }
 
     let mut progression = Progression {
@@ -252,7 +252,7 @@ async fn repair_notes(deployment: &Deployment, clusters: &[&Cluster]) -> Vec<Str
     let mut notes = vec![
         match duration::before(deadline, deployment.fetch_branch()).await {
             Ok(branch) if checkout.includes(&branch.commit).await => {
-                "Push your changes afterwards, or the next apply undoes them.".to_owned()
+                "Push your changes afterwards, or the next apply undoes the changes.".to_owned()
             }
             Ok(_) => "This checkout is behind, so the plan can undo newer changes. Run `git pull`."
                 .to_owned(),
@@ -262,7 +262,8 @@ async fn repair_notes(deployment: &Deployment, clusters: &[&Cluster]) -> Vec<Str
     let environment = &deployment.environment;
     if clusters.iter().any(|it| environment.is_pending(&it.region)) {
         notes.push(
-            "The cluster's nodes get all keys above. Flux gets them with the next normal apply."
+            "The cluster's nodes get all keys above. Flux gets these keys with the next normal \
+             apply."
                 .to_owned(),
         );
     }

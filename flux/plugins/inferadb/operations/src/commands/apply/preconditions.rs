@@ -171,7 +171,9 @@ pub(super) async fn check_destroyed(deployment: &Deployment, steps: &[Step]) -> 
                     resource.name,
                     cluster.location()
                 ))
-                .next(format!("Nothing was changed. Delete it first: {page}")));
+                .next(format!(
+                    "Nothing was changed. Delete the region first: {page}"
+                )));
             }
             // A region that answers is not lost, whatever the file says.
             let deadline = Instant::now() + LOST_REGION_TIMEOUT;
@@ -237,7 +239,8 @@ pub(super) async fn unfinished(
             Ok(baseline) => baselines.extend(baseline.map(|baseline| (name.clone(), baseline))),
             Err(error) if regions().filter(is_other).any(RegionChanges::has_changes) => {
                 let next = format!(
-                    "To change a region anyway, name it: `flux inferadb apply {environment} REGION`."
+                    "To change a region anyway, name the region: `flux inferadb apply \
+                     {environment} REGION`."
                 );
                 return Err(error.context(format!("cannot check {name}")).next(next));
             }

@@ -21,8 +21,8 @@ pub(super) async fn prove(run: &Run<'_>, cluster: &Cluster) -> Result<()> {
     restore_dry(run, &region, &bucket).await.map_err(|error| {
         let context = format!("{} runs, but has no proven backup", cluster.name);
         error.context(context).next(format!(
-            "Store no data in it yet. Read the log of the Deployment fdb-backup-agent, and then \
-             run `flux inferadb bootstrap {} --only backup`.",
+            "Store no data in the database yet. Read the log of the Deployment fdb-backup-agent, \
+             and then run `flux inferadb bootstrap {} --only backup`.",
             cluster.environment
         ))
     })

@@ -35,18 +35,19 @@ use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
 use summary::{Outcome, Summary};
 
-/// Create an environment, from an empty account to a cluster that serves its apps.
+/// Create an environment, from an empty account to a cluster that serves your apps.
 ///
 /// First checks the tools, credentials, quotas, Git token, images and DNS. Then shows
-/// the plan with its monthly cost, and asks. If the command is interrupted, run it again: it
-/// resumes. It never overwrites a secret. To change a running environment, use `apply`.
+/// the plan with the monthly cost, and asks. After an interruption, run the command again to
+/// resume. `bootstrap` never overwrites a secret. To change a running environment, use `apply`.
 ///
-/// It asks for the secrets that it cannot generate, or reads them from variables: `GIT_PASSWORD`
-/// for Flux' read-only token, `GIT_USERNAME`, `GIT_PRIVATE_KEY` and `GIT_KNOWN_HOSTS` for SSH, and
-/// `INFERADB_SECRET_KEY_PROPERTY` for the secret store. `TF_BIN` selects Terraform or OpenTofu.
+/// `bootstrap` asks for the secrets that cannot be generated, or reads these variables:
+/// `GIT_PASSWORD` for Flux' read-only token, `GIT_USERNAME`, `GIT_PRIVATE_KEY` and
+/// `GIT_KNOWN_HOSTS` for SSH, and `INFERADB_SECRET_KEY_PROPERTY` for the secret store. `TF_BIN`
+/// selects Terraform or OpenTofu.
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a phase fails or you
-/// cancel, 3 if it cannot reach a server.
+/// cancel, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Push and create a new environment
@@ -76,7 +77,8 @@ pub struct BootstrapArgs {
     /// Also commit and push the environment's files, after the question
     #[arg(long)]
     push: bool,
-    /// Stop after the checks and the plan. On DigitalOcean, it can offer to create your Spaces key
+    /// Stop after the checks and the plan. On DigitalOcean, the command can offer to create your
+    /// Spaces key
     #[arg(long, conflicts_with = "yes")]
     dry_run: bool,
     /// Stop after this phase
@@ -90,8 +92,8 @@ pub struct BootstrapArgs {
     timeout: Duration,
     #[command(flatten)]
     dns: DnsArgs,
-    /// Age key with which Flux decrypts files. With `--only flux`, it replaces the key that the
-    /// cluster has
+    /// Age key with which Flux decrypts files. With `--only flux`, the new key replaces the
+    /// cluster's key
     #[arg(long, value_name = "FILE")]
     age_key_file: Option<PathBuf>,
     #[command(flatten)]
@@ -314,7 +316,7 @@ pub(crate) async fn install_flux(
 async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
     if is_approved && summary.deletes() {
         return Err(Error::new("the plan deletes or replaces resources")
-            .next("Nothing was changed. Run it without `--yes`."));
+            .next("Nothing was changed. Run `bootstrap` without `--yes`."));
     }
     prompt::confirm("Apply this plan?", is_approved).await
 }

@@ -36,7 +36,7 @@ pub(super) async fn catch_up(run: &Run<'_>) -> Result<bool> {
             has_changed = true;
         } else if checks::running_flux(cluster).await.is_some() {
             let problem = format!(
-                "{} runs, and its change of `{}` awaits `apply`",
+                "{} runs, and the change of `{}` awaits `apply`",
                 cluster.name,
                 change.key()
             );

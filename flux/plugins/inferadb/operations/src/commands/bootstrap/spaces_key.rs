@@ -46,14 +46,14 @@ pub(super) async fn offer(deployment: &Deployment) -> Result<bool> {
     let name = name.trim_end_matches('-');
     for key in existing.iter().filter(|key| key.name == name) {
         print_warning(&format!(
-            "your team has the key `{name}` with the ID {}. Revoke it, unless another of your \
-             machines uses it: {KEYS_PAGE}",
+            "your team has the key `{name}` with the ID {}. Revoke that key, unless another of \
+             your machines uses the key: {KEYS_PAGE}",
             key.id
         ));
     }
     print_message(&format!(
-        "You need a Spaces key with full access, which is free. It would be named `{name}`, and \
-         stored in `{}`.",
+        "You need a Spaces key with full access, which is free. The key would be named `{name}`, \
+         and stored in `{}`.",
         file.display()
     ));
     if !prompt::ask_yes_or_no("Create it?").await? {

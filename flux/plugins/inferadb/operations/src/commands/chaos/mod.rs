@@ -21,11 +21,11 @@ const MAX_DURATION: Duration = Duration::from_mins(30);
 
 /// Inject one fault into the active cluster, and measure the recovery.
 ///
-/// It refuses to start unless the database is healthy and the smoke test passes. The cluster itself
-/// ends the fault after its duration, so that also happens if this command is killed.
+/// The command refuses to start unless the database is healthy and the smoke test passes. The
+/// cluster itself ends the fault after the duration, even if this command is killed.
 ///
-/// Exit codes: 0 if the cluster recovers, 1 if not, 2 if a check fails or you cancel, 3 if it
-/// cannot reach a server.
+/// Exit codes: 0 if the cluster recovers, 1 if not, 2 if a check fails or you cancel, 3 if a server
+/// is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb chaos kill-process staging nyc1 --class log
@@ -38,9 +38,9 @@ pub struct ChaosArgs {
 
 #[derive(Debug, Subcommand)]
 enum Experiment {
-    /// Cut the database off from its standbys
+    /// Cut the database off from the standbys
     Partition(ExperimentArgs),
-    /// Kill one FoundationDB server, which its pod restarts
+    /// Kill one FoundationDB server, which the server's pod restarts
     KillProcess {
         /// Class of the server
         #[arg(long, default_value = "log", value_parser = ["storage", "log", "stateless"])]

@@ -19,18 +19,18 @@ use outcome::Outcome;
 use region::Deletion;
 use volumes::Volumes;
 
-/// Delete the clusters of an environment, keep its backups, and list what remains.
+/// Delete the clusters of an environment, keep the backups, and list what remains.
 ///
-/// Shows what it deletes, and asks you to type the environment's name. Logs, metrics and the
-/// platform's volumes are deleted too. The backups, the secrets with their master key, the state
-/// buckets and the DNS zone remain, and `bootstrap` uses them again. In a cloud, the volumes of your
-/// apps remain as well. If the command is interrupted, run it again.
+/// Shows what will be deleted, and asks you to type the environment's name. Logs, metrics and the
+/// platform's volumes are deleted too. The backups, the secrets with the master key, the state
+/// buckets and the DNS zone remain for the next `bootstrap`. In a cloud, the volumes of your apps
+/// remain as well. After an interruption, run the command again.
 ///
-/// It only deletes a single region while another one serves the same or newer data. It first ends
-/// the replication to that region, and saves data that only that region has.
+/// `destroy` only deletes a single region while another region serves the same or newer data. The
+/// command first ends the replication to that region, and saves data that only that region has.
 ///
 /// Exit codes: 0 for success, 1 if something remains that should be deleted, 2 if the command
-/// fails or is cancelled, 3 if it cannot reach a server.
+/// fails or is cancelled, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Delete the trial
@@ -48,16 +48,16 @@ pub struct DestroyArgs {
     /// Standby region to delete [default: all regions]
     #[arg(value_name = "REGION")]
     region: Option<String>,
-    /// The environment's name again, instead of typing it
+    /// The environment's name, as the answer to the confirmation
     #[arg(long, value_name = "ENVIRONMENT")]
     confirm: Option<String>,
-    /// Also delete the backups, and their replicas in the same account
+    /// Also delete the backups, and the backups' replicas in the same account
     #[arg(long)]
     delete_backups: bool,
     /// Also delete the volumes of your apps
     #[arg(long)]
     delete_volumes: bool,
-    /// Delete the region even if its database cannot be read, and may have newer data
+    /// Delete the region even if the region's database cannot be read, and may have newer data
     #[arg(long, requires = "region")]
     lost: bool,
     #[command(flatten)]

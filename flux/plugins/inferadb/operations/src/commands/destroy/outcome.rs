@@ -111,7 +111,7 @@ impl Report for Outcome {
             String::new()
         } else if self.is_complete() {
             format!(
-                "\n{}\nThis costs ${total:.2} a month. To delete it too, follow {}\n",
+                "\n{}\nThis costs ${total:.2} a month. To delete these objects too, follow {}\n",
                 table.text(),
                 self.guide
             )
@@ -133,9 +133,9 @@ impl Report for Outcome {
             let has_database = buckets.any(|it| kept_backups::is_of_foundationdb(it));
             let _ = writeln!(
                 text,
-                "\nThe backups in {} remain too{}. They do not expire, and are \
-                 billed by size.{} To delete them, run `flux \
-                 inferadb destroy {name} --delete-backups`.",
+                "\nThe backups in {} remain too{}. The backups do not expire, and are billed by \
+                 size.{} To delete the backups, run `flux inferadb destroy {name} \
+                 --delete-backups`.",
                 self.kept_backups.join(" and "),
                 if self.has_replicas && has_database {
                     ", with their replicas"
@@ -143,7 +143,7 @@ impl Report for Outcome {
                     ""
                 },
                 if has_database {
-                    " They need the secret `control`."
+                    " A restore needs the secret `control`."
                 } else {
                     ""
                 }

@@ -29,13 +29,13 @@ const RTO: Duration = Duration::from_mins(15);
 
 /// Try a failover, with a temporary region.
 ///
-/// Adds the region with `drill: true`, replicates to it, promotes it, and checks data through the
-/// public name. Then moves the data back and deletes the region, also after a failure. It writes
-/// nothing to Git. If it is interrupted, run it again in the same checkout, or pass `--clean-up`.
-/// Flux reads the repository with `GIT_PASSWORD`.
+/// Adds the region with `drill: true`, replicates to that region, promotes that region, and checks
+/// data through the public name. Then moves the data back and deletes the region, also after a
+/// failure. A drill writes nothing to Git. If the command is interrupted, run the command again in
+/// the same checkout, or pass `--clean-up`. Flux reads the repository with `GIT_PASSWORD`.
 ///
-/// Exit codes: 0 for success, 1 if it misses an objective, 2 if a check or a step fails or you
-/// cancel, 3 if it cannot reach a server.
+/// Exit codes: 0 for success, 1 if the drill misses an objective, 2 if a check or a step fails or
+/// you cancel, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   GIT_PASSWORD=$TOKEN flux inferadb drill staging

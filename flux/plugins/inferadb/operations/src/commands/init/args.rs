@@ -11,13 +11,13 @@ use crate::inventory::RepositoryArgs;
 use crate::output::OutputArgs;
 use crate::terraform::Tool;
 
-/// Create an environment or add a region, and generate its files.
+/// Create an environment or add a region, and generate the environment's files.
 ///
-/// Your values go into `environments/ENVIRONMENT.yaml`. The command asks for those that no option
-/// has. From that file, it generates the Terraform roots, the clusters' folders and CI, and locks
-/// the versions of the providers. It creates nothing in the cloud. Run it again after you edit the
-/// file or a patch, and commit the result. The folder of a committed region only gets new image tags
-/// and patches: all other changes wait for `apply`.
+/// Your values go into `environments/ENVIRONMENT.yaml`. The command asks for the values that no
+/// option sets. From that file, `init` generates the Terraform roots, the clusters' folders and CI,
+/// and locks the versions of the providers. `init` creates nothing in the cloud. Run `init` again
+/// after you edit the file or a patch, and commit the result. The folder of a committed region only
+/// gets new image tags and patches: all other changes wait for `apply`.
 ///
 /// Exit codes: 0 for success, 2 if a value is missing or invalid, or if the release or the
 /// providers cannot be downloaded.
@@ -64,7 +64,7 @@ pub struct InitArgs {
     /// Number of that project, with the home gcp [default: the one that Google reports]
     #[arg(long, value_name = "NUMBER")]
     gcp_project_number: Option<String>,
-    /// Billing account of that project, for its budget
+    /// Billing account of that project, for the project's budget
     #[arg(long, value_name = "ID")]
     gcp_billing_account: Option<String>,
     /// UUID of the team for regions on DigitalOcean [default: that of your token]
@@ -101,22 +101,22 @@ pub struct InitArgs {
     /// Email address for budget alerts
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
-    /// Domain that you delegate to the environment. Apps need it only for wildcards, for several
-    /// regions, and for a bare domain on AWS
+    /// Domain that you delegate to the environment. Apps need a domain only for wildcards, for
+    /// several regions, and for a bare domain on AWS
     #[arg(long)]
     domain: Option<String>,
-    /// Size of production's database. Choose it before `bootstrap`
+    /// Size of production's database. Choose the profile before `bootstrap`
     #[arg(long)]
     size: Option<Size>,
     /// CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     admin_cidrs: Vec<String>,
-    /// Keep the APIs on AWS and Google Cloud private, so that `--admin-cidrs` only opens those on
-    /// DigitalOcean
+    /// Keep the APIs on AWS and Google Cloud private, so that `--admin-cidrs` only opens the APIs
+    /// on DigitalOcean
     #[arg(long)]
     no_public_endpoint: bool,
-    /// Optional parts of the clusters, instead of those that the profile proposes. Without a value,
-    /// there are none
+    /// Optional parts of the clusters, instead of the profile's defaults. Without a value, there
+    /// are none
     #[arg(long, value_name = "COMPONENT", value_delimiter = ',', num_args = 0..=1, hide_possible_values = true)]
     components: Option<Vec<Component>>,
     /// Components to add
@@ -135,11 +135,11 @@ pub struct InitArgs {
     /// Set any key of the file to a value in YAML; can be repeated. `null` removes the key
     #[arg(long, value_name = "KEY.KEY=VALUE")]
     set: Vec<String>,
-    /// Also change keys that cannot change, such as a CIDR block. The regions that they concern get
-    /// all changes at the merge, so use it only if those have no cluster
+    /// Also change keys that cannot change, such as a CIDR block. The affected regions get all
+    /// changes at the merge, so use this option only for regions without a cluster
     #[arg(long)]
     pub(super) force: bool,
-    /// Write no lock files, so that neither Terraform nor its providers are needed
+    /// Write no lock files, so that neither Terraform nor the providers are needed
     #[arg(long)]
     pub(super) no_lock: bool,
     /// Accept CIDR blocks that admit much of the internet, and delete the files of removed

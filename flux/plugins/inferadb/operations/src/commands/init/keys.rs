@@ -72,9 +72,9 @@ fn no_home() -> Error {
 async fn store(file: &Path, key: &Secret, name: &str, protected: &str) -> Result<()> {
     key.write_new(file).await?;
     print_message(&format!(
-        "Your new {name} is in `{}`. Without it, nobody can read {protected}.",
+        "Your new {name} is in `{}`. Without this key, nobody can read {protected}.",
         file.display()
     ));
-    while !prompt::ask_yes_or_no("Have you copied it to your password manager?").await? {}
+    while !prompt::ask_yes_or_no("Have you copied the key to your password manager?").await? {}
     Ok(())
 }

@@ -59,9 +59,9 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     }
     if added.is_some() && cannot_fail_over(&environment) {
         print_warning(
-            "this home's DNS has no health checks, and only a failover of InferaDB moves its records. \
-             So your apps get requests only in the active region. For DNS failover, create the \
-             environment with `--home aws`",
+            "this home's DNS has no health checks, and only a failover of InferaDB moves the \
+             records. So your apps get requests only in the active region. For DNS failover, \
+             create the environment with `--home aws`",
         );
     }
     if *previous.get("ci") != ci {
@@ -100,7 +100,8 @@ async fn open(root: &Path, args: &InitArgs) -> Result<Draft> {
                 names => format!("Use one of: {}. ", names.join(", ")),
             };
             return Err(Error::new(format!("unknown environment `{name}`")).next(format!(
-                "{existing}To create it, pass `--profile` with dev, trial, staging or production."
+                "{existing}To create the environment, pass `--profile` with dev, trial, staging \
+                 or production."
             )));
         };
         Ok(Draft::new(
@@ -191,8 +192,8 @@ async fn confirm_deletions(
         .filter_map(|path| path.strip_prefix(&roots)?.strip_suffix("/main.tf"))
     {
         print_warning(&format!(
-            "`{region}` is no longer in `regions`, but that destroys nothing. If it still exists, \
-             put it back and run `flux inferadb destroy {name} {region}` first"
+            "`{region}` is no longer in `regions`, but that destroys nothing. If the region still \
+             exists, add the region again and run `flux inferadb destroy {name} {region}` first"
         ));
         prompt::confirm(&format!("Delete the files of {region}?"), is_approved).await?;
     }
@@ -216,7 +217,7 @@ fn explain_ci(environment: &Environment) {
         ));
     } else {
         print_note(&format!(
-            "CI only validates and compares. To let it plan and apply, see \
+            "CI only validates and compares. To let CI plan and apply, see \
              {PAGES}/docs/deploy/ci.md."
         ));
     }
@@ -226,8 +227,8 @@ fn explain_ci(environment: &Environment) {
         .is_some_and(|release| release.downloads.is_some());
     if !is_published && ci.runner.is_none() {
         print_warning(
-            "CI cannot download an unpublished release. Set `ci.runner` to a runner that has it, \
-             or pass `--ci none`",
+            "CI cannot download an unpublished release. Set `ci.runner` to a runner that has the \
+             release, or pass `--ci none`",
         );
     }
 }

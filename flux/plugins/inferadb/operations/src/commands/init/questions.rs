@@ -49,7 +49,8 @@ pub(super) async fn complete(
         }
         if key == "image_signer" {
             print_note(
-                "clusters will refuse unsigned images. To allow them, pass `--require-signatures=false`.",
+                "clusters will refuse unsigned images. To allow unsigned images, pass \
+                 `--require-signatures=false`.",
             );
         }
         let default = find_default(root, draft, key, has_terminal).await;

@@ -92,7 +92,7 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
     });
     if settings.has_database() {
         steps.push(format!(
-            "Start its replication with `flux inferadb replicate {name} {region}`."
+            "Start the replication with `flux inferadb replicate {name} {region}`."
         ));
     }
     steps

@@ -18,14 +18,14 @@ use crate::progress::Step;
 use crate::smoke::{self, Target, TargetArgs};
 use source::Selection;
 
-/// Replace the data of a cluster with that of a backup.
+/// Replace a cluster's data with the data of a backup.
 ///
-/// First checks the database, that a backup covers the time, that its files are complete, and that
-/// the data fits. Then shows the plan, and asks. The replaced data stays restorable. If the command
-/// is interrupted, run it again: it resumes.
+/// First checks the database, that a backup covers the time, that the backup's files are complete,
+/// and that the data fits. Then shows the plan, and asks. The replaced data stays restorable. After
+/// an interruption, run the command again to resume.
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a step fails or you
-/// cancel, 3 if it cannot reach a server.
+/// cancel, 3 if a server is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Return to a time

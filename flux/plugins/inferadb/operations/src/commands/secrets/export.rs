@@ -21,13 +21,14 @@ use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;
 use crate::secret_store::{Properties, SecretStore, app_of_key, export_marker, expose, key_of_app};
 
-/// Write the secrets of an environment and its apps to a file that only the recipients can decrypt.
+/// Write the secrets of an environment and of the apps to a file that only the recipients can
+/// decrypt.
 ///
 /// Backups are useless without control's master key, so keep this file outside the cloud account. The
-/// command needs the program `age`, and never replaces that file. It notes the time in
+/// command needs the program `age`, and never replaces that file. The command notes the time in
 /// `environments/ENV.exported`, which has no secret.
 ///
-/// Exit codes: 0 for success, 2 if the command fails, 3 if it cannot reach the store.
+/// Exit codes: 0 for success, 2 if the command fails, 3 if the store is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb secrets export production --recipient age1… --file ~/production.age")]

@@ -18,11 +18,12 @@ use crate::secret_store::{Properties, app_of_key};
 
 /// Create the secrets that the store does not have, from a decrypted export on standard input.
 ///
-/// In a new account, run it before `bootstrap`, which would generate another master key. It never
-/// changes an existing secret, so it cannot bring back a key that was rotated since.
+/// In a new account, run `import` before `bootstrap`, which would generate another master key.
+/// `import` never changes an existing secret, and so cannot bring back a key that was rotated
+/// since.
 ///
-/// Exit codes: 0 for success, 2 if the command fails or the store has another master key, 3 if it
-/// cannot reach the store.
+/// Exit codes: 0 for success, 2 if the command fails or the store has another master key, 3 if the
+/// store is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   age -d -i key.txt production.age |

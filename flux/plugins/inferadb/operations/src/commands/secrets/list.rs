@@ -17,10 +17,10 @@ use crate::provider::Provider;
 use crate::rotation::Site;
 use crate::secret_store::SecretStore;
 
-/// List the secrets of each environment, with their age and their consumers.
+/// List the secrets of each environment, with the age and the consumers of each secret.
 ///
 /// The age comes from the store, and the consumers from the running clusters. The command
-/// reads no values. Dev has no store: its cluster generates its own secrets.
+/// reads no values. Dev has no store: the cluster generates the secrets.
 ///
 /// Exit codes: 0 for success, 1 if a store or cluster cannot be read or a key is missing, 2 if the
 /// command fails.

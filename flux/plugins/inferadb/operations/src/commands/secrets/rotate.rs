@@ -28,15 +28,16 @@ const SMOKE_PAUSE: Duration = Duration::from_secs(15);
 
 /// Replace a secret in the store, and in all clusters of an environment.
 ///
-/// Checks that it can reach every cluster, shows what will restart, and asks. Then stores the new
+/// Checks that every cluster is reachable, shows what will restart, and asks. Then stores the new
 /// version, waits for external-secrets, restarts the consumers one after another, and runs `smoke`.
 /// Standby regions go first. The CA of the database goes through three such phases, so that old and
 /// new pods trust each other. Control's master key cannot be rotated.
 ///
-/// If the command is interrupted, run it again. It stops if someone else changes the secret.
+/// After an interruption, run the command again. The command stops if someone else changes the
+/// secret.
 ///
-/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if the command fails or refuses, 3 if it
-/// cannot reach a cluster.
+/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if the command fails or refuses, 3 if a
+/// cluster is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Generate a new signing key for the engine
@@ -48,7 +49,7 @@ pub(super) struct RotateArgs {
     /// Environment to change
     #[arg(value_name = "ENV")]
     environment: String,
-    /// Key of the store, as `secrets list` shows it
+    /// Key of the store, as shown by `secrets list`
     #[arg(value_name = "KEY")]
     key: String,
     /// JSON file with the properties to set, or `-` for standard input [default: generate new keys]

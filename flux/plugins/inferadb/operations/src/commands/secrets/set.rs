@@ -18,15 +18,15 @@ use crate::secret::Secret;
 use crate::secret_store::{Properties, key_of_app};
 use crate::{duration, prompt};
 
-/// Set secret variables of an app, and restart the pods that read them.
+/// Set secret variables of an app, and restart the pods that read the variables.
 ///
-/// Asks for each value without showing it. Without a terminal, it reads one value from standard
-/// input. The values go into the environment's store, and from there into the Secret `env` in the
-/// app's namespace. In a cloud, it also works before the app or its cluster exists.
+/// Asks for each value with hidden input. Without a terminal, the command reads one value from
+/// standard input. The values go into the environment's store, and from there into the Secret `env`
+/// in the app's namespace. In a cloud, the command also works before the app or the cluster exists.
 ///
-/// If the command is interrupted, run it again.
+/// After an interruption, run the command again.
 ///
-/// Exit codes: 0 for success, 2 if the command fails, 3 if it cannot reach the store or a cluster.
+/// Exit codes: 0 for success, 2 if the command fails, 3 if the store or a cluster is unreachable.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Type two values

@@ -31,7 +31,7 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Collect the state, events and logs of a cluster in one archive, without secrets.
 ///
-/// The command always writes what it can get, also if the cluster is missing or does not answer.
+/// The command always writes what is available, even if the cluster is missing or does not answer.
 ///
 /// Of Secrets and ConfigMaps, the archive has only names and keys. Everywhere else, the command
 /// replaces the values of the cluster's Secrets, and text that looks like a password, key or token.

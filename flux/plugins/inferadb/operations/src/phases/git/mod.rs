@@ -86,7 +86,7 @@ async fn compare(run: &Run<'_>, url: &str, commit: Option<&str>) -> Result<Optio
     if !run.options.push {
         let commit = commit.ok_or_else(|| {
             Error::new(format!("{url} has no branch `{}`", checkout.branch))
-                .next("Push your commits to it, or pass `--push`.")
+                .next("Push your commits to that branch, or pass `--push`.")
         })?;
         // A drill installs Flux from an older checkout, and Flux then updates itself.
         if run.options.phases != [Phase::Flux] {
