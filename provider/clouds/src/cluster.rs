@@ -192,6 +192,9 @@ pub struct ClusterState {
     /// Machines with the tags of a node that this provider did not create, such as restored
     /// backups. Set by reads.
     pub copies: Vec<MachineCopy>,
+    /// Foreign firewall rules that open the nodes and other instances too, so that no apply may
+    /// disable them. Set by reads.
+    pub shared_rules: Vec<String>,
 }
 
 impl ClusterState {

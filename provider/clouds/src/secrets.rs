@@ -26,8 +26,9 @@ pub trait SecretApi: Send + Sync {
     /// Returns the current value of a secret, or `None` if the secret does not exist.
     async fn read_secret(&self, name: &str) -> Result<Option<Zeroizing<String>>>;
 
-    /// Creates a secret. Returns `false`, and changes nothing, if it exists.
-    async fn create_secret(&self, name: &str, value: &str) -> Result<bool>;
+    /// Creates a secret. Returns `false`, and changes nothing, if it exists. A cloud that may not
+    /// choose the locations itself stores the secret in `regions`.
+    async fn create_secret(&self, name: &str, value: &str, regions: &[String]) -> Result<bool>;
 
     /// Returns the ID of the current version, or `None` if the secret does not exist.
     async fn secret_version(&self, name: &str) -> Result<Option<String>>;

@@ -95,6 +95,16 @@ async fn an_apply_closes_what_the_configuration_does_not_open(kind: Kind) {
         remaining.contains("nlb/client") || remaining.contains("\"open\""),
         "what belongs to others stays"
     );
+
+    if world.cloud() == Cloud::Gcp {
+        let everyone = json!({ "targetTags": [], "disabled": false });
+        let cloud = world.gcp();
+        cloud
+            .call("PATCH", "global/firewalls/open", &everyone)
+            .unwrap();
+        let plan = workspace.plan().await.unwrap().is_empty_plan();
+        plan.warns(&["Foreign firewall rules", "`open`"]);
+    }
 }
 
 #[acceptance]

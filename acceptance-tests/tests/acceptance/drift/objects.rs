@@ -251,6 +251,7 @@ pub(crate) fn add_foreign_firewall(world: &World) {
         let rule = json!({
             "name": "open",
             "network": find(world.gcp().documents(), "/networks/")["selfLink"],
+            "targetTags": find(world.gcp().documents(), "-from-nodes")["targetTags"],
             "allowed": [{ "IPProtocol": "tcp", "ports": ["50000"] }],
         });
         world.gcp().call("POST", "global/firewalls", &rule).unwrap();

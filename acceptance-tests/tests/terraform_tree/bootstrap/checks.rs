@@ -155,6 +155,7 @@ async fn secrets() {
     assert_snapshot!(refusal(&laptop, "flux inferadb bootstrap staging sfo1").await, @"sfo1 only exists during a drill. Run `flux inferadb drill staging`. [2]");
     let location = CloudRegion::named(ProviderType::Aws, "us-east-1").unwrap();
     let request = CreateSecret {
+        regions: Vec::new(),
         name: "inferadb/staging/control".to_owned(),
         value: r#"{"private_key": "planted"}"#.to_owned().into(),
     };

@@ -92,7 +92,7 @@ impl SecretApi for Aws {
         Ok(current(self, name).await?.and_then(|version| version.id))
     }
 
-    async fn create_secret(&self, name: &str, value: &str) -> Result<bool> {
+    async fn create_secret(&self, name: &str, value: &str, _: &[String]) -> Result<bool> {
         let client = &self.clients().secrets_manager;
         let token = random_token();
         let call = self.call(

@@ -29,6 +29,8 @@ const CLAIM: &str = "inferadb-next-version";
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// After this time, the writer of an unchanged claim has given up or was killed.
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(20);
+/// The organization policy that can forbid automatic replication.
+const LOCATION_POLICY: &str = "constraints/gcp.resourceLocations";
 /// What replaces a slash in a name, because IDs cannot have slashes.
 const SEPARATOR: &str = "--";
 
@@ -196,12 +198,22 @@ impl SecretApi for Gcp {
     }
 
     /// A secret without a version, which a killed command can leave, counts as missing.
-    async fn create_secret(&self, name: &str, value: &str) -> Result<bool> {
+    async fn create_secret(&self, name: &str, value: &str, regions: &[String]) -> Result<bool> {
         let entry = Entry::new(self, name);
-        let request = collection(self, "secretmanager.secrets.create", Method::POST)
-            .query("secretId", &entry.id)
-            .json(&json!({ "replication": { "automatic": {} } }));
-        unless(EXISTS, request.send().await)?;
+        let create = |replication: Value| {
+            let request = collection(self, "secretmanager.secrets.create", Method::POST)
+                .query("secretId", &entry.id)
+                .json(&json!({ "replication": replication }));
+            async move { unless(EXISTS, request.send().await) }
+        };
+        // Automatic replication also covers the regions that an environment adds later.
+        match create(json!({ "automatic": {} })).await {
+            Err(error) if error.to_string().contains(LOCATION_POLICY) && !regions.is_empty() => {
+                let replicas: Value = regions.iter().map(|it| json!({ "location": it })).collect();
+                create(json!({ "userManaged": { "replicas": replicas } })).await?
+            }
+            result => result?,
+        };
         Ok(entry.add(1, value).await?.is_some())
     }
 
@@ -232,7 +244,7 @@ impl SecretApi for Gcp {
         Ok(())
     }
 
-    /// With automatic replication, no region has the original.
+    /// No region has the original.
     async fn promote_secret(&self, _: &str, _: &[String]) -> Result<()> {
         Ok(())
     }

@@ -94,6 +94,7 @@ mod tests {
     fn message() -> Message {
         let request = CreateSecret {
             name: "engine".to_owned(),
+            regions: Vec::new(),
             value: "planted".to_owned().into(),
         };
         request.to(CloudRegion::named(ProviderType::Aws, "us-east-1").unwrap())

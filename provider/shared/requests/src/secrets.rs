@@ -12,8 +12,9 @@ requests! {
     ListSecrets { prefix: String } -> Vec<StoredSecret>;
     /// Returns the value of a secret, if it exists.
     GetSecret { name: String } -> Option<SecretText>;
-    /// Creates a secret. Returns `false`, and changes nothing, if it exists.
-    CreateSecret { name: String; secret value } -> bool;
+    /// Creates a secret. Returns `false`, and changes nothing, if it exists. `regions` are those that
+    /// use it.
+    CreateSecret { name: String, regions: Vec<String>; secret value } -> bool;
     /// Returns the ID of a secret's current version, if it exists.
     GetVersion { name: String } -> Option<String>;
     /// Replaces a version, and returns the ID of the new one. Returns `None`, and changes nothing,

@@ -14,9 +14,11 @@ pub(super) async fn answer(cloud: &dyn Cloud, request: &SecretsRequest) -> cloud
         SecretsRequest::GetSecret(it) => {
             it.reply(store.read_secret(&it.name).await?.map(Into::into))
         }
-        SecretsRequest::CreateSecret(it) => {
-            it.reply(store.create_secret(&it.name, it.value.expose()).await?)
-        }
+        SecretsRequest::CreateSecret(it) => it.reply(
+            store
+                .create_secret(&it.name, it.value.expose(), &it.regions)
+                .await?,
+        ),
         SecretsRequest::GetVersion(it) => it.reply(store.secret_version(&it.name).await?),
         SecretsRequest::PutSecret(it) => {
             let update = store.update_secret(&it.name, it.value.expose(), &it.replaces);

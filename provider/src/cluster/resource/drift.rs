@@ -102,6 +102,25 @@ pub(super) async fn of_objects(
     drift.map_err(|error| diagnostics::read_error(&summary, &error).into())
 }
 
+/// Reports the firewall rules that open the nodes, and that only their owners may change.
+pub(super) fn report_shared_rules(
+    cx: &ReadContext<ProviderData>,
+    anchor: &AnchorResource,
+    cluster: &ClusterState,
+) -> Result<(), Diagnostic> {
+    if cluster.shared_rules.is_empty() {
+        return Ok(());
+    }
+    let summary = format!("Foreign firewall rules open cluster `{}`", anchor.name);
+    let detail = format!(
+        "These rules have no targets, so they apply to every instance in the network: `{}`. No \
+         apply changes them, because other instances may depend on them. Give each rule targets, \
+         or disable the rule.",
+        cluster.shared_rules.join("`, `")
+    );
+    unchecked::report(cx, &summary, &detail)
+}
+
 /// Reports machines that the state knows as drift, and not as copies.
 pub(super) fn add_retagged(cluster: &mut ClusterState, retagged: &[Machine]) {
     for machine in retagged {

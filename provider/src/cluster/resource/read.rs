@@ -118,6 +118,7 @@ pub(super) async fn read(
     if let Some(warning) = copies::warning(state.name.require("name")?, &cluster.copies) {
         cx.warn(warning);
     }
+    drift::report_shared_rules(cx, anchor, &cluster)?;
 
     cluster
         .drift

@@ -59,6 +59,14 @@ pub(crate) fn create(state: &mut State, request: &Request, _: &str) -> Outcome {
         fields(&secret["replication"]).count() == 1,
         "Secret.replication must be specified.",
     )?;
+    // Docs, "Choose a secret replication policy".
+    if secret["replication"]["automatic"].is_object() && !state.config.allows_global_secrets {
+        let message = format!(
+            "Constraint constraints/gcp.resourceLocations violated for \
+             [orgpolicy:projects/{PROJECT_NUMBER}] attempting to create a secret in [global]."
+        );
+        return Err(Refusal::new(400, "failedPrecondition", message));
+    }
     merge(
         &mut secret,
         &json!({ "name": format!("projects/{PROJECT_NUMBER}/secrets/{id}"), "createTime": now() }),

@@ -42,6 +42,8 @@ pub struct Config {
     pub has_spot_capacity: bool,
     /// Whether the organization's policy allows keys of service accounts. That of a new one does not.
     pub allows_account_keys: bool,
+    /// Whether the organization's policy for locations allows the automatic replication of secrets.
+    pub allows_global_secrets: bool,
     /// A collection of Compute Engine, such as `images`, whose inserts are accepted and then fail.
     pub failing_kind: Option<&'static str>,
 }
@@ -75,6 +77,7 @@ impl Default for Config {
             balancer_delay: Duration::ZERO,
             has_spot_capacity: true,
             allows_account_keys: true,
+            allows_global_secrets: true,
             failing_kind: None,
         }
     }

@@ -117,5 +117,6 @@ pub(crate) async fn describe(
             .filter(|copy| copy.status != MachineStatus::Terminated)
             .map(Machine::as_copy)
             .collect(),
+        shared_rules: Vec::new(),
     })
 }

@@ -9,7 +9,7 @@ async fn only_one_of_two_updates_replaces_a_version() {
     let cloud = account.connect().await;
     let store = cloud.secrets().unwrap();
     assert_eq!(store.secret_version("a").await.unwrap(), None);
-    store.create_secret("a", "revoked").await.unwrap();
+    store.create_secret("a", "revoked", &[]).await.unwrap();
     let first = store.secret_version("a").await.unwrap().unwrap();
 
     let (one, other) = tokio::join!(

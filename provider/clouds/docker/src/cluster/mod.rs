@@ -154,6 +154,7 @@ async fn describe(
         tags: labels::user_tags(&anchor.tags),
         drift,
         copies: machines::copies(docker, &containers, anchor),
+        shared_rules: Vec::new(),
     })
 }
 

@@ -271,6 +271,7 @@ async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
         integration: account::recorded(cloud, cluster),
         tags: cluster.labels.clone(),
         drift: rules.drift().await?,
+        shared_rules: foreign_rules::shared(cloud, cluster).await?,
         copies: copies
             .iter()
             .filter_map(|copy| Some(copy.machine()?.as_copy()))

@@ -12,7 +12,11 @@ use crate::client::Gcp;
 use crate::compute::{FRESH, Kind, Location, last_segment, unsigned};
 
 async fn disks(cloud: &Gcp, cluster_id: &str) -> Result<Vec<Disk>> {
-    let mut disks = cloud.compute.list_zonal::<Disk>(FRESH).await?;
+    let (mut disks, regional) = tokio::try_join!(
+        cloud.compute.list_zonal::<Disk>(FRESH),
+        cloud.compute.list::<Disk>(&Location::Region, FRESH)
+    )?;
+    disks.extend(regional);
     disks.retain(|disk| {
         disk.labels
             .get(naming::CLUSTER_LABEL)
@@ -27,13 +31,11 @@ pub(super) async fn delete(cloud: &Gcp, cluster_id: &str) -> Result<()> {
 
 async fn delete_disks(cloud: &Gcp, disks: Vec<Disk>) -> Result<()> {
     let delete = |disk: Disk| async move {
-        cloud
-            .compute
-            .delete::<Disk>(
-                &Location::Zone(last_segment(disk.zone.as_ref()).to_owned()),
-                disk.name(),
-            )
-            .await
+        let at = match disk.zone {
+            Some(_) => Location::Zone(last_segment(disk.zone.as_ref()).to_owned()),
+            None => Location::Region,
+        };
+        cloud.compute.delete::<Disk>(&at, disk.name()).await
     };
     try_join_all(disks.into_iter().map(delete)).await.map(drop)
 }

@@ -67,7 +67,7 @@ macro_rules! services {
 services! {
     Addresses BackendServices Disks Firewalls ForwardingRules GlobalAddresses GlobalForwardingRules HealthChecks Images
     InstanceGroupManagers InstanceGroups InstanceTemplates Instances MachineTypes Networks RegionBackendServices
-    RegionHealthChecks RegionTargetTcpProxies Regions Routers SecurityPolicies Subnetworks TargetTcpProxies
+    RegionDisks RegionHealthChecks RegionTargetTcpProxies Regions Routers SecurityPolicies Subnetworks TargetTcpProxies
 }
 
 /// Sends a request and returns the response:

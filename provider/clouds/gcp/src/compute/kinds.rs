@@ -90,7 +90,7 @@ kinds! {
     Address "addresses" set_address [global GlobalAddresses "globalAddresses", region Addresses "addresses"]
     BackendService "backendServices" set_backend_service
         [global BackendServices "backendServices", region RegionBackendServices "regionBackendServices"]
-    Disk "disks" set_disk [zone Disks "disks"]
+    Disk "disks" set_disk [region RegionDisks "disks", zone Disks "disks"]
     Firewall "firewalls" set_firewall [global Firewalls "firewalls"]
     ForwardingRule "forwardingRules" set_forwarding_rule
         [global GlobalForwardingRules "globalForwardingRules", region ForwardingRules "forwardingRules"]

@@ -143,6 +143,28 @@ async fn reports_and_reverts_out_of_band_changes() {
 
 #[tokio::test]
 #[ignore = "needs gcp"]
+async fn disables_only_the_foreign_rules_that_target_the_nodes() {
+    let sandbox = start().await;
+    let (_, cluster, _) = Run::new(&sandbox).apply().await.unwrap();
+    let own = get(&sandbox, "global/firewalls/test-nyc1-demo-from-nodes");
+    for (name, targets) in [("nodes", &own["targetTags"]), ("all", &json!([]))] {
+        let allowed = json!([{ "IPProtocol": "tcp", "ports": ["22"] }]);
+        let rule = json!({ "name": name, "network": own["network"], "targetTags": targets, "allowed": allowed });
+        sandbox.call("POST", "global/firewalls", &rule).unwrap();
+    }
+    let run = Run::new(&sandbox);
+    run.apply().await.unwrap();
+    let rule = |name| get(&sandbox, &format!("global/firewalls/{name}"));
+    assert_eq!(
+        ["nodes", "all"].map(|name| rule(name)["disabled"] == true),
+        [true, false]
+    );
+    let state = run.cloud.read_cluster(&cluster.anchor_id).await.unwrap();
+    assert_eq!(state.unwrap().shared_rules, ["all"]);
+}
+
+#[tokio::test]
+#[ignore = "needs gcp"]
 async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
     let sandbox = start().await;
     let mut run = Run::new(&sandbox);
@@ -217,12 +239,18 @@ async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
         sandbox
             .call("POST", "zones/us-east4-b/disks", &disk)
             .unwrap();
-        assert_eq!(
-            run.cloud.integration().unwrap().volumes(&id).await.unwrap()[0]
-                .claim
-                .as_deref(),
-            Some("db/data")
-        );
+        let mut regional = disk.clone();
+        regional["name"] = "pvc-2".into();
+        regional["sizeGb"] = "200".into();
+        regional["replicaZones"] = ["a", "b"]
+            .map(|zone| format!("projects/inferadb-sandbox/zones/us-east4-{zone}"))
+            .into();
+        sandbox
+            .call("POST", "regions/us-east4/disks", &regional)
+            .unwrap();
+        let volumes = run.cloud.integration().unwrap().volumes(&id).await.unwrap();
+        let claims: Vec<_> = volumes.iter().map(|it| it.claim.as_deref()).collect();
+        assert_eq!(claims, [Some("db/data"); 2]);
         destroy(&sandbox).await;
     }
 }

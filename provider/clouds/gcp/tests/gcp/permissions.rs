@@ -10,6 +10,7 @@ const ROLE: &str = include_str!("../../../../../docs/deploy/gcp-role.yaml");
 fn permission(call: &Call) -> Option<String> {
     let (kind, method) = call.action.split_once('.')?;
     let (kind, verb) = match (kind, method) {
+        ("regionDisks", _) => ("disks", method),
         ("uploads", _) => ("objects", "create"),
         ("operations", _) => ("workloadIdentityPools", "get"),
         (_, "addVersion") => ("versions", "add"),

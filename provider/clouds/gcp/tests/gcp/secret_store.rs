@@ -2,6 +2,7 @@
 
 use futures_util::future::join_all;
 use sandbox_core::ledger::{Fault, Injection, Matcher};
+use serde_json::json;
 
 use crate::fixture::{Run, start};
 use crate::permissions::assert_allowed;
@@ -17,7 +18,7 @@ async fn only_one_of_several_writers_replaces_a_version() {
     assert_eq!(store.secret_version("engine").await.unwrap(), None);
     assert_eq!(store.update_secret("engine", "a", "1").await.unwrap(), None);
 
-    let created = join_all(values.map(|value| store.create_secret("engine", value))).await;
+    let created = join_all(values.map(|value| store.create_secret("engine", value, &[]))).await;
     let winners: Vec<_> = values
         .iter()
         .zip(created)
@@ -51,7 +52,7 @@ async fn lists_only_the_secrets_of_the_store() {
     let run = Run::new(&sandbox);
     let store = run.cloud.secrets().unwrap();
     for name in ["slack", "apps/shop", "inferadb-node-1"] {
-        assert!(store.create_secret(name, "{}").await.unwrap());
+        assert!(store.create_secret(name, "{}", &[]).await.unwrap());
     }
     for (prefix, expected) in [
         ("", vec!["apps/shop", "slack"]),
@@ -62,6 +63,25 @@ async fn lists_only_the_secrets_of_the_store() {
         let names: Vec<&str> = listed.iter().map(|secret| secret.name.as_str()).collect();
         assert_eq!(names, expected);
     }
+}
+
+#[tokio::test]
+#[ignore = "needs gcp"]
+async fn names_the_replicas_only_if_a_policy_restricts_locations() {
+    let sandbox = start().await;
+    let run = Run::new(&sandbox);
+    let store = run.cloud.secrets().unwrap();
+    let regions = ["us-east4", "us-west1"].map(str::to_owned);
+    let replication = async |name: &str| {
+        assert!(store.create_secret(name, "{}", &regions).await.unwrap());
+        sandbox.documents()[&format!("secrets/{name}")]["replication"].clone()
+    };
+    assert_eq!(replication("free").await, json!({ "automatic": {} }));
+    sandbox.configure(|config| config.allows_global_secrets = false);
+    assert_eq!(
+        replication("restricted").await["userManaged"]["replicas"],
+        json!([{ "location": "us-east4" }, { "location": "us-west1" }])
+    );
 }
 
 /// It waits for the claim's 20 seconds.
@@ -77,9 +97,12 @@ async fn takes_over_from_a_writer_that_has_failed() {
     });
     let add = Matcher::cloud("secretmanager", "secrets.addVersion");
     sandbox.ledger().inject(add, refusal, Some(1));
-    store.create_secret("engine", "lost").await.unwrap_err();
+    store
+        .create_secret("engine", "lost", &[])
+        .await
+        .unwrap_err();
     assert_eq!(store.list_secrets("").await.unwrap(), []);
-    assert!(store.create_secret("engine", "second").await.unwrap());
+    assert!(store.create_secret("engine", "second", &[]).await.unwrap());
     assert_eq!(
         *store.read_secret("engine").await.unwrap().unwrap(),
         "second"
@@ -92,7 +115,7 @@ async fn creates_and_revokes_hmac_keys_unless_a_policy_forbids_them() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
     let project = run.cloud.project_api().unwrap();
-    let account = serde_json::json!({ "accountId": "fdb-backup-nyc1" });
+    let account = json!({ "accountId": "fdb-backup-nyc1" });
     let accounts = "/v1/projects/inferadb-sandbox/serviceAccounts";
     sandbox.call("POST", accounts, &account).unwrap();
 

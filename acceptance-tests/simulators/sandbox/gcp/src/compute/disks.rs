@@ -69,6 +69,15 @@ pub(super) fn disk(state: &mut State, key: &str, disk: &mut Json) -> Outcome<()>
     Ok(())
 }
 
+/// A regional disk has a replica in each of two zones (docs, "Create and manage regional disks").
+pub(super) fn regional_disk(state: &mut State, key: &str, object: &mut Json) -> Outcome<()> {
+    require(
+        items(&object["replicaZones"]).len() == 2,
+        "A regional disk needs two replica zones.",
+    )?;
+    disk(state, key, object)
+}
+
 pub(super) fn resize(disk: &mut Json, body: &Json) -> Outcome<()> {
     require(
         number(&body["sizeGb"]) > number(&disk["sizeGb"]),

@@ -243,6 +243,7 @@ fn prepare(state: &mut State, key: &str, object: &mut Json) -> Outcome<()> {
         ("global" | "regions", "addresses") => addresses::reserve(state, key, object),
         ("global", "images") => disks::image(state, key, object),
         ("zones", "disks") => disks::disk(state, key, object),
+        ("regions", "disks") => disks::regional_disk(state, key, object),
         ("zones", "instances") => instances::create(state, key, object),
         ("zones", "instanceGroups") => groups::check_ports(object),
         ("global", "instanceTemplates") => managers::template(state, object),

@@ -30,6 +30,8 @@ pub struct CloudStore {
     prefix: String,
     region: String,
     replica_regions: Vec<String>,
+    /// The regions that use the secrets, also where the cloud needs no replicas.
+    all_regions: Vec<String>,
     /// The regions that may still have the originals of the secrets.
     lost_regions: Vec<String>,
 }
@@ -52,13 +54,15 @@ impl CloudStore {
                 "Run `flux inferadb init {environment}` to restore them."
             ))
         })?;
-        let mut replica_regions: Vec<String> = clusters
+        let mut all_regions: Vec<String> = clusters
             .iter()
             .filter_map(|cluster| cluster.home_region.clone())
+            .chain([region.clone()])
             .collect();
+        all_regions.sort();
+        all_regions.dedup();
+        let mut replica_regions = all_regions.clone();
         replica_regions.retain(|other| *other != region);
-        replica_regions.sort();
-        replica_regions.dedup();
         if home.facts().secret_copies != SecretCopies::Replicas {
             replica_regions.clear();
         }
@@ -68,6 +72,7 @@ impl CloudStore {
             prefix: home.secret_prefix(environment),
             region,
             replica_regions,
+            all_regions,
             lost_regions: Vec::new(),
         })
     }
@@ -186,6 +191,7 @@ impl CloudStore {
     pub async fn create(&self, key: &str, properties: &Properties) -> Result<bool> {
         let request = CreateSecret {
             name: self.name(key),
+            regions: self.all_regions.clone(),
             value: encode(properties)?,
         };
         self.ask(request).await
