@@ -73,6 +73,9 @@ fn answer(message: &Message) -> Result<Reply> {
     Ok(match message {
         Message::General((), GeneralRequest::CheckVersion(it)) => it.reply(()),
         Message::General((), GeneralRequest::FindImportId(it)) => it.reply(read("import-id")),
+        Message::General((), GeneralRequest::RemoveContexts(it)) => {
+            it.reply(parse("contexts")?.unwrap_or_default())
+        }
         Message::Account(_, AccountRequest::DescribeAccount(it)) => {
             if let Some(problems) = parse("account.problems")? {
                 return Ok(Reply::failure(problems));

@@ -1,5 +1,7 @@
 //! Requests without a target.
 
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 
 use crate::request::requests;
@@ -12,6 +14,8 @@ requests! {
     /// Returns the ID to import, if a create would fail because a finished resource has its name.
     /// The provider adopts an unfinished or kept resource by itself.
     FindImportId { resource: PlannedResource } -> Option<String>;
+    /// Removes the contexts that `MergeKubeconfig` has added for a cluster, and returns their names.
+    RemoveContexts { file: PathBuf, cluster: String } -> Vec<String>;
 }
 
 /// The attributes that identify a new resource in a plan.

@@ -22,6 +22,64 @@ pub(super) enum Format {
 /// Adds the entries of `config` to the file, and replaces those with the same names. Returns the
 /// number of other contexts.
 pub(super) fn merge(path: &Path, format: Format, config: &Json) -> Result<usize, Diagnostic> {
+    let merged = edit(path, format, |existing| format.merge(existing, config))?;
+    let contexts = &merged["contexts"];
+    Ok(contexts
+        .as_array()
+        .map(Vec::len)
+        .or(contexts.as_object().map(Map::len))
+        .unwrap_or_default()
+        .saturating_sub(1))
+}
+
+/// Removes the contexts `ROLE@CLUSTER` from a kubeconfig, with the users and clusters that no other
+/// context has. Returns the names of the contexts. Any other file stays as it is.
+pub(super) fn remove_contexts(path: &Path, cluster: &str) -> Result<Vec<String>, Diagnostic> {
+    let is_own = |context: &Json| {
+        let name = context["name"].as_str().unwrap_or_default();
+        name.rsplit_once('@').is_some_and(|(_, it)| it == cluster)
+            && context["context"]["cluster"] == cluster
+    };
+    let contexts = |config: &Map<String, Json>| {
+        let contexts = config.get("contexts").and_then(Json::as_array);
+        contexts.cloned().unwrap_or_default()
+    };
+    // Writing the file would drop its comments.
+    let text = fs::read_to_string(path).map(Zeroizing::new);
+    let existing = text.ok().and_then(|text| parse(&text));
+    if !existing.is_some_and(|config| contexts(&config).iter().any(is_own)) {
+        return Ok(Vec::new());
+    }
+    let mut names = Vec::new();
+    edit(path, Format::Kubeconfig, |mut config| {
+        let (own, others): (Vec<Json>, Vec<Json>) = contexts(&config).into_iter().partition(is_own);
+        for (list, key) in [("users", "user"), ("clusters", "cluster")] {
+            let uses = |all: &[Json], name: &Json| all.iter().any(|it| it["context"][key] == *name);
+            if let Some(Json::Array(entries)) = config.get_mut(list) {
+                entries.retain(|it| !uses(&own, &it["name"]) || uses(&others, &it["name"]));
+            }
+        }
+        if let Some(current) = config.get_mut("current-context")
+            && own.iter().any(|it| it["name"] == *current)
+        {
+            *current = json!("");
+        }
+        names.extend(
+            own.iter()
+                .filter_map(|it| it["name"].as_str().map(str::to_owned)),
+        );
+        config.insert("contexts".to_owned(), others.into());
+        Some(config.into())
+    })?;
+    Ok(names)
+}
+
+/// Replaces the content of the file, and returns it. `change` returns `None` for an invalid file.
+fn edit(
+    path: &Path,
+    format: Format,
+    change: impl FnOnce(Map<String, Json>) -> Option<Json>,
+) -> Result<Json, Diagnostic> {
     let failed = |error: io::Error| {
         Diagnostic::error(format!("Cannot write `{}`", path.display())).detail(format!("{error}."))
     };
@@ -36,24 +94,16 @@ pub(super) fn merge(path: &Path, format: Format, config: &Json) -> Result<usize,
         Err(error) => return Err(failed(error)),
     };
     // The parser's message would quote the file, which has keys in it.
-    let merged = parse(&text)
-        .and_then(|existing| format.merge(existing, config))
-        .ok_or_else(|| {
-            Diagnostic::error(format!(
-                "`{}` is not a valid {}",
-                path.display(),
-                format.name()
-            ))
-            .detail("The file was not changed. Repair or delete it, or choose another file.")
-        })?;
-    write_private(&target, &to_yaml(&merged)?).map_err(failed)?;
-    let contexts = &merged["contexts"];
-    Ok(contexts
-        .as_array()
-        .map(Vec::len)
-        .or(contexts.as_object().map(Map::len))
-        .unwrap_or_default()
-        .saturating_sub(1))
+    let changed = parse(&text).and_then(change).ok_or_else(|| {
+        Diagnostic::error(format!(
+            "`{}` is not a valid {}",
+            path.display(),
+            format.name()
+        ))
+        .detail("The file was not changed. Repair or delete it, or choose another file.")
+    })?;
+    write_private(&target, &to_yaml(&changed)?).map_err(failed)?;
+    Ok(changed)
 }
 
 fn parse(text: &str) -> Option<Map<String, Json>> {
@@ -211,6 +261,32 @@ mod tests {
         );
         assert!(link.is_symlink() && !folder.path().join("config.lock").exists());
         assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    }
+
+    #[test]
+    fn removes_only_the_contexts_of_one_cluster() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("config");
+        assert_eq!(remove_contexts(&path, "a").unwrap(), [""; 0]);
+        assert!(!path.exists());
+        let text = "# mine
+current-context: admin@a
+clusters: [{name: a}, {name: b}]
+users: [{name: admin@a}, {name: shared}]
+contexts:
+- {name: admin@a, context: {cluster: a, user: admin@a}}
+- {name: oidc@a, context: {cluster: a, user: shared}}
+- {name: other@a, context: {cluster: b, user: shared}}
+";
+        fs::write(&path, text).unwrap();
+        assert_eq!(remove_contexts(&path, "b").unwrap(), [""; 0]);
+        assert_eq!(fs::read_to_string(&path).unwrap(), text);
+        assert_eq!(remove_contexts(&path, "a").unwrap(), ["admin@a", "oidc@a"]);
+        let context = json!({ "name": "other@a", "context": { "cluster": "b", "user": "shared" } });
+        let rest = json!({
+            "current-context": "", "clusters": [{ "name": "b" }], "users": [{ "name": "shared" }], "contexts": [context],
+        });
+        assert_eq!(read(&path), rest);
     }
 
     #[test]

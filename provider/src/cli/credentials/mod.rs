@@ -4,7 +4,7 @@ mod config_file;
 mod context;
 mod renewal;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use provider_requests::cluster::Login;
@@ -161,6 +161,12 @@ async fn deliver(args: &CommonArgs, context: Context) -> Result<Zeroizing<String
     };
     print(&format!("Wrote `{}`. {lifetime}.{kept}", path.display()));
     Ok(Zeroizing::default())
+}
+
+/// Removes the contexts of a cluster from a kubeconfig, and returns their names.
+pub(super) async fn remove_contexts(file: &Path, cluster: &str) -> Result<Vec<String>, Diagnostic> {
+    let (file, cluster) = (file.to_owned(), cluster.to_owned());
+    off_runtime(move || config_file::remove_contexts(&file, &cluster)).await
 }
 
 /// Runs work with files.

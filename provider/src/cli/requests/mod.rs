@@ -55,6 +55,9 @@ async fn answer(connectors: Connectors, message: &Message) -> Result<Reply, Diag
         Message::General((), GeneralRequest::FindImportId(it)) => {
             it.reply(imports::find_id(provider, &it.resource).await?)
         }
+        Message::General((), GeneralRequest::RemoveContexts(it)) => {
+            it.reply(super::credentials::remove_contexts(&it.file, &it.cluster).await?)
+        }
         Message::Cluster(id, request) => Box::pin(cluster::answer(provider, id, request)).await?,
         Message::Account(location, AccountRequest::DescribeAccount(it)) => {
             let cloud = connect(provider, location).await?;

@@ -8,8 +8,10 @@ use clap::Args;
 use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 use provider_requests::Request;
 use provider_requests::cluster::{Login, MergeKubeconfig, MergeTalosconfig, Merged};
+use provider_requests::general::RemoveContexts;
 
 use crate::duration;
 use crate::inventory::{Cluster, ClusterArgs, Fleet, RepositoryArgs};
@@ -170,6 +172,29 @@ async fn run(
     drop(step);
     args.output.print(&merged)?;
     Ok(Status::Success)
+}
+
+/// Removes the contexts of a deleted cluster. A new cluster of the same name has another CA.
+pub(super) async fn forget(cluster: &Cluster) {
+    let remove = async {
+        let request = RemoveContexts {
+            file: kubeconfig_file(None)?,
+            cluster: cluster.name.clone(),
+        };
+        Provider::locate()?.ask((), request).await
+    };
+    match remove.await {
+        Ok(names) if names.is_empty() => {}
+        Ok(names) => Step::done(&format!(
+            "Removed {} from your kubeconfig",
+            names.join(" and ")
+        )),
+        Err(error) => print_warning(&format!(
+            "your kubeconfig still has the contexts of {}: {}",
+            cluster.name,
+            error.problem()
+        )),
+    }
 }
 
 /// kubectl reads all files in `KUBECONFIG`, and the first one wins.

@@ -3,6 +3,7 @@
 use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_terminal::error::{Error, Result};
 
+use crate::commands::kubeconfig;
 use crate::deployment::{Deployment, kept_backups};
 use crate::inventory::Cluster;
 use crate::progress::Step;
@@ -68,6 +69,7 @@ impl<'a> Deletion<'a> {
         }
         self.terraform.apply(&plan, &step).await?;
         step.finish(format!("Deleted {}", self.cluster.name));
+        kubeconfig::forget(self.cluster).await;
         Ok(())
     }
 }

@@ -62,9 +62,12 @@ fn a_deleted_standby_leaves_the_other_one_and_the_backup_running() {
     let world = World::replicating(3);
     let before = backups(world);
     refuse_to_destroy(world, NYC1, "").says("is the active region");
+    let workspace = &world.fork.workspace;
+    workspace.write("provider/contexts", r#"["admin@prod-lon1"]"#);
     destroy(world, LON1, "")
         .exits(0)
-        .says("End the replication into prod-lon1");
+        .says("End the replication into prod-lon1")
+        .says("Removed admin@prod-lon1 from your kubeconfig");
     assert_eq!(applied(world), "lon1");
     world.set_running(LON1, false);
     world.run(&destroy_command(LON1)).exits(0);
