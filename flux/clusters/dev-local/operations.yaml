@@ -18,7 +18,7 @@ spec:
   dependsOn:
     - name: configs
   interval: 1h
-  retryInterval: 5m
+  retryInterval: 1m
   timeout: 10m # that of its Helm releases
   prune: true
   wait: true

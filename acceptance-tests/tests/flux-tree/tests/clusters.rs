@@ -87,6 +87,9 @@ fn commits_wait_neither_for_old_health_checks_nor_for_slow_retries() {
             operations[1]["value"], "--requeue-dependency=5s",
             "{cluster}"
         );
+        // After a restart, `status` reports a layer as failed until its next attempt.
+        let layer = yaml(&format!("flux/clusters/{cluster}/operations.yaml"));
+        assert_eq!(layer["spec"]["retryInterval"], "1m", "{cluster}");
     }
 }
 
