@@ -10,7 +10,10 @@ BreakGlassAccessUsed:
   fires: audit_break_glass_requests_total = 0.1
   silent: audit_break_glass_requests_total = absent
 CanaryFailed:
-  fires: flagger_canary_status = 2; kube_canary_applied_info = absent; kube_canary_applied_info{spec="new"} = 1
+  # A healthy Canary with the same name in another namespace must not hide it.
+  fires: >-
+    flagger_canary_status = 2; kube_canary_applied_info = absent; kube_canary_applied_info{spec="new"} = 1;
+    {__name__=~"kube_canary_.+", namespace="shop"} = 1
   silent: flagger_canary_status = 2 # after the revert
 CanaryStuck:
   fires: flagger_canary_status = 0
