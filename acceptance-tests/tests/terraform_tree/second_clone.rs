@@ -87,7 +87,12 @@ fn plans_with_the_lock_file_of_a_colleague(tool: &str) {
 
     colleague.run("rm -r .terraform.d/inferadb").unwrap();
     let error = colleague.terraform("plan").unwrap_err();
-    assert!(error.contains("INFERADB_PROVIDER"), "{error}");
+    // Terraform 1.11 can close the pipe before it has read the launcher's message.
+    let is_lost = error.contains("Failed to read any lines");
+    assert!(is_lost || error.contains("INFERADB_PROVIDER"), "{error}");
+    let launcher = "exec clone/.terraform/providers/*/*/*/*/*/terraform-provider-*";
+    let message = colleague.run(launcher).unwrap_err();
+    assert!(message.contains("INFERADB_PROVIDER"), "{message}");
 }
 
 #[test]

@@ -8,8 +8,8 @@
 )]
 
 use std::sync::LazyLock;
-use std::time::{Duration, Instant};
 
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use talos::config::{ClusterInput, GenerateError, MachineConfig, NodeInput, Role, generate};
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
@@ -81,12 +81,16 @@ fn workers_register_with_their_taints() {
 }
 
 #[test]
-fn large_patches_take_seconds() {
-    // With a quadratic step, this takes minutes.
+fn large_patches_take_less_than_a_cpu_minute() {
+    // With a quadratic step, this takes many CPU minutes, and the kernel ends it with SIGXCPU.
+    let limit = Rlimit {
+        current: Some(60),
+        ..getrlimit(Resource::Cpu)
+    };
+    setrlimit(Resource::Cpu, limit).unwrap();
     let labels: String = (0..50_000)
         .map(|number| format!("    example.com/label-{number}: x\n"))
         .collect();
-    let start = Instant::now();
     let patches = [Patch::parse(
         &format!("machine:\n  nodeLabels:\n{labels}"),
         &version("v1.14.1"),
@@ -105,11 +109,6 @@ fn large_patches_take_seconds() {
             .unwrap()
             .fingerprint()
             == config.fingerprint()
-    );
-    assert!(
-        start.elapsed() < Duration::from_mins(1),
-        "{:?}",
-        start.elapsed()
     );
 }
 

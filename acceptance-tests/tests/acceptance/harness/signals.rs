@@ -1,7 +1,5 @@
 //! Signals to Terraform and its provider at a chosen request.
 
-use std::time::Instant;
-
 use sandbox::ledger::{Matcher, Trigger};
 use terraform_driver::{Outcome, Workspace, process};
 use tokio::sync::{oneshot, watch};
@@ -17,9 +15,8 @@ pub(crate) enum Signal {
     CtrlC,
 }
 
-/// When a signal was sent.
+/// A signal that was sent.
 pub(crate) struct Sent {
-    pub(crate) at: Instant,
     /// The provider's process ID.
     pub(crate) provider: u32,
 }
@@ -124,10 +121,7 @@ impl World {
                     Signal::CtrlC => process::interrupt_group(terraform),
                 }
                 .unwrap();
-                let _ = sent.send(Sent {
-                    at: Instant::now(),
-                    provider,
-                });
+                let _ = sent.send(Sent { provider });
             });
         self.ledger().make_optional(hook);
         let run = workspace.start(arguments).unwrap();

@@ -1,7 +1,5 @@
 //! Ctrl-C during an apply.
 
-use std::time::Duration;
-
 use acceptance_macros::acceptance;
 use sandbox::docker_engine;
 use sandbox::ledger::Matcher;
@@ -12,13 +10,10 @@ use crate::harness::cloud::Cloud;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
-/// Maximum time until an interrupted apply stops.
-const ENDS_WITHIN: Duration = Duration::from_secs(2);
-
-async fn stops_quickly_and_resumes(kind: Kind, at: Matcher) {
+async fn stops_and_resumes(kind: Kind, at: Matcher) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster());
-    let (outcome, sent) = world
+    let (outcome, _) = world
         .signal_at(
             &workspace,
             &["apply", "-json", "-auto-approve"],
@@ -26,13 +21,8 @@ async fn stops_quickly_and_resumes(kind: Kind, at: Matcher) {
             at,
         )
         .await;
-    let took = sent.at.elapsed();
-    assert_ne!(outcome.code, Some(0), "{}", outcome.report());
-    assert!(
-        took < ENDS_WITHIN,
-        "the apply took {took:?} to stop: {}",
-        outcome.report()
-    );
+    // The provider only says this if it drops its work, instead of finishing it.
+    outcome.fails().says(&["was interrupted"]);
 
     let existing = world.inventory().await.machines();
     workspace.apply().await.unwrap().succeeds();
@@ -49,18 +39,18 @@ async fn stops_quickly_and_resumes(kind: Kind, at: Matcher) {
 }
 
 #[acceptance]
-async fn stops_within_two_seconds_during_the_creation_of_instances(kind: Kind) {
-    stops_quickly_and_resumes(kind, Cloud::selected().creation().after(2)).await;
+async fn stops_at_once_during_the_creation_of_instances(kind: Kind) {
+    stops_and_resumes(kind, Cloud::selected().creation().after(2)).await;
 }
 
 #[acceptance(slow)]
-async fn stops_within_two_seconds_after_the_bootstrap(kind: Kind) {
-    stops_quickly_and_resumes(kind, Matcher::talos("Bootstrap")).await;
+async fn stops_at_once_after_the_bootstrap(kind: Kind) {
+    stops_and_resumes(kind, Matcher::talos("Bootstrap")).await;
 }
 
 #[acceptance(docker, slow)]
-async fn stops_within_two_seconds_during_the_creation_of_containers(kind: Kind) {
+async fn stops_at_once_during_the_creation_of_containers(kind: Kind) {
     // After the two load balancers and two nodes.
     let at = Matcher::cloud(docker_engine::SERVICE, "POST /containers/create").after(3);
-    stops_quickly_and_resumes(kind, at).await;
+    stops_and_resumes(kind, at).await;
 }

@@ -21,6 +21,8 @@ const REMINDER: Duration = Duration::from_mins(1);
 /// The pauses between the checks of [`wait_until`].
 const MIN_PAUSE: Duration = Duration::from_millis(100);
 const MAX_PAUSE: Duration = Duration::from_secs(3);
+/// The first check may outlast a short timeout, so that the error can say what is missing.
+const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A step of a command that is under way. Each has its own live line.
 pub struct Step {
@@ -166,28 +168,43 @@ pub async fn wait_until<T>(
     mut check: impl AsyncFnMut() -> Result<Poll<T>>,
 ) -> Result<T> {
     let mut missing = "no answer".to_owned();
-    let attempts = async {
-        let mut pauses = ExponentialBuilder::new()
-            .with_min_delay(MIN_PAUSE)
-            .with_max_delay(MAX_PAUSE)
-            .without_max_times()
-            .build();
-        loop {
-            missing = match check().await {
-                Ok(Poll::Done(value)) => return Ok(value),
-                Ok(Poll::Pending(reason)) => reason,
-                Err(error) if error.status() == Status::Unreachable => error.problem().to_owned(),
-                Err(error) => return Err(error),
-            };
-            step.update(&missing);
-            tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE)).await;
-        }
-    };
-    let result = tokio::time::timeout(timeout, attempts).await;
-    result.unwrap_or_else(|_| {
-        Err(Error::new(format!(
-            "timed out after {}: {missing}",
-            short(timeout)
-        )))
-    })
+    let mut pauses = ExponentialBuilder::new()
+        .with_min_delay(MIN_PAUSE)
+        .with_max_delay(MAX_PAUSE)
+        .without_max_times()
+        .build();
+    let started = Instant::now();
+    let remaining = || timeout.saturating_sub(started.elapsed());
+    let mut limit = timeout.max(FIRST_CHECK_TIMEOUT);
+    while !limit.is_zero() {
+        missing = match tokio::time::timeout(limit, check()).await {
+            Ok(Ok(Poll::Done(value))) => return Ok(value),
+            Ok(Ok(Poll::Pending(reason))) => reason,
+            Ok(Err(error)) if error.status() == Status::Unreachable => error.problem().to_owned(),
+            Ok(Err(error)) => return Err(error),
+            Err(_) => break,
+        };
+        step.update(&missing);
+        tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE).min(remaining())).await;
+        limit = remaining();
+    }
+    Err(Error::new(format!(
+        "timed out after {}: {missing}",
+        short(timeout)
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_slow_first_check_still_says_what_is_missing() {
+        let check = async || {
+            tokio::time::sleep(MIN_PAUSE).await;
+            Ok(Poll::<()>::Pending("a pod".to_owned()))
+        };
+        let error = wait_until(&Step::start("Waiting"), Duration::ZERO, check).await;
+        assert!(error.unwrap_err().problem().ends_with(": a pod"));
+    }
 }

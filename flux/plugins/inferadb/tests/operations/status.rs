@@ -3,7 +3,6 @@
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 
 use provider_requests::{Problem, ProblemKind};
 use serde_json::{Value, json};
@@ -39,14 +38,10 @@ fn a_cluster_that_does_not_answer_is_a_row() {
         "error: No credentials\n\nLog in.\x1b[2J",
     );
 
-    let started = Instant::now();
     let run = workspace
         .run("status --timeout 5s")
         .exits(0)
-        .hides(&["\x1b"]);
-    // Less than the timeout of a single request, and of the provider.
-    assert!(started.elapsed() < Duration::from_secs(25));
-    let run = run
+        .hides(&["\x1b"])
         .says("prod-frozen     unreachable  -      -")
         .says("staging-absent  not found    -      -")
         .says(

@@ -2,15 +2,13 @@
 
 use std::time::Duration;
 
-use super::nodes::Nodes;
+use super::nodes::{Nodes, TIMEOUT};
 use super::recording::{Scenario, Step};
 use super::{content, differences, request};
 use crate::talos_client::Credentials;
 
 /// Timeout for calls that the real node did not answer.
 const HANGS: Duration = Duration::from_millis(300);
-/// Timeout for all other calls. It only ends a failure, and allows for a busy machine.
-const TIMEOUT: Duration = Duration::from_mins(1);
 /// How a node refuses a client certificate.
 const CLIENT_ALERTS: [&str; 3] = [
     "certificate required",
@@ -35,7 +33,7 @@ pub(crate) async fn step(nodes: &Nodes, scenario: &Scenario, step: &Step) -> Opt
         .as_str()
         .is_some_and(|terminate| terminate.starts_with("cut by the recorder"));
     let hangs = step.code() == "DeadlineExceeded" || cut;
-    let limit = if hangs { HANGS } else { TIMEOUT };
+    let mut limit = if hangs { HANGS } else { TIMEOUT };
     let path = format!("/{}/{}", step.service, step.method);
     if scenario.path() == "maintenance/apply-good" && step.method != "ApplyConfiguration" {
         nodes.wait_until_reachable("g1").await;
@@ -47,16 +45,18 @@ pub(crate) async fn step(nodes: &Nodes, scenario: &Scenario, step: &Step) -> Opt
         // Recorded when etcd had started.
         nodes.wait_for_member("g1").await;
     }
-    let answer = nodes
-        .call_at(
-            &step.endpoint,
-            &credentials,
-            &path,
-            &metadata,
-            message,
-            limit,
-        )
-        .await;
+    let answer = loop {
+        let message = message.clone();
+        let endpoint = &step.endpoint;
+        let call = nodes.call_at(endpoint, &credentials, &path, &metadata, message, limit);
+        let answer = call.await;
+        // On a busy machine, the first message of a stream can take longer.
+        let is_early = cut && answer.code == "DeadlineExceeded" && answer.messages.is_empty();
+        if !is_early || limit >= TIMEOUT {
+            break answer;
+        }
+        limit *= 2;
+    };
     let code = if cut && answer.code == "DeadlineExceeded" && !answer.messages.is_empty() {
         "OK"
     } else {

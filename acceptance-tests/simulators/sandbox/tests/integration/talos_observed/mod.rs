@@ -13,8 +13,6 @@ mod recording;
 mod replay;
 mod request;
 
-use std::time::Duration;
-
 use nodes::Nodes;
 use recording::Recordings;
 use replay::Replay;
@@ -279,7 +277,7 @@ async fn userdata(replay: &mut Replay) {
                     "Get",
                     &[],
                     nodes::machine_status(),
-                    Duration::from_secs(5),
+                    nodes::TIMEOUT,
                 )
                 .await;
             if answer.code != "OK" {

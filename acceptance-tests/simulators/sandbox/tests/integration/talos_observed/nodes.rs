@@ -15,8 +15,8 @@ use serde_json::Value;
 use super::recording::Recordings;
 use crate::talos_client::{self, Answer, Credentials, Secrets};
 
-/// Timeout for state changes.
-const TIMEOUT: Duration = Duration::from_secs(30);
+/// Timeout for calls and state changes. It only ends a failure, and allows for a busy machine.
+pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
 /// Interval between checks.
 const INTERVAL: Duration = Duration::from_millis(10);
 
@@ -362,8 +362,7 @@ impl Nodes {
     }
 
     /// Returns the ID of an etcd member.
-    pub(crate) async fn member_id(&self, name: &str) -> Option<u64> {
-        let limit = Duration::from_secs(1);
+    pub(crate) async fn member_id(&self, name: &str, limit: Duration) -> Option<u64> {
         let answer = self
             .call(
                 "g1",
@@ -388,7 +387,8 @@ impl Nodes {
     /// Waits until etcd has a member with this name.
     pub(crate) async fn wait_for_member(&self, name: &str) {
         self.wait_until(&format!("member {name}"), async || {
-            self.member_id(name).await
+            // A call from before the start of etcd never ends, so the next attempt replaces it.
+            self.member_id(name, Duration::from_secs(1)).await
         })
         .await;
     }

@@ -6,7 +6,7 @@ use proto::cosi::resource as cosi;
 use proto::talos::{cluster, common, machine, time};
 use serde_json::Value;
 
-use super::nodes::Nodes;
+use super::nodes::{Nodes, TIMEOUT};
 use super::recording::Step;
 
 fn duration(value: &Value) -> Option<prost_types::Duration> {
@@ -86,7 +86,7 @@ pub(crate) async fn encode(nodes: &Nodes, step: &Step, members: &[(u64, String)]
                 .find(|(id, _)| *id == recorded)
                 .map(|(_, name)| name.clone());
             let member_id = match name {
-                Some(name) => nodes.member_id(&name).await.unwrap_or(recorded),
+                Some(name) => nodes.member_id(&name, TIMEOUT).await.unwrap_or(recorded),
                 None => recorded,
             };
             machine::EtcdRemoveMemberByIdRequest { member_id }.encode_to_vec()

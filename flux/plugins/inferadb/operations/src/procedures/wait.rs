@@ -9,6 +9,8 @@ use crate::progress::{Poll, Step, wait_until};
 
 /// Only keeps a bug from waiting forever.
 const LONGEST_WAIT: Duration = Duration::from_hours(24 * 30);
+/// A machine that was too busy to look has not seen a stall.
+const MIN_IDLE_CHECKS: u32 = 4;
 
 pub(super) enum Progress<T> {
     Done(T),
@@ -25,8 +27,10 @@ pub(super) async fn while_progressing<T>(
 ) -> Result<T> {
     let mut furthest = None;
     let mut advanced = Instant::now();
+    let mut idle_checks = 0;
     wait_until(step, LONGEST_WAIT, async || {
-        let is_last_chance = advanced.elapsed() > patience;
+        idle_checks += 1;
+        let is_last_chance = idle_checks >= MIN_IDLE_CHECKS && advanced.elapsed() > patience;
         let stalled =
             |detail: &str| Error::new(format!("no progress for {}: {detail}", short(patience)));
         match check().await {
@@ -34,6 +38,7 @@ pub(super) async fn while_progressing<T>(
             Ok(Progress::At(mark, detail)) if Some(mark) > furthest => {
                 furthest = Some(mark);
                 advanced = Instant::now();
+                idle_checks = 0;
                 Ok(Poll::Pending(detail))
             }
             Ok(Progress::At(_, detail)) if is_last_chance => Err(stalled(&detail)),
@@ -60,4 +65,23 @@ pub(super) async fn until(
         })
     })
     .await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_several_checks_without_progress_are_a_stall() {
+        let step = Step::start("Waiting");
+        for (needed, succeeds) in [(3, true), (u32::MAX, false)] {
+            let mut checks = 0;
+            let is_done = async || {
+                checks += 1;
+                Ok(checks == needed)
+            };
+            let result = until(&step, Duration::ZERO, "a pod", is_done).await;
+            assert_eq!(result.is_ok(), succeeds);
+        }
+    }
 }
