@@ -57,10 +57,10 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     for warning in environment.pending_warnings().into_iter().chain(removals) {
         print_warning(&warning);
     }
-    if added.is_some() && cannot_fail_over(&environment) {
+    if added.is_some() && fails_over_by_hand(&environment) {
         print_warning(
-            "this home's DNS has no health checks, and only a failover of InferaDB moves its records. \
-             So your apps get requests only in the active region. For DNS failover, create the \
+            "this home's DNS has no health checks, so your apps get requests only in the active \
+             region, until you run `flux inferadb failover`. For automatic DNS failover, create the \
              environment with `--home aws`",
         );
     }
@@ -199,7 +199,7 @@ async fn confirm_deletions(
     Ok(())
 }
 
-fn cannot_fail_over(environment: &Environment) -> bool {
+fn fails_over_by_hand(environment: &Environment) -> bool {
     environment.permanent_regions().count() > 1
         && environment.home().is_some_and(Home::rewrites_dns)
         && !(environment.settings().has_database()

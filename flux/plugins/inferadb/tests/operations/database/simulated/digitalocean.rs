@@ -1,9 +1,11 @@
 //! `failover`, `restore` and the last phase of `bootstrap`, with the home DigitalOcean.
 
 use serde_json::json;
+use test_server::{Response, TlsServer};
 
 use super::world::{NYC1, PROMOTE, SFO1, World};
 use crate::database::fork::Fork;
+use crate::workspace::Workspace;
 
 /// Both regions have the minutes 0 and 1.
 fn world() -> &'static World {
@@ -62,6 +64,45 @@ fn without_the_dns_api_it_still_promotes_and_prints_the_record() {
         .says("to the address of the ingress load balancer of prod-sfo1");
     workspace.shell("mv address provider/sfo1.ingress && rm provider/record.error");
     world.run(PROMOTE).exits(0).says("points to 203.0.113.7");
+}
+
+#[test]
+fn without_a_database_it_tests_the_apps_and_moves_their_records() {
+    let workspace = Workspace::with_remote();
+    workspace.add_local_release();
+    workspace.edit_account(|it| "5df3e300-4a17-4e24-8b7c-20ca6c9fc25b".clone_into(&mut it.id));
+    let people = ["q", "p"].map(|letter| format!("age1{}", letter.repeat(58)));
+    let init = format!(
+        "init production --cloud digitalocean --components monitoring --domain example.com \
+         --secret-recipients {} --allowed-client-cidrs 203.0.113.0/24 \
+         --admin-cidrs 203.0.113.0/24 --set apps.shop.hosts=[shop.example.com]",
+        people.join(",")
+    );
+    workspace.run(&init).exits(0);
+    workspace
+        .run("init production --region sfo3 --set apps.shop.regions=[nyc1,sfo1]")
+        .exits(0);
+    workspace.shell("git add --all && git commit -qm Fork && git push -q origin main");
+    workspace.write("provider/sfo1.ingress", r#""203.0.113.7""#);
+    let fail_over = |status| {
+        let gateway = TlsServer::start("*.example.com", move |_| Response::empty(status));
+        workspace.write("home/ca.crt", &gateway.ca_certificate);
+        workspace.run(&format!(
+            "failover production --to sfo1 --yes --ca-file home/ca.crt --connect-to {}",
+            gateway.address
+        ))
+    };
+    fail_over(503).exits(2).says("pass `--allow-unready`");
+    assert_eq!(workspace.read("provider/record"), "");
+    fail_over(200).exits(0);
+    assert_eq!(
+        workspace.read("provider/record"),
+        "digitalocean/sfo3 example.com shop 203.0.113.7\n"
+    );
+    workspace.shell("git pull -q origin main");
+    let roles = workspace.read("environments/production.roles.yaml");
+    assert!(roles.contains("active_region: sfo1"), "{roles}");
+    workspace.run("init production").says("are up to date");
 }
 
 #[test]
