@@ -61,7 +61,7 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
     tools(run).await.inspect_err(|_| note_questions(run))?;
 
     let step = Step::start("Checking the account");
-    deployment.check_credentials(&run.clusters).await?;
+    credentials(run, &run.clusters).await?;
     let mut accounts = Vec::new();
     let mut needs = quotas::Needs::default();
     let mut without_flux = Vec::new();
@@ -129,6 +129,12 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
         without_flux,
         dns_warnings,
     })
+}
+
+/// Checks the credentials for the cloud. A failure also names what later checks may miss.
+pub(crate) async fn credentials(run: &Run<'_>, clusters: &[&Cluster]) -> Result<()> {
+    let checked = run.deployment.check_credentials(clusters).await;
+    checked.inspect_err(|_| note_questions(run))
 }
 
 /// Nobody should type secrets for a run that then fails, unless the check needs one of them.

@@ -81,6 +81,13 @@ fn a_job_learns_of_all_missing_values_in_one_run() {
         .exits(2)
         .says("Helm 3.19.0 is too old")
         .says("also needs `GIT_PASSWORD`, `INFERADB_SECRET_WEBHOOK_URL`.");
+
+    workspace.install("helm", "#!/bin/sh\necho v4.0.0\n");
+    workspace.shell("rm provider/account");
+    run(&workspace, "bootstrap trial")
+        .exits(2)
+        .says("the test has no account")
+        .says("also needs `GIT_PASSWORD`, `INFERADB_SECRET_WEBHOOK_URL`.");
 }
 
 #[test]

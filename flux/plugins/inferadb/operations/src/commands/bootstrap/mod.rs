@@ -4,6 +4,7 @@
 
 mod backup;
 mod databases;
+mod known_bugs;
 mod pending;
 mod spaces_key;
 mod stand_in;
@@ -28,7 +29,6 @@ use crate::phases::{
     Checked, Options, Phase, Run, checks, flux, infrastructure, keys, prerequisites,
 };
 use crate::procedures::{check_creation, resumable};
-use crate::progress::Step;
 use crate::secret_store::export_marker;
 use crate::smoke::{self, Target, TargetArgs};
 use crate::terraform::Disruption;
@@ -346,6 +346,6 @@ async fn smoke_test(
     if outcome.failure().is_some() || !cluster.is_production() || !cluster.has_inferadb() {
         return Ok(outcome);
     }
-    let step = Step::start(format!("Trying the known bugs in {}", cluster.name));
-    smoke::run_with_known_bugs(&target, &step, &deployment.settings().accepted_bugs).await
+    let tried = Box::pin(known_bugs::try_once(deployment, cluster, &target)).await?;
+    Ok(tried.unwrap_or(outcome))
 }

@@ -26,7 +26,7 @@ pub(super) async fn catch_up(run: &Run<'_>) -> Result<bool> {
         let Some(change) = changes.iter().find(is_deployed_by_run) else {
             continue;
         };
-        deployment.check_credentials(&[cluster]).await?;
+        checks::credentials(run, &[cluster]).await?;
         if !deployment
             .account(cluster)
             .await?
