@@ -29,8 +29,7 @@ pub(crate) struct Retention {
 impl Retention {
     pub(crate) fn new(days: u16, kept_since: u64) -> Self {
         Self {
-            // The expiry counts versions, which run ahead of the clock at each recovery.
-            period: DAY * days.into() * 9 / 10,
+            period: inferadb_recovery::kept_period(days.into()),
             since: Duration::from_secs(kept_since),
         }
     }

@@ -26,7 +26,9 @@ pub(crate) trait HomeApi {
     fn backup_region<'a>(&self, region: &'a Region) -> Option<&'a str>;
 
     /// Returns the home's region with the backups of a region's apps.
-    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str>;
+    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
+        self.backup_region(region)
+    }
 
     /// Returns the home's region for the hourly snapshots of etcd, if the plugin creates their bucket.
     fn snapshot_region<'a>(&self, _: &'a Region) -> Option<&'a str> {

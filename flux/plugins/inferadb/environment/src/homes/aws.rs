@@ -54,10 +54,6 @@ impl HomeApi for Aws {
         region.aws_region()
     }
 
-    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
-        self.backup_region(region)
-    }
-
     fn bucket_host(&self, region: &str) -> String {
         format!("s3.{region}.{}", self.facts().bucket_domain)
     }

@@ -54,10 +54,6 @@ impl HomeApi for Gcp {
         Some(&region.region)
     }
 
-    fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
-        self.backup_region(region)
-    }
-
     fn bucket_host(&self, _: &str) -> String {
         format!("storage.{}", self.facts().bucket_domain)
     }

@@ -185,7 +185,11 @@ impl Region {
         let mut conflicts = 0;
         loop {
             let object = self.flux_object(kind, name).await?;
-            self.check_pin(pin).await?;
+            if name == SETTINGS {
+                self.check_pin(&object, pin)?;
+            } else {
+                self.check_pin(&self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?, pin)?;
+            }
             let mut patch = fields(&object)?;
             patch["metadata"] = json!({
                 "annotations": annotations,
@@ -200,9 +204,8 @@ impl Region {
         }
     }
 
-    async fn check_pin(&self, pin: Option<&Pin<'_>>) -> Result<()> {
-        let settings = self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?;
-        let current = pinned_for(&settings);
+    fn check_pin(&self, settings: &Object, pin: Option<&Pin<'_>>) -> Result<()> {
+        let current = pinned_for(settings);
         let is_same = pin.is_some_and(|pin| pin.stamp == current);
         if is_same || self.known_pin.borrow().as_deref() == Some(current) {
             Ok(())

@@ -125,6 +125,15 @@ impl<'c, 'a> App<'c, 'a> {
         subjects.filter(move |it| it.object.0["kind"] == kind && it.object.namespace() == name)
     }
 
+    /// Returns the `spec` of the autoscaler of a workload, or of the copy that Flagger runs.
+    fn autoscaler_of(&self, name: &str) -> Option<&'c Json> {
+        let autoscalers = self.in_namespace("HorizontalPodAutoscaler");
+        autoscalers.map(|it| &it.object.0["spec"]).find(|it| {
+            let target = it["scaleTargetRef"]["name"].as_str().unwrap_or_default();
+            target == name || target.strip_suffix("-primary") == Some(name)
+        })
+    }
+
     /// Returns an object of the platform.
     fn platform(&self, kind: &str, name: &str) -> Option<&'c Json> {
         let mut objects = self.cluster.iter().map(|subject| subject.object);

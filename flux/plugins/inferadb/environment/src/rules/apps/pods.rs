@@ -178,7 +178,7 @@ fn steps_to_baseline(pod: &Json) -> Vec<&'static str> {
     ])
 }
 
-fn failed(checks: impl IntoIterator<Item = (bool, &'static str)>) -> Vec<&'static str> {
+pub(super) fn failed(checks: impl IntoIterator<Item = (bool, &'static str)>) -> Vec<&'static str> {
     let checks = checks.into_iter();
     checks
         .filter_map(|(fails, step)| fails.then_some(step))

@@ -115,14 +115,7 @@ fn demand(app: &App<'_, '_>, default_request: &Json) -> Demand {
 
 /// Returns how many pods of a workload run at least.
 fn replicas(app: &App<'_, '_>, workload: Subject<'_>) -> f64 {
-    let name = workload.object.name();
-    let mut autoscalers = app
-        .in_namespace("HorizontalPodAutoscaler")
-        .map(|it| &it.object.0["spec"]);
-    let autoscaler = autoscalers.find(|it| {
-        let target = it["scaleTargetRef"]["name"].as_str().unwrap_or_default();
-        target == name || target.strip_suffix("-primary") == Some(name)
-    });
+    let autoscaler = app.autoscaler_of(workload.object.name());
     let count = autoscaler.map_or(
         &workload.object.0["spec"]["replicas"],
         |it| &it["minReplicas"],

@@ -3,6 +3,7 @@
 use inferadb_fleet::checks::{Subject, selects_pods};
 use serde_json::Value as Json;
 
+use super::pods::failed;
 use super::{App, Obstacle, containers, items};
 
 pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
@@ -89,12 +90,9 @@ fn steps_to_use_claims(app: &App<'_, '_>, workload: Subject<'_>, pod: &Json) -> 
     let mut claims = app.in_namespace("PersistentVolumeClaim").filter(is_mounted);
     let has_claim = claims.any(is_exclusive);
     let is_shared = has_claim && workload.object.kind() == "Deployment";
-    let mut autoscalers = app.in_namespace("HorizontalPodAutoscaler");
-    let is_scaled = autoscalers.any(|it| {
-        let spec = &it.object.0["spec"];
-        let target = spec["scaleTargetRef"]["name"].as_str().unwrap_or_default();
-        target.trim_end_matches("-primary") == name && spec["maxReplicas"] != 1
-    });
+    let is_scaled = app
+        .autoscaler_of(name)
+        .is_some_and(|it| it["maxReplicas"] != 1);
     let is_not_root = |container: &Json| {
         let value = |key: &str| {
             container["securityContext"]
@@ -124,6 +122,5 @@ fn steps_to_use_claims(app: &App<'_, '_>, workload: Subject<'_>, pod: &Json) -> 
             "Set `securityContext.fsGroup`, so that they can write to it",
         ),
     ];
-    let failed = checks.into_iter().filter(|(fails, _)| *fails);
-    failed.map(|(_, step)| step).collect()
+    failed(checks)
 }
