@@ -86,6 +86,7 @@ fn main() -> ExitCode {
             inferadb_environment::GUARDED_SETTINGS,
             inferadb_operations::check_programs,
             inferadb_environment::after_apply,
+            inferadb_environment::pending_notes,
         ),
     };
     if output::is_incomplete() {

@@ -48,7 +48,7 @@ pub use images::{Image, SERVICES};
 pub use names::{
     ABSENT_IN, APP_SECRET, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, GATEWAY_NAMESPACE,
 };
-pub use pending::{after_apply, merged_changes};
+pub use pending::{after_apply, merged_changes, pending_notes};
 pub use prices::Prices;
 pub use rules::{GUARDED_SETTINGS, RULES};
 pub use settings::{Component, Home, PinnedRelease, Profile, Region, Release, Settings};

@@ -1,6 +1,6 @@
 //! What the file of an environment has and its regions do not, and the commits that deploy it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use inferadb_fleet::repository::tree::Tree;
@@ -40,6 +40,28 @@ pub fn after_apply(tree: &Tree) -> Option<Tree> {
             .or(applied);
     }
     applied
+}
+
+/// Returns a note for each environment with keys that await `apply`. No cluster's folder has them yet.
+pub fn pending_notes(tree: &Tree) -> Vec<String> {
+    let note = |name: &str| {
+        let (values, regions) = read_values(tree, name).ok()?;
+        let changes = regions
+            .iter()
+            .flat_map(|(region, it)| it.changes(&values, region));
+        let keys: BTreeSet<String> = changes.map(|it| it.key()).collect();
+        (!keys.is_empty()).then(|| {
+            format!(
+                "this diff leaves out the changes of `{}`, which await `apply`. To see them, run \
+                 `flux inferadb plan {name} --offline`.",
+                Vec::from_iter(keys).join("`, `")
+            )
+        })
+    };
+    Environment::names_in(tree)
+        .into_iter()
+        .filter_map(note)
+        .collect()
 }
 
 /// Returns the values of an environment's file and the deployed values, without checking them.
@@ -127,6 +149,18 @@ impl Environment {
             }
         }
         Ok(changes)
+    }
+
+    /// Returns the keys whose deployed values differ from those in the folder `base`, although the
+    /// file does not ask for the new value.
+    pub fn outdated_at_merge(&self, base: &Path) -> Result<BTreeSet<String>> {
+        let mut keys = BTreeSet::new();
+        for (region, old) in read_values(&Tree::from_folder(base)?, self.name())?.1 {
+            if let Some(new) = self.deployed.applied.get(&region) {
+                keys.extend(old.outdated_keys(new, &self.values, &region));
+            }
+        }
+        Ok(keys)
     }
 
     /// Returns whether a region runs another release than it should.

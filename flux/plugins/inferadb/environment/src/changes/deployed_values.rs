@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use inferadb_recovery::kept_period;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 
@@ -82,6 +83,15 @@ impl Overlap {
     /// Returns whether no change is under way.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
+    }
+
+    /// Returns it without what only `apply` can observe.
+    fn planned(&self) -> Self {
+        let mut planned = self.clone();
+        if let Some(database) = &mut planned.smaller_database {
+            database.leaving.clear();
+        }
+        planned
     }
 
     fn by_key(&mut self) -> [(&'static str, &mut BTreeSet<String>); 3] {
@@ -184,6 +194,29 @@ impl DeployedValues {
         }
     }
 
+    /// Returns the keys in which `next` has a value that no stage leads to, on the way from these
+    /// values to `desired`. Such a commit was made for an earlier version of the file.
+    pub(crate) fn outdated_keys(&self, next: &Self, desired: &Json, region: &str) -> Vec<String> {
+        let prepared = self.prepared(desired, region);
+        let differences = [desired, &prepared.values].map(|it| next.changes(it, region));
+        let is_outdated = |change: &KeyChange| {
+            // The apply of one region leaves new regions out of an app's list.
+            let is_list_of_regions =
+                |it: &KeyChange| it.path.last().is_some_and(|it| it == "regions");
+            let differs =
+                |it: &KeyChange| it.path.starts_with(&change.path) && !is_list_of_regions(it);
+            differences.iter().all(|all| all.iter().any(differs))
+        };
+        let changes = self.changes(&next.values, region).into_iter();
+        let mut keys: Vec<String> = changes.filter(is_outdated).map(|it| it.key()).collect();
+        let stages = [self, &prepared, &prepared.applied(desired, region)];
+        let overlaps = stages.map(|it| it.overlap.planned());
+        if !next.overlap.is_empty() && !overlaps.contains(&next.overlap.planned()) {
+            keys.push("overlap".to_owned());
+        }
+        keys
+    }
+
     /// Adds what `apply` has observed at the step that led from `earlier` to these values.
     pub(crate) fn note(&mut self, observed: &Observed, earlier: &Self) {
         if let Some(database) = &mut self.overlap.smaller_database {
@@ -191,12 +224,7 @@ impl DeployedValues {
         }
         let days = |it: &Self| it.values["backup"]["restorable_days"].as_u64();
         if let Some(old) = days(earlier).filter(|old| Some(*old) < days(self)) {
-            // The check of the backups relies on nine tenths of a retention.
-            let kept = Duration::from_hours(24).as_secs() * 9 / 10;
-            let start = observed
-                .now
-                .as_secs()
-                .saturating_sub(old.saturating_mul(kept));
+            let start = observed.now.saturating_sub(kept_period(old)).as_secs();
             self.backups_kept_since = self.backups_kept_since.max(Some(start));
         }
     }

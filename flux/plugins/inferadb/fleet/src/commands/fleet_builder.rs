@@ -59,6 +59,9 @@ impl<'a> FleetBuilder<'a> {
         let downloads = (args.downloads.download)
             .then(|| start_downloads(&args.downloads, &cache))
             .transpose()?;
+        if downloads.is_none() {
+            crate::release::stay_offline();
+        }
         let renderer = Renderer::new(kustomize, cache.clone(), downloads);
         let mut external_values = ExternalValues::read(&args.vars, &args.set)?;
         external_values

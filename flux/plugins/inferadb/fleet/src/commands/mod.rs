@@ -25,18 +25,20 @@ pub use fleet_builder::find_repository;
 /// Runs a command, and prints its error if it fails. `validate` and `diff` also check `extra_rules`,
 /// `diff` warns about changes of `guarded`, and `doctor` also runs `extra_checks`. `validate` also
 /// checks what `after_apply` returns: the repository with the changes that are merged, but not deployed.
+/// A `diff` of the working tree prints the `pending_notes` about those changes.
 pub fn run(
     command: &Command,
     extra_rules: &'static [Rule],
     guarded: &'static [GuardedSetting],
     extra_checks: ExtraChecks,
     after_apply: fn(&Tree) -> Option<Tree>,
+    pending_notes: fn(&Tree) -> Vec<String>,
 ) -> Status {
     process::handle_signals();
     let result = match command {
         Command::Build(args) => build::run(args),
         Command::Graph(args) => graph::run(args),
-        Command::Diff(args) => diff::run(args, extra_rules, guarded),
+        Command::Diff(args) => diff::run(args, extra_rules, guarded, pending_notes),
         Command::Validate(args) => validate::run(args, extra_rules, after_apply),
         Command::Schemas(args) => schemas::run(args),
         Command::Doctor(args) => doctor::run(args, extra_checks),

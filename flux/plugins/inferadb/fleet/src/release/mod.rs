@@ -9,6 +9,7 @@ mod trusted;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use reqwest::Url;
@@ -53,6 +54,15 @@ enum Servers {
     /// Only the servers that the user has named.
     Named,
     PublicToo,
+}
+
+/// Whether this process runs an offline command without `--download`.
+static IS_OFFLINE: AtomicBool = AtomicBool::new(false);
+
+/// Keeps [`ReleaseSource::files`] from servers that the user has not named. The rules of other crates
+/// call it deep inside their generators.
+pub(crate) fn stay_offline() {
+    IS_OFFLINE.store(true, Ordering::Relaxed);
 }
 
 /// Returns whether a URL names this machine, the only server that may be used without TLS.
@@ -112,7 +122,12 @@ impl ReleaseSource {
 
     /// Returns the files of a release that an environment's file names. It blocks.
     pub fn files(&self) -> Result<Tree> {
-        self.load_once(Access::new(&[], &[]), Servers::PublicToo)
+        let servers = if IS_OFFLINE.load(Ordering::Relaxed) {
+            Servers::Named
+        } else {
+            Servers::PublicToo
+        };
+        self.load_once(Access::new(&[], &[]), servers)
     }
 
     /// Returns the files of a release that a Flux source names. The URL can contain anything that

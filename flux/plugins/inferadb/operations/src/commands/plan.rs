@@ -24,6 +24,7 @@ use crate::process::blocking;
 ///
 /// With `--base`, as in the check of a pull request, it fails for a change that may lose data. A
 /// line `Accept-Data-Loss: NAMESPACE/NAME` in the message of a commit accepts that for one object.
+/// It also fails for a branch of `apply` with a value that the environment's file no longer has.
 ///
 /// Exit codes: 0 for success, 1 if a changed object is predicted to fail or to lose data, or if
 /// there are changes and `--exit-code` is set, 2 if the command fails, or if objects were not compared without
@@ -184,11 +185,12 @@ async fn report(
         ));
     }
     // Without `--base`, a person or an approval decides before the apply.
-    let loss = match args.base {
-        Some(_) => preview::unaccepted_loss(root, &preview).await?,
-        None => None,
-    };
-    preview.notes.extend(loss.clone());
+    let mut refusals = Vec::new();
+    if args.base.is_some() {
+        refusals.extend(preview::unaccepted_loss(root, &preview).await?);
+        refusals.extend(preview::outdated_branch(&preview));
+    }
+    preview.notes.extend(refusals.clone());
     if let Some(file) = &args.out {
         tokio::fs::write(file, preview::render(&preview, Format::Json)?)
             .await
@@ -201,7 +203,7 @@ async fn report(
         comment(environment.name(), text, is_news).await?;
     }
     // An offline report always lists what it has not compared.
-    Ok(if preview.fails() || loss.is_some() {
+    Ok(if preview.fails() || !refusals.is_empty() {
         Status::Findings
     } else if !preview.is_complete() && !preview.is_offline {
         Status::Failure

@@ -44,6 +44,7 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
         base: request.base.unwrap_or_default().to_owned(),
         is_offline: request.plans.is_none(),
         at_merge: Vec::new(),
+        outdated: Vec::new(),
         inputs: inputs_digest(&after, environment).await?,
         account: request.plans.and_then(RootChanges::of_account),
         regions: regions.iter().map(|it| changes_of(request, it)).collect(),
@@ -57,8 +58,11 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
 
     let before = Draft::of_commit(root, base).await?;
     let desired = environment.clone();
-    preview.at_merge = before
-        .read(move |tree| Ok(desired.changes_at_merge(tree)?))
+    (preview.at_merge, preview.outdated) = before
+        .read(move |tree| {
+            let outdated = Vec::from_iter(desired.outdated_at_merge(tree)?);
+            Ok((desired.changes_at_merge(tree)?, outdated))
+        })
         .await?;
     let is_local = |region: &&Region| environment.release(region).pinned().is_none();
     if environment.settings().has_database() && regions.iter().any(is_local) {

@@ -13,7 +13,7 @@ mod text;
 pub(crate) use data_loss::unaccepted_loss;
 pub(crate) use database_upgrade::check as check_database_upgrade;
 pub(crate) use gather::{Request, gather, inputs_digest};
-pub(crate) use notes::{PAGES_NOBODY, exposure, lost_access, removals};
+pub(crate) use notes::{PAGES_NOBODY, exposure, lost_access, outdated_branch, removals};
 pub(crate) use report::{Format, Preview, RegionChanges};
 pub(crate) use resources::{RootChanges, check_rollouts};
 pub(crate) use text::{budget_warning, render};

@@ -43,6 +43,18 @@ pub(super) fn of(environment: &Environment, preview: &Preview) -> Vec<String> {
     notes
 }
 
+/// Says what to do about a branch of `apply` that the environment's file has overtaken.
+pub(crate) fn outdated_branch(preview: &Preview) -> Option<String> {
+    (!preview.outdated.is_empty()).then(|| {
+        format!(
+            "This change deploys a value of `{}` that the environment's file no longer has, so the \
+             check fails. Do not merge the branch. Run `flux inferadb apply {}` again.",
+            preview.outdated.join("`, `"),
+            preview.environment
+        )
+    })
+}
+
 /// Says what the data survives while a pool `database` shrinks.
 fn smaller_databases(environment: &Environment) -> impl Iterator<Item = String> {
     environment.regions().iter().filter_map(|region| {

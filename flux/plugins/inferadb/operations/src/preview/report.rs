@@ -26,6 +26,9 @@ pub(crate) struct Preview {
     pub(crate) is_offline: bool,
     /// The keys that take effect without `apply`.
     pub(crate) at_merge: Vec<KeyChange>,
+    /// The keys that take effect without `apply`, with a value that the file no longer has.
+    #[serde(skip)]
+    pub(crate) outdated: Vec<String>,
     /// The digest of the files that the plan follows from.
     pub(crate) inputs: String,
     /// `None` if the plan leaves the account out.

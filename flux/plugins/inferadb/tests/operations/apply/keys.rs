@@ -221,6 +221,29 @@ fn a_failover_deploys_nothing_that_is_pending_and_no_later_merge_undoes_it() {
 }
 
 #[test]
+#[ignore = "needs kustomize, schemas"]
+fn the_check_of_its_branch_fails_after_a_revert() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    production.merge("--set replicas.engine.max=7");
+    production.protect();
+    production.apply("--yes").exits(2).says("Merge the branch");
+    // The Git host checks a merge commit.
+    let check = || {
+        workspace
+            .shell("git fetch -q origin && git merge -q --no-ff --no-edit origin/apply/prod-sfo1");
+        let run = production.run("plan production sfo1 --offline --base HEAD^1");
+        workspace.shell("git reset -q --hard HEAD^1");
+        run
+    };
+    check().exits(0);
+    workspace.shell("git revert --no-edit HEAD");
+    check()
+        .exits(1)
+        .says("deploys a value of `replicas.engine.max` that the environment's file no longer has");
+}
+
+#[test]
 #[ignore = "needs kustomize"]
 fn a_wrong_git_url_never_reaches_flux() {
     let production = Production::new();

@@ -242,3 +242,16 @@ fn a_new_domain_comes_before_the_hosts_and_regions_that_need_it() {
     user.deploy();
     user.init(&format!("qa {wildcard} --region eu-west-1"));
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn diff_names_the_keys_that_await_apply() {
+    let user = User::with("trial");
+    let note = "leaves out the changes of `allowed_client_cidrs`, which await `apply`";
+    user.init("qa --allowed-client-cidrs 203.0.113.8/32");
+    let ran = user.run("diff HEAD --releases never");
+    assert!(ran.err.contains(note), "{ran:?}");
+    user.deploy();
+    let ran = user.run("diff HEAD --releases never");
+    assert!(!ran.err.contains("await `apply`"), "{ran:?}");
+}

@@ -97,7 +97,8 @@ fn the_file_of_an_environment_reaches_no_private_address() {
     user.edit(file, pinned["git"].as_str().unwrap(), &url);
     user.edit(file, pinned["commit"].as_str().unwrap(), &"a".repeat(40));
     let ran = user.run("validate --releases never");
-    assert!(ran.out.contains("is a local address"), "{ran:?}");
+    assert!(ran.out.contains("Pass `--download`"), "{ran:?}");
+    user.refuses("qa", "is a local address");
     user.refuses("qa", "set FLUX_INFERADB_ALLOWED_HOSTS=127.0.0.1");
     let mut advised = user.repo.command(&["init", "--no-lock", "qa"]);
     advised.env("FLUX_INFERADB_ALLOWED_HOSTS", "127.0.0.1");

@@ -68,9 +68,10 @@ pub(super) fn run(
     args: &DiffArgs,
     extra_rules: &'static [Rule],
     guarded: &'static [GuardedSetting],
+    pending_notes: fn(&Tree) -> Vec<String>,
 ) -> Result<Status> {
     let comment = args.comment.as_deref().map(Comment::of_job).transpose()?;
-    let report = compare(args, extra_rules, guarded).inspect_err(|_| {
+    let report = compare(args, extra_rules, guarded, pending_notes).inspect_err(|_| {
         if let Some(Err(error)) = comment.as_ref().map(|comment| comment.update(FAILED, true)) {
             print_error(&error.to_string());
         }
@@ -97,6 +98,7 @@ fn compare(
     args: &DiffArgs,
     extra_rules: &'static [Rule],
     guarded: &'static [GuardedSetting],
+    pending_notes: fn(&Tree) -> Vec<String>,
 ) -> Result<Report> {
     let builder = FleetBuilder::new(&args.render)?;
     let releases = releases::renderer(
@@ -191,6 +193,11 @@ fn compare(
         report.mentions(&cluster.name, applier)
     });
     print_reasons(&report, &new.clusters);
+    if revisions.new.is_none() {
+        for note in pending_notes(&new.tree) {
+            print_note(&escape_line(&note));
+        }
+    }
     Ok(report)
 }
 
