@@ -1,9 +1,12 @@
 //! `flux inferadb failover`.
 
+mod without_database;
+
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use futures_util::future::join_all;
+use inferadb_environment::Home;
 use inferadb_recovery::{Action, Identity, Limit, Loss, Method, Name, Operation, Request, Stake};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
@@ -38,7 +41,8 @@ const CANARY_TIMEOUT: Duration = Duration::from_secs(3);
 /// interruption, run the command again to resume.
 ///
 /// With the home DigitalOcean, `failover` also points the DNS record to the region. If that fails,
-/// the command continues, and prints the record to change.
+/// the command continues, and prints the record to change. Without a database, `failover` only
+/// tests the region's apps, moves the apps' records, and pushes the roles.
 ///
 /// If `allowed_client_cidrs` does not admit this machine, the smoke test ends after `/healthz`.
 ///
@@ -94,6 +98,12 @@ pub struct FailoverArgs {
     target: TargetArgs,
 }
 
+/// What the steps in the databases leave for the report.
+struct Executed {
+    started: Instant,
+    not_following: Vec<Name>,
+}
+
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Outcome {
@@ -124,6 +134,9 @@ struct Promotion {
 pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
     let cluster = fleet.region(&args.environment, &args.to)?;
+    if !cluster.has_database() && cluster.home.is_some_and(Home::rewrites_dns) && !args.abort {
+        return Box::pin(without_database::run(args, &fleet, cluster)).await;
+    }
     let to = Regions::name_of(cluster)?;
     let regions = Regions::open(&fleet, &args.environment).await?;
     let mut session =
@@ -164,16 +177,11 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     check_readiness(args, target, &proposal, to).await?;
     let started = Instant::now();
     session.execute().await?;
-    let not_following = session.not_following(to);
-    Box::pin(finish(
-        args,
-        &fleet,
-        &regions,
-        target,
-        &endpoint,
-        (started, not_following),
-    ))
-    .await
+    let executed = Executed {
+        started,
+        not_following: session.not_following(to),
+    };
+    Box::pin(finish(args, &fleet, &regions, target, &endpoint, executed)).await
 }
 
 impl FailoverArgs {
@@ -311,18 +319,13 @@ async fn finish(
     regions: &Regions,
     target: &Region,
     endpoint: &Target,
-    (started, not_following): (Instant, Vec<Name>),
+    executed: Executed,
 ) -> Result<Status> {
     let timeout = args.common.timeout;
     // A command that has paused would point the public name at a standby.
     target.check_is_active().await?;
-    let records = DnsRecord::all(&target.cluster);
-    let dns = join_all(records.iter().map(DnsRecord::rewrite)).await;
-    let instructions: Vec<String> = dns.iter().filter_map(Rewrite::instruction).collect();
-    let instruction = (!instructions.is_empty()).then(|| instructions.join("\n"));
-    if let Some(instruction) = &instruction {
-        print_error(instruction);
-    }
+    let dns = rewrite(&DnsRecord::all(&target.cluster)).await;
+    let has_moved = dns.iter().all(|it| it.instruction().is_none());
     let state = target.state().await?;
     // The region serves without the commit, so a failure of Git does not stop the report.
     let branch = async {
@@ -337,10 +340,10 @@ async fn finish(
     let outcome = Outcome {
         environment: args.environment.clone(),
         promotion: state.outcome.clone().map(Promotion::from),
-        recovery_seconds: started.elapsed().as_secs(),
+        recovery_seconds: executed.started.elapsed().as_secs(),
         dns,
         smoke,
-        needs_replication: not_following.iter().map(Name::to_string).collect(),
+        needs_replication: executed.not_following.iter().map(Name::to_string).collect(),
     };
     args.common.output.print(&outcome)?;
     // Only after the report. Until then, `--abort` and the next run must see that a failover has
@@ -363,10 +366,21 @@ async fn finish(
         .await_backup(timeout)
         .await
         .map_err(|error| error.context("the failover is complete, but the new backup is not"))?;
-    Ok(match instruction {
-        Some(_) => Status::Findings,
-        None => outcome.smoke.status_of_recovery(),
+    Ok(if has_moved {
+        outcome.smoke.status_of_recovery()
+    } else {
+        Status::Findings
     })
+}
+
+/// Points the records to their cluster, and says which ones a person must change.
+async fn rewrite(records: &[DnsRecord<'_>]) -> Vec<Rewrite> {
+    let dns = join_all(records.iter().map(DnsRecord::rewrite)).await;
+    let instructions: Vec<String> = dns.iter().filter_map(Rewrite::instruction).collect();
+    if !instructions.is_empty() {
+        print_error(&instructions.join("\n"));
+    }
+    dns
 }
 
 impl From<database::Outcome> for Promotion {
@@ -411,17 +425,18 @@ impl Report for Outcome {
         let smoke = self.smoke.text();
         let table = table.text();
         let environment = &self.environment;
+        let advice = |region: &String| {
+            format!(
+                "{region} does not copy the active region. Run `flux inferadb replicate \
+                 {environment} {region}`.\n"
+            )
+        };
         let next = match &self.needs_replication[..] {
             [] => format!(
                 "To check the standby, and start its replication if needed, run `flux inferadb \
                  replicate {environment}`.\n"
             ),
-            regions => regions.iter().fold(String::new(), |text, region| {
-                format!(
-                    "{text}{region} does not copy the active region. Run `flux inferadb replicate \
-                     {environment} {region}`.\n"
-                )
-            }),
+            regions => regions.iter().map(advice).collect(),
         };
         format!("\n{smoke}\n{table}\n{next}")
     }
