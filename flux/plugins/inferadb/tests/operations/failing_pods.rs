@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::bootstrap::trial_with;
 use crate::fake_api::{self, FakeApi, Refusal};
-use crate::workspace::Workspace;
+use crate::workspace::{Run, Workspace};
 
 const PASSWORD: &str = "planted-database-password";
 
@@ -206,4 +206,13 @@ fn bootstrap_says_why_flux_operator_does_not_start() {
     let lines = api.bootstrap(&workspace, "flux", progress);
     let warning = "warning: Pod flux-system/flux-operator-a: Unschedulable: 2 nodes had taints.";
     assert!(lines.iter().any(|line| line == warning), "{lines:#?}");
+}
+
+#[test]
+fn status_reaches_the_cluster_although_downloads_have_a_proxy() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
+    Api::serve(&workspace, "prod-nyc1", vec![unschedulable("hello/web-a")]);
+    let mut status = workspace.command("status");
+    Run::of(status.env("HTTPS_PROXY", "http://127.0.0.1:1")).says("web-a");
 }

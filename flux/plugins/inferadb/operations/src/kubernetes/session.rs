@@ -82,9 +82,16 @@ impl Source {
                     .map_err(|_| self.invalid())??
             }
         };
+        let mut clusters = kubeconfig
+            .clusters
+            .iter()
+            .filter_map(|it| it.cluster.as_ref());
+        let names_proxy = clusters.any(|cluster| cluster.proxy_url.is_some());
         let mut config = kube::Config::from_custom_kubeconfig(kubeconfig, &options)
             .await
             .map_err(|_| self.invalid())?;
+        // The client supports no proxy. It would fail for `HTTPS_PROXY`, whatever `NO_PROXY` says.
+        config.proxy_url.take_if(|_| !names_proxy);
         // A 503 is often the answer that a command looks for, and waits repeat their requests
         // anyway.
         config.default_retry = false;
