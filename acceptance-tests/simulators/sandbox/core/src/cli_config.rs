@@ -3,6 +3,7 @@
 use std::env;
 use std::fs;
 use std::io;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 /// Source address of the provider.
@@ -11,6 +12,17 @@ pub const ADDRESS: &str = include_str!("../../../../../provider/package/address"
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 const PROVIDER: &str = "terraform-provider-inferadb";
+const LAUNCHER: &str = include_str!("../../../../../provider/package/launcher.sh");
+const REGISTRIES: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
+
+/// Returns [`ADDRESS`] as Terraform and OpenTofu write it. To an address without a host, each adds
+/// its own registry.
+pub fn full_addresses() -> Vec<String> {
+    match ADDRESS.matches('/').count() {
+        1 => REGISTRIES.map(|host| format!("{host}/{ADDRESS}")).into(),
+        _ => vec![ADDRESS.to_owned()],
+    }
+}
 
 /// Error of writing a CLI configuration.
 #[derive(Debug, thiserror::Error)]
@@ -58,8 +70,9 @@ pub fn provider() -> Result<PathBuf> {
 pub fn filesystem_mirror(folder: &Path) -> Result<PathBuf> {
     let provider = provider()?;
     let mirror = folder.join("mirror");
-    let package = mirror.join(format!("{ADDRESS}/{VERSION}/{}", platform()));
-    copy_provider(&provider, &package.join(format!("{PROVIDER}_v{VERSION}")))?;
+    for program in programs_in(&mirror) {
+        copy_provider(&provider, &program)?;
+    }
     write(
         folder,
         &format!(
@@ -67,6 +80,57 @@ pub fn filesystem_mirror(folder: &Path) -> Result<PathBuf> {
             path = mirror.display().to_string()
         ),
     )
+}
+
+/// Writes a configuration that installs the launcher of `$INFERADB_PROVIDER`, so that a lock file
+/// fits every build. Other providers come from the user's own mirror or from their registry, as
+/// they do without a configuration.
+pub fn with_other_providers(folder: &Path) -> Result<PathBuf> {
+    let mirror = folder.join("mirror");
+    let write_launcher = |program: &Path| {
+        fs::create_dir_all(program.parent().unwrap_or(&mirror))?;
+        fs::write(program, LAUNCHER)?;
+        fs::set_permissions(program, fs::Permissions::from_mode(0o755))
+    };
+    for program in programs_in(&mirror) {
+        write_launcher(&program).map_err(Error::io(format!("write `{}`", program.display())))?;
+    }
+    let of_user = env::home_dir().map(|home| home.join(".terraform.d/plugins"));
+    let mut installation = String::new();
+    let mut local: Vec<String> = Vec::new();
+    for mirror in [mirror].into_iter().chain(of_user) {
+        let mut addresses = addresses_in(&mirror);
+        addresses.retain(|address| !local.contains(address));
+        if !addresses.is_empty() {
+            let path = mirror.display().to_string();
+            let block = format!("    path = {path:?}\n    include = {addresses:?}\n");
+            installation.extend(["  filesystem_mirror {\n", &block, "  }\n"]);
+            local.extend(addresses);
+        }
+    }
+    let direct = format!("  direct {{\n    exclude = {local:?}\n  }}\n");
+    write(folder, &(installation + &direct))
+}
+
+/// Returns where a mirror has the provider.
+fn programs_in(mirror: &Path) -> Vec<PathBuf> {
+    let file = format!("{VERSION}/{}/{PROVIDER}_v{VERSION}", platform());
+    let path = |address: &String| mirror.join(address).join(&file);
+    full_addresses().iter().map(path).collect()
+}
+
+/// Returns the folders `HOST/NAMESPACE/TYPE` of a mirror.
+fn addresses_in(mirror: &Path) -> Vec<String> {
+    let below = |folder: PathBuf| {
+        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+        entries.map(|entry| entry.path())
+    };
+    below(mirror.to_owned())
+        .flat_map(below)
+        .flat_map(below)
+        .filter(|path| path.is_dir())
+        .filter_map(|path| Some(path.strip_prefix(mirror).ok()?.to_str()?.to_owned()))
+        .collect()
 }
 
 /// Writes a configuration with `dev_overrides`: no `terraform init`, no lock file, and no checksum

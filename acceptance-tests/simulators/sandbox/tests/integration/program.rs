@@ -6,6 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use test_support::folders::names;
+use test_support::{program, repository};
 
 fn start(state: &Path, env: &[(&str, &Path)]) -> Child {
     let sandbox = Command::new(env!("CARGO_BIN_EXE_sandbox"))
@@ -59,39 +60,71 @@ fn moto_ends_when_the_sandbox_is_killed() {
     });
 }
 
+/// A module of ours, and a provider from the user's own mirror.
+const ROOT: &str = r#"
+terraform {
+  required_providers {
+    aws      = { source = "hashicorp/aws" }
+    inferadb = { source = "ADDRESS" }
+  }
+}
+variable "cidr_block" {}
+provider "aws" { region = "us-east-1" }
+provider "inferadb" { environment = "lab" }
+module "region" {
+  source          = "./region"
+  name            = "nyc1"
+  provider_type   = "aws"
+  provider_region = "us-east-1"
+  zones           = ["us-east-1a"]
+  cidr_block      = var.cidr_block
+}
+data "aws_vpc" "this" {
+  cidr_block = var.cidr_block
+  depends_on = [module.region]
+}
+output "vpc" { value = data.aws_vpc.this.id }
+"#;
+
 #[test]
-#[ignore = "needs aws"]
-fn configures_terraform_to_use_the_provider_that_was_built() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let provider = folder.path().join("a provider");
-    fs::write(&provider, "").expect("a file");
-    let state = folder.path().join("state");
-    let mut sandbox = start(&state, &[("INFERADB_PROVIDER", provider.as_path())]);
-    let variable = format!(
-        "export TF_CLI_CONFIG_FILE={}",
-        state.join("cli.tfrc").display()
-    );
-    assert!(
-        fs::read_to_string(state.join("env.sh"))
-            .expect("the script")
-            .contains(&variable)
-    );
-    let config = fs::read_to_string(state.join("cli.tfrc")).expect("the CLI configuration");
-    assert!(
-        config.contains("dev_overrides")
-            && config.contains(&state.join("provider").display().to_string()),
-        "{config}"
-    );
-    let link = state.join("provider/terraform-provider-inferadb");
-    assert_eq!(
-        fs::canonicalize(link).expect("a link"),
-        fs::canonicalize(&provider).expect("a path")
-    );
+#[ignore = "needs terraform, aws, terraform-provider-aws"]
+fn terraform_installs_modules_and_providers_as_it_does_outside() {
+    // No proxy listens there, so the error shows whom Terraform has asked.
+    const COMMANDS: &str = r#"
+        exec 2>&1
+        . state/env.sh
+        export TF_VAR_cidr_block=$SANDBOX_NETWORK HTTPS_PROXY=http://127.0.0.1:1
+        cp -r "$1/terraform/modules/region" .
+        "$0" init -no-color && "$0" apply -no-color -auto-approve
+        mkdir other && echo 'provider "random" {}' >other/main.tf
+        "$0" -chdir=other init -no-color"#;
+    let home = tempfile::tempdir().expect("a folder");
+    let aws = fs::canonicalize(program("terraform-provider-aws")).expect("a path");
+    let mirror = aws.ancestors().nth(6).expect("a mirror");
+    fs::create_dir(home.path().join(".terraform.d")).expect("a folder");
+    std::os::unix::fs::symlink(mirror, home.path().join(".terraform.d/plugins")).expect("a link");
+    let root = ROOT.replace("ADDRESS", sandbox::cli_config::ADDRESS);
+    fs::write(home.path().join("main.tf"), root).expect("a file");
+    let state = home.path().join("state");
+
+    let mut sandbox = start(&state, &[("HOME", home.path())]);
+    let output = Command::new("sh")
+        .args(["-c", COMMANDS])
+        .args([&program("terraform"), repository()])
+        .env_clear()
+        .envs([("HOME", home.path()), ("PATH", Path::new("/usr/bin:/bin"))])
+        .current_dir(home.path())
+        .output();
     let interrupted = Command::new("kill")
         .args(["-INT", &sandbox.id().to_string()])
         .status()
         .expect("kill");
     assert!(interrupted.success() && sandbox.wait().expect("the sandbox ends").success());
+
+    let output = String::from_utf8(output.expect("sh").stdout).expect("text");
+    for text in ["vpc = \"vpc-", "https://registry.terraform.io/"] {
+        assert!(output.contains(text), "{text}: {output}");
+    }
     assert_eq!(names(&state), [""; 0], "files are left");
 }
 

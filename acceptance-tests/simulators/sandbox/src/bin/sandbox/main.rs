@@ -69,22 +69,14 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
 
     let machines = machines::boot(&sandbox, options.machines).await?;
 
-    let cli_config = folder.write_cli_config()?;
+    let for_terraform = folder.configure_terraform()?;
+    let has_provider = !for_terraform.is_empty();
     let mut env = sandbox.env_of_all_clouds();
     env.push(("SANDBOX_CONTROL_URL".to_owned(), control.url()));
     env.push(("SANDBOX_NETWORK".to_owned(), sandbox.vpc_cidr().to_string()));
-    env.extend(
-        cli_config
-            .iter()
-            .map(|path| ("TF_CLI_CONFIG_FILE".to_owned(), path.display().to_string())),
-    );
+    env.extend(for_terraform);
     folder.write_script(&env)?;
-    print(&instructions(
-        &sandbox,
-        &control,
-        &folder,
-        cli_config.is_some(),
-    ));
+    print(&instructions(&sandbox, &control, &folder, has_provider));
     print(&machines);
 
     tokio::select! {
@@ -108,8 +100,7 @@ fn instructions(
     has_provider: bool,
 ) -> String {
     let provider = if has_provider {
-        "The script also configures Terraform and OpenTofu to use the provider from this build. \
-         Skip `terraform init`."
+        "The script also configures Terraform and OpenTofu to use the provider from this build."
     } else {
         "The provider is not built: run `make build` and start the sandbox again."
     };
@@ -126,7 +117,7 @@ To use it, run these commands in another terminal:
   . {script}
   cp -r examples/quickstart /tmp/try && cd /tmp/try
   export TF_VAR_cidr_block=$SANDBOX_NETWORK
-  terraform apply
+  terraform init && terraform apply
 
 {provider}
 For another cloud, set `TF_VAR_provider_type` to `gcp` or `digitalocean`.

@@ -18,7 +18,7 @@ impl Drop for StateFolder {
     fn drop(&mut self) {
         let _ = fs::remove_file(self.script());
         let _ = fs::remove_file(self.path.join("cli.tfrc"));
-        let _ = fs::remove_dir_all(self.path.join("provider"));
+        let _ = fs::remove_dir_all(self.path.join("mirror"));
     }
 }
 
@@ -30,7 +30,7 @@ impl StateFolder {
             if !path.is_dir() {
                 fs::create_dir(&path)?;
             }
-            (path, None)
+            (std::path::absolute(path)?, None)
         } else {
             let temporary = tempfile::Builder::new()
                 .prefix("inferadb-sandbox-")
@@ -53,13 +53,20 @@ impl StateFolder {
     }
 
     /// Writes a Terraform CLI configuration that uses the provider next to this program. Returns
-    /// `None` if it is not built.
-    pub(crate) fn write_cli_config(&self) -> Result<Option<PathBuf>, Error> {
-        match cli_config::linked_dev_overrides(&self.path) {
-            Ok(path) => Ok(Some(path)),
-            Err(Error::NoProvider(_)) => Ok(None),
-            Err(error) => Err(error),
-        }
+    /// the variables that select both, or none if the provider is not built.
+    pub(crate) fn configure_terraform(&self) -> Result<Vec<(String, String)>, Error> {
+        let provider = match cli_config::provider() {
+            Err(Error::NoProvider(_)) => return Ok(Vec::new()),
+            provider => provider?,
+        };
+        let config = cli_config::with_other_providers(&self.path)?;
+        let variables = [
+            ("INFERADB_PROVIDER", provider),
+            ("TF_CLI_CONFIG_FILE", config),
+        ];
+        Ok(variables
+            .map(|(name, path)| (name.to_owned(), path.display().to_string()))
+            .into())
     }
 
     /// Writes the script in one step, because other programs wait for it.
