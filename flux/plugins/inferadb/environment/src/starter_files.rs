@@ -24,6 +24,19 @@ const IGNORED: [&str; 12] = [
 
 const PLUGIN_SETTINGS: &str = include_str!("../../../../../.flux-inferadb.yaml");
 const OBJECTS_OUTSIDE_GIT: &str = include_str!("../../../../bootstrap.yaml");
+const RENOVATE: &str = include_str!("ci/templates/renovate.json");
+/// Renovate reads only the first that exists.
+const RENOVATE_FILES: [&str; 9] = [
+    "renovate.json",
+    "renovate.json5",
+    ".github/renovate.json",
+    ".github/renovate.json5",
+    ".gitlab/renovate.json",
+    ".gitlab/renovate.json5",
+    ".renovaterc",
+    ".renovaterc.json",
+    ".renovaterc.json5",
+];
 const APPS: &str = "\
 # The manifests of your app. Flux applies them in each of its regions.
 apiVersion: kustomize.config.k8s.io/v1beta1
@@ -32,12 +45,13 @@ resources: []
 ";
 
 /// The files that all environments of a repository share.
-pub const SHARED_FILES: [&str; 5] = [
+pub const SHARED_FILES: [&str; 6] = [
     ".flux-inferadb.yaml",
     ".github/workflows/sign-image.yaml",
     ".gitignore",
     ".gitlab-ci.yml",
     "flux/bootstrap.yaml",
+    RENOVATE_FILES[0],
 ];
 
 /// Returns whether a file of CI serves all environments.
@@ -63,6 +77,10 @@ pub(crate) fn missing(environment: &Environment) -> Result<Vec<GeneratedFile>> {
             "flux/bootstrap.yaml".to_owned(),
             OBJECTS_OUTSIDE_GIT.to_owned(),
         );
+        let has_rules = RENOVATE_FILES.iter().any(|path| tree.has_file(path));
+        if environment.profile().is_on_cloud() && !has_rules {
+            texts.insert(RENOVATE_FILES[0].to_owned(), RENOVATE.to_owned());
+        }
     }
     texts.retain(|path, _| !tree.has_file(path));
     if is_own_repository {

@@ -12,6 +12,8 @@ use super::draft::Draft;
 pub(crate) const BRANCH: &str = "main";
 /// How often to build a commit again when others push first.
 const ATTEMPTS: usize = 3;
+/// Without it, GitHub and GitLab would start the jobs of all environments again, with their roles.
+const SKIP_CI: &str = "[skip ci]";
 
 /// A branch of `origin`, as it was last fetched.
 pub(crate) struct Branch {
@@ -84,7 +86,8 @@ impl Branch {
             .is_ok_and(|value| value == "true");
         let mut options = vec!["-p", &self.commit];
         options.extend(signs.then_some("-S"));
-        let commit = self.files.commit(message, &options).await?;
+        let unchecked = format!("{message}\n\n{SKIP_CI}");
+        let commit = self.files.commit(&unchecked, &options).await?;
         let push = |mapping: String| output(git(&self.root, "push").args(["origin", &mapping]));
         if let Err(refusal) = push(format!("{commit}:refs/heads/{}", self.name)).await {
             if self.head().await? != self.commit {
@@ -96,6 +99,8 @@ impl Branch {
                 let next = format!("Use credentials that may push to `{}`.", self.name);
                 return Err(refusal.next(next));
             };
+            // A pull request needs its checks.
+            let commit = self.files.commit(message, &options).await?;
             push(format!("+{commit}:refs/heads/{proposal}")).await?;
             return Err(refusal.next(format!(
                 "Merge the branch `{proposal}`, and run the command again."

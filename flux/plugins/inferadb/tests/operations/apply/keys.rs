@@ -127,6 +127,8 @@ fn the_apply_of_one_region_does_not_tell_it_about_a_new_one() {
     production.merge("--region eu-west-2");
     production.apply("nyc1 --yes").exits(0);
     assert_eq!(production.commits(), ["Apply nyc1"]);
+    let message = production.on_remote("log -1 --format=%B main");
+    assert!(message.contains("\n[skip ci]"), "{message}");
     assert!(
         !production
             .setting("nyc1", "FLEET_CLUSTERS")
@@ -195,6 +197,8 @@ fn a_failover_deploys_nothing_that_is_pending_and_no_later_merge_undoes_it() {
         .apply("--yes")
         .exits(2)
         .says("Merge the branch `apply/prod-sfo1`");
+    let message = production.on_remote("log -1 --format=%B apply/prod-sfo1");
+    assert!(!message.contains("[skip ci]"), "{message}");
 
     // A typo in the file, which is no concern of a failover.
     workspace.shell("echo 'typo: [' >>environments/production.yaml");

@@ -186,6 +186,7 @@ fn assert_every_key(home: &str, inits: &[&str]) {
         user.init(&format!(
             "qa --profile production --domain example.com --image-repository ghcr.io/acme \
              --image-signer https://github.com/acme/sign --git-url https://github.com/acme/deploy.git \
+         --ci github \
              --allowed-client-cidrs 198.51.100.7/32 --with tailscale,postgres --set costs.monthly_limit=9000 \
              --set apps.shop.hosts=[shop.example.com] \
              --set apps.shop.regions=[fra1] {options}"

@@ -14,7 +14,7 @@ fn init_keeps_what_the_user_wrote() {
     user.repo.write(".flux-inferadb.yaml", "strict: false\n");
     let command = format!("qa {} --region eu-central-1", user.answers("staging"));
     user.init(&command);
-    assert!(user.files().len() <= 30, "{:#?}", user.files().keys());
+    assert!(user.files().len() <= 31, "{:#?}", user.files().keys());
     assert!(user.read(".gitignore").contains("*.tfstate\n"));
     assert!(user.read(".gitignore").ends_with("\n!kubeconfig.md\n"));
     assert_eq!(user.read(".flux-inferadb.yaml"), "strict: false\n");
@@ -131,4 +131,48 @@ fn subnet_routers_get_a_machine_type_that_their_region_offers() {
     user.init(&format!("qa {} {options}", user.answers("staging")));
     let root = user.read("terraform/environments/qa/dxb1/main.tf");
     assert!(root.contains(r#""m6g.medium""#), "{root}");
+}
+
+/// Otherwise, the first push would fail.
+#[test]
+#[ignore = "needs kustomize"]
+fn init_proposes_ci_only_if_the_jobs_can_install_the_release() {
+    let user = User::new();
+    let answers = user.answers("trial").replace("--ci github", "");
+    let ran = user.run(&format!("init qa --no-lock {answers}"));
+    assert!(ran.code == 0 && ran.err.contains("no jobs"), "{ran:?}");
+    assert!(user.yaml(FILE)["ci"].is_null());
+
+    let published = format!(
+        "--set release.downloads=https://example.com --set release.installer_sha256={}",
+        "a".repeat(64)
+    );
+    for (name, options) in [("a", published.as_str()), ("b", "--set ci.runner=mine")] {
+        user.init(&format!("{name} {answers} {options}"));
+        user.read(&format!(".github/workflows/inferadb-{name}.yaml"));
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn renovate_finds_the_release_and_talos_unless_the_user_has_a_configuration() {
+    let user = User::with("trial");
+    let config = user.yaml("renovate.json");
+    let file = user.read(FILE);
+    let version = |manager: &serde_json::Value| {
+        let pattern = regex::Regex::new(manager["matchStrings"][0].as_str().unwrap()).unwrap();
+        pattern.captures(&file).unwrap()["currentValue"].to_owned()
+    };
+    let managers = config["customManagers"].as_array().unwrap();
+    let settings = user.yaml(FILE);
+    assert_eq!(
+        managers.iter().map(version).collect::<Vec<_>>(),
+        [&settings["release"]["version"], &settings["talos_version"]]
+            .map(|it| it.as_str().unwrap())
+    );
+
+    // Renovate reads only the first configuration that it finds.
+    user.repo.remove("renovate.json");
+    user.repo.write(".github/renovate.json5", "{}");
+    assert_eq!(user.init("qa"), "All files of qa are up to date.\n");
 }

@@ -17,6 +17,7 @@ fn options(user: &User, profile: &str) -> String {
     format!(
         "--profile {profile} --cloud gcp --region europe-west3 --set release={} \
          --image-repository ghcr.io/acme --git-url https://github.com/acme/deploy.git \
+         --ci github \
          --allowed-client-cidrs 203.0.113.7/32 --admin-cidrs 203.0.113.7/32 --email ops@example.com --gcp-project acme-qa \
          --gcp-project-number 123456789012 {full}",
         user.release()

@@ -17,6 +17,7 @@ fn options(user: &User, profile: &str, people: &[&str]) -> String {
     format!(
         "--profile {profile} --cloud digitalocean --region fra1 --set release={} \
          --image-repository ghcr.io/acme --git-url https://github.com/acme/deploy.git \
+         --ci github \
          --allowed-client-cidrs 203.0.113.7/32 --admin-cidrs 203.0.113.7/32 --secret-recipients {} \
          --digitalocean-team 5df3e300-4a17-4e24-8b7c-20ca6c9fc25b {full}",
         user.release(),

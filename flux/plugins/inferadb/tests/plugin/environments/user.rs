@@ -15,7 +15,7 @@ use crate::repo::{Ran, Repo};
 
 const RELEASE_URL: &str = "https://git.example.com/product.git";
 const ON_CLOUD: &str = "--account 123456789012 --git-url https://github.com/acme/deploy.git \
-                        --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com";
+                        --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com --ci github";
 
 pub(crate) struct User {
     pub(crate) repo: Repo,
@@ -55,7 +55,7 @@ impl User {
         git.args(["rev-parse", "HEAD"])
             .current_dir(self.product.path());
         let commit = Ran::new(&git.output().unwrap()).out;
-        json!({"version": "0.1.0", "git": RELEASE_URL, "commit": commit.trim()})
+        json!({"version": env!("CARGO_PKG_VERSION"), "git": RELEASE_URL, "commit": commit.trim()})
     }
 
     /// Returns the options that a new environment needs.

@@ -4,7 +4,9 @@ use clap::{Args, ValueEnum};
 use inferadb_environment::settings::PrivateNetwork;
 use inferadb_environment::{Component, Draft, Home, NewRegion, Profile, SERVICES, Size};
 use inferadb_go_compat::yaml;
+use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_note;
 use serde_json::{Value as Json, json};
 
 use crate::inventory::RepositoryArgs;
@@ -129,7 +131,7 @@ pub struct InitArgs {
     #[arg(long)]
     no_inferadb: bool,
     /// Where the generated workflows run [default: github or gitlab, if the repository is on
-    /// github.com or gitlab.com]
+    /// github.com or gitlab.com and the release is published]
     #[arg(long, value_name = "SERVICE")]
     ci: Option<CiService>,
     /// Set any key of the file to a value in YAML; can be repeated. `null` removes the key
@@ -228,7 +230,15 @@ impl InitArgs {
             .filter(|_| draft.is_new() && draft.get("ci.provider").is_null())
             // The workflows install a release.
             .filter(|_| draft.get("release").is_object());
+        let can_install = draft.get("release.downloads").is_string() || !draft.get("ci").is_null();
         let provider = match (self.ci, host) {
+            (None, Some("github.com" | "gitlab.com")) if !can_install => {
+                print_note(&format!(
+                    "CI cannot download an unpublished release, so `init` writes no jobs. To add \
+                     them, see {PAGES}/docs/deploy/ci.md#1-choose-a-runner."
+                ));
+                return Ok(());
+            }
             (Some(CiService::GitHub), _) | (None, Some("github.com")) => "github",
             (Some(CiService::GitLab), _) | (None, Some("gitlab.com")) => "gitlab",
             (Some(CiService::None), _) => return Ok(draft.set("ci", Json::Null)?),
