@@ -114,8 +114,8 @@ envoy_gateway:
 # Stores the counters of rate limits.
 valkey:
   # renovate: datasource=docker depName=docker.io/valkey/valkey
-  preferred: 9.0.1
-  source: valkey-io/valkey-helm, appVersion of chart 0.9.0; the user ID is from Dockerfile.template of valkey-io/valkey-container
+  preferred: 9.0.6
+  source: the newest patch version of 9.0 (October 2026); the user ID is from Dockerfile.template of valkey-io/valkey-container
 
 kyverno:
   preferred: v1.19.1

@@ -4,12 +4,14 @@ updates:
   - package-ecosystem: cargo
     directory: /
     schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
     groups:
       crates: { update-types: [minor, patch] }
     ignore: [{ dependency-name: idna_adapter }] # its minor version selects the Unicode library
   - package-ecosystem: gomod
     directories: [/acceptance-tests/tests/live/*, /acceptance-tests/oracles/*, /acceptance-tests/tools/go-modules/*]
     schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
     groups:
       tools: { update-types: [minor, patch] }
     ignore: # these contain charts, and follow Renovate's updates of versions.yaml
@@ -27,13 +29,17 @@ updates:
   - package-ecosystem: npm
     directory: /acceptance-tests/tests/load
     schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
   - package-ecosystem: pip
     directory: /acceptance-tests/simulators/sandbox/aws/moto
     schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
   - package-ecosystem: terraform
     directories: [/terraform/modules/*]
-    ignore: [{ dependency-name: "*/inferadb" }] # in no registry
+    ignore: [{ dependency-name: "*/inferadb" }] # scripts/set-release.sh sets its version
     schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/*]
     schedule: { interval: weekly }
+    cooldown: { default-days: 7 }

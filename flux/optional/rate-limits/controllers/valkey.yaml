@@ -28,7 +28,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: valkey
-          image: docker.io/valkey/valkey:9.0.1
+          image: docker.io/valkey/valkey:9.0.6
           command: [valkey-server]
           args:
             - --save
