@@ -134,7 +134,7 @@ bench: ## Measure the speed of the provider and the Flux plugin; the first build
 		$(if $(filter bootstrap,$(BENCH)),--bin flux-inferadb --bin xtask))
 	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --no-fail-fast $(BENCH_FEATURES) $(addprefix --bench=,$(BENCH))
 
-release: ## Package both programs for this platform, the modules and the GitOps tree into .build/release; needs 12 GB of memory
+release: licenses ## Package both programs for this platform, the modules and the GitOps tree into .build/release; needs 12 GB of memory
 	@$(XTASK) release build
 	@$(XTASK) release package
 	@$(XTASK) release artifact
@@ -143,6 +143,10 @@ agent-image: ## Build the image of the database's agent with Docker, and push it
 	$(if $(REPOSITORY),,$(error Set REPOSITORY, such as ghcr.io/example/fdb-agent))
 	xtask/scripts/image.sh build flux/agent
 	xtask/scripts/image.sh push flux/agent $(REPOSITORY):$(or $(TAG),$$(git rev-parse HEAD))
+
+licenses: ## Write the licenses of the linked crates to .build/licenses.yaml
+	$(CHECKED_CARGO) install --quiet --locked --debug --root .build/packages/licenses cargo-bundle-licenses@5.0.0
+	.build/packages/licenses/bin/cargo-bundle-licenses --format yaml --output .build/licenses.yaml
 
 sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cdx.json; needs Trivy
 	@mkdir -p .build

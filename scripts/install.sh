@@ -2,8 +2,8 @@
 # Installs the plugin and the provider. Each release has a copy of this script, which needs no checkout.
 set -euo pipefail
 
-# `cargo xtask release package` fills these in. A checkout has no default before the first release (docs/develop/publishing.md): whoever
-# has the name would decide what runs with your credentials.
+# `cargo xtask release package` fills these in. A checkout has no default until `scripts/set-release.sh` has run: whoever has the name
+# would decide what runs with your credentials.
 published_version=''
 published_releases=''
 published_key=''
@@ -33,7 +33,7 @@ fail() {
 
 plugin=flux-inferadb
 provider=terraform-provider-inferadb
-releases=${INFERADB_RELEASES:-$published_releases}
+releases=${INFERADB_RELEASES-$published_releases}
 
 case ${1:-} in -h | --help) usage && exit ;; esac
 from=${FROM:-}
@@ -136,7 +136,7 @@ download() { # PROGRAM
     require unzip
     unzip -p "$work/archive" "$1_v$version" >"$work/ready/$1"
   else
-    tar -xzf "$work/archive" -C "$work/ready" "$1" address launcher.sh release.json
+    tar -xzf "$work/archive" -C "$work/ready" "$1" address launcher.sh release.json LICENSE NOTICE THIRD-PARTY-LICENSES.yaml
   fi || fail "Cannot unpack $archive. Check the free space in $store."
 }
 
@@ -204,12 +204,18 @@ build() {
 
 # Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/0025).
 install_for_terraform() {
-  local home=$HOME/.terraform.d name=${provider}_v$version package
-  package=$home/plugins/$(cat "$store/$release/address")/$version/$platform
-  mkdir -p "$package" "$home/inferadb"
+  local home=$HOME/.terraform.d name=${provider}_v$version address addresses package
+  address=$(cat "$store/$release/address")
+  # To an address without a host, Terraform and OpenTofu each add their own registry.
+  case $address in */*/*) addresses=("$address") ;; *) addresses=(registry.{terraform.io,opentofu.org}/"$address") ;; esac
+  mkdir -p "$home/inferadb"
   ln -sf "$store/$release/$provider" "$home/inferadb/$name"
-  install -m 755 "$store/$release/launcher.sh" "$home/inferadb/draft"
-  mv -f "$home/inferadb/draft" "$package/$name"
+  for address in "${addresses[@]}"; do
+    package=$home/plugins/$address/$version/$platform
+    mkdir -p "$package"
+    install -m 755 "$store/$release/launcher.sh" "$home/inferadb/draft"
+    mv -f "$home/inferadb/draft" "$package/$name"
+  done
   echo "Installed the provider for Terraform and OpenTofu in $home" >&2
 }
 

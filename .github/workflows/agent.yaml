@@ -9,7 +9,7 @@ permissions:
   contents: read
 jobs:
   build:
-    if: github.repository == 'inferadb/deploy'
+    if: ${{ !github.event.repository.private }}
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]

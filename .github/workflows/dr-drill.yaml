@@ -10,6 +10,7 @@ concurrency: dr-drill
 jobs:
   # Build scripts run here, without credentials. It uses no cache, which other runs could have changed.
   build:
+    if: vars.DRILL_RUNNER != '' # only where the drill is set up: docs/develop/publishing.md
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -27,7 +28,7 @@ jobs:
 
   drill:
     needs: build
-    runs-on: ${{ vars.DRILL_RUNNER || 'ubuntu-24.04' }} # staging's gateway must admit its address
+    runs-on: ${{ vars.DRILL_RUNNER }} # staging's gateway must admit its address
     timeout-minutes: 240
     environment: drill
     permissions:

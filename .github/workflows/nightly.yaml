@@ -9,7 +9,7 @@ permissions:
 jobs:
   test:
     name: ${{ matrix.options }}
-    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
+    if: ${{ !github.event.repository.private }} # the runners of a private copy are too small, and cost money
     strategy:
       fail-fast: false
       matrix:
@@ -51,7 +51,7 @@ jobs:
         run: sudo chown -R "$USER" "$HOME"
 
   fuzz:
-    if: github.repository == 'inferadb/deploy'
+    if: ${{ !github.event.repository.private }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:

@@ -7,9 +7,24 @@ on:
 permissions:
   contents: read
 jobs:
+  tests:
+    if: github.event_name == 'push'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    permissions:
+      actions: read
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: scripts/github.sh await-tests "$(git rev-parse HEAD)"
+        env:
+          GH_TOKEN: ${{ github.token }}
+
   build:
-    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
     strategy:
+      fail-fast: false
       matrix:
         include: # musl makes the programs static, so that they also run in Alpine images such as Terraform's
           - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl }
@@ -24,11 +39,11 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - if: github.event.repository.private
+        run: xtask/scripts/require-public.sh
       - if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install --yes musl-tools
       - run: cargo xtask release build --target "$RUST_TARGET"
-      - if: runner.os == 'Linux'
-        run: xtask/scripts/start-programs.sh
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: programs-${{ matrix.target }}
@@ -47,7 +62,7 @@ jobs:
       - uses: aquasecurity/setup-trivy@81e514348e19b6112ce2a7e3ecbafe19c1e1f567 # v0.3.1
         with:
           version: v0.72.0
-      - run: make sbom
+      - run: make sbom licenses
       - run: cargo build --locked --package xtask && mkdir .build/packaging && cp target/debug/xtask .build/sbom.cdx.json .build/packaging
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
@@ -73,9 +88,49 @@ jobs:
           path: .build/release
           include-hidden-files: true
 
+  install:
+    needs: package
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: unsigned
+          path: .build/release
+      - run: xtask/scripts/try-release.sh
+
+  guide:
+    needs: package
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: unsigned
+          path: .build/release
+      - run: xtask/scripts/make-room.sh
+      - run: sudo apt-get update && sudo apt-get install --yes slirp4netns
+      - run: sudo --preserve-env env "PATH=$PATH" make test-guide RELEASE=.build/release
+      - if: always()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: guide
+          path: .build/guide
+          include-hidden-files: true
+
   # Only this job gets the signing key, and it runs nothing that was compiled for the release.
   sign:
-    needs: package
+    needs: [tests, install, guide]
     if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 10

@@ -9,6 +9,7 @@ permissions:
   contents: read
 jobs:
   scan:
+    if: ${{ !github.event.repository.private }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -32,7 +33,7 @@ jobs:
         if: ${{ !cancelled() }}
 
   settings:
-    if: github.repository == 'inferadb/deploy'
+    if: ${{ !github.event.repository.private }}
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     permissions:

@@ -11,7 +11,7 @@ permissions:
 concurrency: stand-in-${{ github.ref }} # or an older build could be pushed last
 jobs:
   build:
-    if: github.repository == 'inferadb/deploy'
+    if: ${{ !github.event.repository.private }}
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -47,4 +47,4 @@ jobs:
       - run: printenv TOKEN | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
         env:
           TOKEN: ${{ github.token }}
-      - run: xtask/scripts/image.sh push acceptance-tests/simulators/stand-in ghcr.io/inferadb/stand-in/{engine,control,dashboard}:"$GITHUB_REF_NAME"
+      - run: xtask/scripts/image.sh push acceptance-tests/simulators/stand-in "ghcr.io/${GITHUB_REPOSITORY,,}/stand-in/"{engine,control,dashboard}:"$GITHUB_REF_NAME"

@@ -8,7 +8,7 @@ permissions:
   contents: read
 jobs:
   traffic:
-    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
+    if: ${{ !github.event.repository.private }} # the runners of a private copy are too small, and cost money
     strategy:
       fail-fast: false
       matrix:

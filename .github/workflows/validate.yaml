@@ -12,7 +12,6 @@ concurrency:
 jobs:
   test:
     name: ${{ matrix.options }}
-    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
     strategy:
       fail-fast: false
       matrix:
@@ -39,6 +38,8 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - if: github.event.repository.private
+        run: xtask/scripts/require-public.sh
       - run: xtask/scripts/make-room.sh
       - uses: ./.github/actions/setup
         with:

@@ -8,7 +8,7 @@ permissions:
   contents: read
 jobs:
   test-vms:
-    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
+    if: ${{ !github.event.repository.private }} # the runners of a private copy are too small, and cost money
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

@@ -37,7 +37,7 @@ pub(crate) fn target_dir(sh: &Shell) -> PathBuf {
     )
 }
 
-/// Returns the provider's source address: `HOST/NAMESPACE/inferadb`.
+/// Returns the provider's source address: `[HOST/]NAMESPACE/inferadb`.
 pub(crate) fn provider_address(sh: &Shell) -> Result<String> {
     Ok(sh.read_file("provider/package/address")?.trim().to_owned())
 }

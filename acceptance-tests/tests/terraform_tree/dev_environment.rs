@@ -7,7 +7,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use inferadb_environment::Draft;
-use sandbox::cli_config::ADDRESS;
+use sandbox::cli_config::full_addresses;
 use sandbox::docker_engine::DockerEngine;
 use sandbox::ledger::Ledger;
 use serde_json::{Value as Json, json};
@@ -201,8 +201,9 @@ fn runs_the_documented_commands() {
     set_all(&mut draft, &simulated_region());
     draft.save(&here).unwrap();
     // The lock file names an earlier version.
+    let address = &full_addresses()[0];
     let lock = format!(
-        "provider \"{ADDRESS}\" {{\n  version = \"0.0.9\"\n  hashes = [\"h1:other\"]\n}}\n"
+        "provider \"{address}\" {{\n  version = \"0.0.9\"\n  hashes = [\"h1:other\"]\n}}\n"
     );
     fs::write(
         here.join(format!("terraform/{DEV}/.terraform.lock.hcl")),

@@ -32,6 +32,9 @@ pub(super) struct Args {
     /// Where the release goes. Its folders `provider` and `plugin` are replaced
     #[arg(long, value_name = "FOLDER", default_value = RELEASE_FOLDER)]
     release: PathBuf,
+    /// The licenses of the linked crates, from `make licenses`
+    #[arg(long, value_name = "FILE", default_value = ".build/licenses.yaml")]
+    licenses: PathBuf,
     /// The public GnuPG key with which the installer verifies the release, in ASCII armor
     #[arg(long, value_name = "FILE", default_value = SIGNING_KEY)]
     public_key: PathBuf,
@@ -75,20 +78,32 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
         None => Vec::new(),
     };
     let platforms = platforms(shell, &args.programs)?;
-    let license = shell.read_binary_file("LICENSE")?;
-    let license = Entry {
-        name: "LICENSE",
+    ensure!(
+        shell.path_exists(&args.licenses),
+        "{} does not exist. Run `make licenses`.",
+        args.licenses.display()
+    );
+    let texts = [
+        ("LICENSE", shell.read_binary_file("LICENSE")?),
+        ("NOTICE", shell.read_binary_file("NOTICE")?),
+        (
+            "THIRD-PARTY-LICENSES.yaml",
+            shell.read_binary_file(&args.licenses)?,
+        ),
+    ];
+    let notices = texts.each_ref().map(|(name, content)| Entry {
+        name,
         mode: 0o644,
-        content: &license,
-    };
+        content,
+    });
 
     // Nothing is written until the files of both the provider and the plugin are complete.
-    let provider = provider(shell, args, &platforms, license)?;
+    let provider = provider(shell, args, &platforms, &notices)?;
     let plugin = plugin(
         shell,
         args,
         &platforms,
-        license,
+        &notices,
         earlier,
         public_key.as_deref(),
     )?;
@@ -158,19 +173,18 @@ fn provider(
     shell: &Shell,
     args: &Args,
     platforms: &[Platform],
-    license: Entry<'_>,
+    notices: &[Entry<'_>],
 ) -> Result<Files> {
     let mut files = Files::new();
     for &platform in platforms.iter().filter(|platform| !platform.is_windows()) {
         let program = read_program(shell, &args.programs, platform, PROVIDER)?;
-        let entries = [
-            license,
-            Entry {
-                name: &format!("{PROVIDER}_{TAG}"),
-                mode: 0o755,
-                content: &program,
-            },
-        ];
+        let name = format!("{PROVIDER}_{TAG}");
+        let mut entries = notices.to_vec();
+        entries.push(Entry {
+            name: &name,
+            mode: 0o755,
+            content: &program,
+        });
         files.insert(
             format!("{PROVIDER}_{VERSION}_{platform}.zip"),
             archive::zip(&entries, args.compression)?,
@@ -188,7 +202,7 @@ fn plugin(
     shell: &Shell,
     args: &Args,
     platforms: &[Platform],
-    license: Entry<'_>,
+    notices: &[Entry<'_>],
     earlier: Vec<Release>,
     public_key: Option<&str>,
 ) -> Result<Files> {
@@ -208,14 +222,12 @@ fn plugin(
             PLUGIN.to_owned()
         };
         let program = read_program(shell, &args.programs, platform, &name)?;
-        let mut entries = vec![
-            license,
-            Entry {
-                name: &name,
-                mode: 0o755,
-                content: &program,
-            },
-        ];
+        let mut entries = notices.to_vec();
+        entries.push(Entry {
+            name: &name,
+            mode: 0o755,
+            content: &program,
+        });
         let (extension, content) = if platform.is_windows() {
             ("zip", archive::zip(&entries, args.compression)?)
         } else {

@@ -54,12 +54,11 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     create_release(shell, REPOSITORY, &files)
 }
 
-/// Returns the repository that the public registry reads, if the address is in that registry.
+/// Returns the repository that the registries of Terraform and OpenTofu read, unless the address
+/// names another host.
 fn registry_repository(address: &str) -> Option<String> {
-    let (namespace, _) = address
-        .strip_prefix("registry.terraform.io/")?
-        .split_once('/')?;
-    Some(format!("{namespace}/{PROVIDER}"))
+    let (namespace, name) = address.split_once('/')?;
+    (!name.contains('/')).then(|| format!("{namespace}/{PROVIDER}"))
 }
 
 /// The registries read the documentation from the tag. A commit with `docs/` is all that the

@@ -54,10 +54,9 @@ fn link_in_registry(
     if page != INDEX && target.path != INDEX {
         return None;
     }
-    let (host, provider) = address.split_once('/')?;
     let path = target.path.trim_end_matches(".md");
     Some(format!(
-        "https://{host}/providers/{provider}/{VERSION}/{}{}",
+        "https://registry.terraform.io/providers/{address}/{VERSION}/{}{}",
         path.trim_end_matches("/index"),
         target.fragment
     ))

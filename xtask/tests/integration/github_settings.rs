@@ -1,94 +1,164 @@
-//! `scripts/github.sh check-settings`, with a stand-in for `gh`. The answers have the form of
-//! GitHub's REST API.
+//! `scripts/github.sh`, with `gh.sh` in place of `gh`.
 
+use std::fs;
+use std::os::unix::fs::symlink;
 use std::process::{Command, Output};
 
 use serde_json::{Value as Json, json};
+use tempfile::TempDir;
 use test_support::{program, repository};
 
-/// Answers `gh api PATH` from `$SETTINGS`, and fails like a request that is refused.
-const GH: &str =
-    r#"gh() { jq --exit-status --arg path "${2#*/*/*/}" '.[$path] // empty' <<<"$SETTINGS"; }"#;
+use crate::checkout::read;
 
-fn documented() -> Json {
-    let ruleset = |target: &str, include: &str, exclude: &[&str], rules: Json| {
-        json!({
-            "enforcement": "active", "target": target, "rules": rules, "bypass_actors": [],
-            "conditions": { "ref_name": { "include": [include], "exclude": exclude } },
-        })
-    };
-    let review =
-        json!({ "required_approving_review_count": 1, "require_last_push_approval": true });
-    let of_main =
-        json!([{ "type": "pull_request", "parameters": review }, { "type": "non_fast_forward" }]);
-    let restricted = json!([{ "type": "creation" }, { "type": "update" }, { "type": "deletion" }]);
-    let environment = json!({
-        "deployment_branch_policy": { "custom_branch_policies": true },
-        "protection_rules": [{ "type": "required_reviewers" }],
-    });
-    let only =
-        |kind: &str, name: &str| json!({ "branch_policies": [{ "type": kind, "name": name }] });
-    json!({
-        "rulesets?per_page=100": [{ "id": 1 }, { "id": 2 }, { "id": 3 }],
-        "rulesets/1": ruleset("branch", "~DEFAULT_BRANCH", &[], of_main),
-        "rulesets/2": ruleset("branch", "~ALL", &["~DEFAULT_BRANCH"], restricted.clone()),
-        "rulesets/3": ruleset("tag", "~ALL", &[], restricted),
-        "environments/release": environment,
-        "environments/release/deployment-branch-policies": only("tag", "v*"),
-        "environments/drill": environment,
-        "environments/drill/deployment-branch-policies": only("branch", "main"),
-        "actions/permissions/workflow": { "can_approve_pull_request_reviews": false },
-        "immutable-releases": { "enabled": true },
-        "actions/secrets": { "total_count": 0 },
-    })
+const KEY: &str = "provider/package/signing-key.asc";
+
+/// What the script reads of a checkout, after `set-name.sh`.
+struct Checkout(TempDir);
+
+impl Checkout {
+    fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let copy = |file| (file, read(file));
+        for (file, text) in [
+            copy("scripts/github.sh"),
+            copy("xtask/src/release/names.rs"),
+            ("provider/package/address", "example/inferadb\n".to_owned()),
+        ] {
+            let path = folder.path().join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+        let gh = repository().join("xtask/tests/integration/gh.sh");
+        symlink(gh, folder.path().join("gh")).unwrap();
+        symlink(program("jq"), folder.path().join("jq")).unwrap();
+        symlink("/bin/true", folder.path().join("sleep")).unwrap();
+        Self(folder)
+    }
+
+    /// Runs the script, and changes the settings as GitHub would.
+    fn run(&self, settings: &mut Json, arguments: &str) -> Output {
+        let file = self.0.path().join("settings.json");
+        fs::write(&file, settings.to_string()).unwrap();
+        let script = format!("PATH=$PWD:$PATH bash scripts/github.sh {arguments} <<<token");
+        let mut command = Command::new("bash");
+        command.args(["-c", &script]).current_dir(self.0.path());
+        let output = command.env("SETTINGS", &file).output().unwrap();
+        *settings = serde_json::from_slice(&fs::read(file).unwrap()).unwrap();
+        output
+    }
+
+    /// Returns the settings that `prepare` gives a new repository.
+    fn prepare(&self, maintainers: u32) -> Json {
+        let mut settings = json!({
+            "branches/main": {},
+            "collaborators": people(maintainers),
+            "rulesets?per_page=100": [],
+            "environments/release/secrets": { "secrets": [] },
+            "actions/secrets": { "total_count": 0 },
+            "apps/dependabot": { "id": 1 },
+            "apps/renovate": { "id": 2 },
+        });
+        let output = self.run(&mut settings, "prepare");
+        assert!(output.status.success(), "{output:?}");
+        settings
+    }
 }
 
-fn check(settings: &Json) -> Output {
-    let tools = program("jq");
-    let script = format!(
-        "PATH={}:$PATH\n{GH}\nexport -f gh\nscripts/github.sh check-settings --admin",
-        tools.parent().unwrap().display()
+/// Returns the maintainers, and a reader.
+fn people(maintainers: u32) -> Json {
+    let person = |id| json!({ "id": id, "permissions": { "push": id > 0 } });
+    (0..=maintainers).map(person).collect()
+}
+
+#[track_caller]
+fn assert_fails(output: &Output, advice: &str) {
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        !output.status.success() && error.contains(advice),
+        "{advice}: {output:?}"
     );
-    Command::new("bash")
-        .args(["-c", &script])
-        .current_dir(repository())
-        .env("SETTINGS", settings.to_string())
-        .output()
-        .unwrap()
 }
 
 #[test]
-#[ignore = "exhaustive, needs jq"]
-fn each_weakened_setting_on_github_is_reported() {
-    let output = check(&documented());
+#[ignore = "needs gpg, jq"]
+fn one_maintainer_needs_no_review_until_a_second_joins() {
+    let checkout = Checkout::new();
+    let mut settings = checkout.prepare(1);
+    let reviews = |settings: &Json| {
+        settings["rulesets/1"]["rules"][2]["parameters"]["required_approving_review_count"].clone()
+    };
+    assert_eq!(reviews(&settings), 0);
+    assert!(settings["repos/example/terraform-provider-inferadb"].is_object());
+    let secrets = settings["environments/release/secrets"].clone();
+    assert!(secrets.to_string().contains("PGP PRIVATE KEY"));
+    let key = fs::read_to_string(checkout.0.path().join(KEY)).unwrap();
+    assert!(key.contains("PGP PUBLIC KEY") && !key.contains("PRIVATE"));
+
+    settings["collaborators"] = people(2);
+    assert_fails(&checkout.run(&mut settings, "check-settings"), "approval");
+    let output = checkout.run(&mut settings, "prepare");
     assert!(output.status.success(), "{output:?}");
+    assert_eq!(reviews(&settings), 1);
+    assert_eq!(settings["environments/release/secrets"], secrets);
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn a_release_goes_on_only_if_validate_has_passed_on_main() {
+    let checkout = Checkout::new();
+    let await_tests = |runs: Json| {
+        let path = "actions/workflows/validate.yaml/runs?event=push&branch=main&head_sha=abc";
+        checkout.run(
+            &mut json!({ path: { "workflow_runs": runs } }),
+            "await-tests abc",
+        )
+    };
+    assert!(
+        await_tests(json!([{ "conclusion": "success" }]))
+            .status
+            .success()
+    );
+    assert_fails(&await_tests(json!([])), "has not run");
+    for conclusion in ["failure", "skipped"] {
+        assert_fails(
+            &await_tests(json!([{ "conclusion": conclusion }])),
+            conclusion,
+        );
+    }
+}
+
+#[test]
+#[ignore = "exhaustive, needs gpg, jq"]
+fn each_weakened_setting_on_github_is_reported() {
+    let checkout = Checkout::new();
+    let prepared = checkout.prepare(2);
     let person = json!([{ "actor_type": "RepositoryRole" }]);
     for (path, field, value, advice) in [
         (
-            "rulesets/1",
+            "rulesets/2",
             "/enforcement",
             json!("evaluate"),
             "force pushes",
         ),
         (
-            "rulesets/1",
-            "/rules/0/parameters/require_last_push_approval",
+            "rulesets/2",
+            "/rules/2/parameters/require_last_push_approval",
             json!(false),
             "latest push",
         ),
         (
-            "rulesets/2",
+            "rulesets/1",
             "/conditions/ref_name/exclude",
             json!(["refs/heads/fix/*"]),
             "from forks",
         ),
         (
-            "rulesets/2",
+            "rulesets/1",
             "/rules/1/type",
             json!("deletion"),
             "from forks",
         ),
-        ("rulesets/2", "/bypass_actors", person, "only apps"),
+        ("rulesets/1", "/bypass_actors", person, "only apps"),
         (
             "rulesets/3",
             "/conditions/ref_name/include",
@@ -123,12 +193,11 @@ fn each_weakened_setting_on_github_is_reported() {
         ("immutable-releases", "", Json::Null, "immutable"),
         ("rulesets?per_page=100", "", Json::Null, "from forks"),
     ] {
-        let mut settings = documented();
+        let mut settings = prepared.clone();
         *settings[path].pointer_mut(field).unwrap() = value;
-        let output = check(&settings);
-        assert!(
-            !output.status.success() && String::from_utf8_lossy(&output.stderr).contains(advice),
-            "{path}{field}: {output:?}"
+        assert_fails(
+            &checkout.run(&mut settings, "check-settings --admin"),
+            advice,
         );
     }
 }

@@ -9,6 +9,7 @@ mod pins;
 mod provider_address;
 mod release;
 mod renovate;
+mod scan;
 mod self_contained;
 mod set_version;
 mod task;

@@ -2,8 +2,16 @@
 
 use crate::checkout::{files, read};
 
-pub(crate) fn address() -> String {
+fn address() -> String {
     read("provider/package/address").trim().to_owned()
+}
+
+/// Returns the address as the tool with this default registry writes it.
+pub(crate) fn full_address(registry: &str) -> String {
+    match address().matches('/').count() {
+        1 => format!("{registry}/{}", address()),
+        _ => address(),
+    }
 }
 
 /// With any other address, `terraform init` downloads someone else's program.

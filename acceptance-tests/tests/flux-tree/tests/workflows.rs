@@ -168,6 +168,40 @@ fn the_job_with_the_signing_key_runs_only_gpg() {
     }
 }
 
+/// A skipped job counts as a success, so a condition would hide that nothing was tested or released.
+#[test]
+fn no_job_depends_on_the_name_of_the_repository() {
+    let compares_the_name = Regex::new(r"github\.repository(_owner)? *[!=]= *'").unwrap();
+    for (file, _, job) in jobs() {
+        let condition = job["if"].as_str().unwrap_or_default();
+        assert!(!compares_the_name.is_match(condition), "{file}");
+        let must_run = ["release.yaml", "validate.yaml"].contains(&file.as_str());
+        assert!(!must_run || !condition.contains("private"), "{file}");
+    }
+    let drill = &yaml(".github/workflows/dr-drill.yaml")["jobs"];
+    assert_eq!(drill["build"]["if"], "vars.DRILL_RUNNER != ''");
+    assert_eq!(drill["drill"]["needs"], "build");
+}
+
+#[test]
+fn a_release_is_signed_only_after_the_tests_and_a_trial_on_each_platform() {
+    let jobs = &yaml(".github/workflows/release.yaml")["jobs"];
+    let needs = jobs["sign"]["needs"].as_array().unwrap();
+    let job = |command: &str| {
+        let mut needed = needs.iter().map(|name| &jobs[name.as_str().unwrap()]);
+        let job = needed.find(|job| job["steps"].to_string().contains(command));
+        job.unwrap_or_else(|| panic!("sign does not wait for {command}"))
+    };
+    job("github.sh await-tests");
+    job("make test-guide");
+    let runners = &job("try-release.sh")["strategy"]["matrix"]["runner"];
+    let targets = &jobs["build"]["strategy"]["matrix"]["include"];
+    assert_eq!(
+        runners.as_array().unwrap().len(),
+        targets.as_array().unwrap().len()
+    );
+}
+
 #[test]
 fn actions_are_pinned_by_commit() {
     let pinned = Regex::new(r"^\./|@[0-9a-f]{40}$").unwrap();

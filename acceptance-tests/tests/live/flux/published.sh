@@ -24,7 +24,7 @@ work=$(mktemp -d)
 git clone --quiet . "$work/deploy"
 cd "$work/deploy"
 flux-live -test.run=TestPrepare -repository "$PWD" -prepare "$PWD" -overlays 'production paging published'
-"$plugin" init dev --image-repository "${STAND_IN_REPOSITORY:-ghcr.io/inferadb/stand-in}" --image-tag main \
+"$plugin" init dev --image-repository "${STAND_IN_REPOSITORY:-ghcr.io/inferadb/deploy/stand-in}" --image-tag main \
   --set regions.local.worker_pools.general.machine_type=large
 
 clean_up() {

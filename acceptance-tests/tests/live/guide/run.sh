@@ -54,7 +54,15 @@ export PATH=$work/bin:$PWD/.build/bin:$PATH
 export CARGO_HOME=${CARGO_HOME:-$HOME/.cargo} RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup}
 export HOME=$work/home DOCKER_HOST=unix://$work/engine/docker.sock
 unset DOCKER_CONTEXT FLUXCD_PLUGINS INFERADB_HOME KUBECONFIG "${!XDG_@}"
-FROM=source scripts/install.sh
+if [ -n "${RELEASE:-}" ]; then
+  xtask/scripts/try-release.sh "$RELEASE"
+  # The release's artifact is only pushed after this test, so Flux reads the same files from the commit.
+  description=$(echo "$HOME"/.local/share/inferadb/releases/*/release.json)
+  jq '{version, git, commit}' "$description" >"$work/release.json"
+  mv "$work/release.json" "$description"
+else
+  FROM=source scripts/install.sh
+fi
 printf 'install\t%d\n' $SECONDS >"$RESULTS/times.tsv"
 
 if [ -n "${CA_FILE:-}" ]; then

@@ -16,7 +16,7 @@ use crate::tree::read;
 /// the installer, and the built programs then take their places.
 const PUBLISH: &str = r#"
 mkdir ~/product && cd ~/product
-git -C "$SOURCE" ls-files -z --cached --others --exclude-standard -- .sourceignore Cargo.toml LICENSE versions.yaml \
+git -C "$SOURCE" ls-files -z --cached --others --exclude-standard -- .sourceignore Cargo.toml LICENSE NOTICE versions.yaml \
     scripts provider/package 'provider/clouds/*/Cargo.toml' flux terraform \
     ':!flux/agent' ':!flux/observability' ':!flux/plugins' ':!flux/recovery' |
   tar -C "$SOURCE" --null --ignore-failed-read --warning=none -T - -c | tar -x
@@ -34,7 +34,7 @@ trap 'gpgconf --kill gpg-agent; rm -rf "$GNUPGHOME"' EXIT
 gpg --batch --quiet --passphrase '' --quick-generate-key releases@example.com rsa2048 sign
 gpg --armor --export >~/key.asc
 "$XTASK" release package --release ~/published --programs ~/programs --repository "http://$HOST/product" --registry "$HOST/product" \
-  --public-key ~/key.asc
+  --public-key ~/key.asc --licenses /dev/null
 scripts/sign-release.sh ~/published ~/key.asc
 "#;
 
@@ -135,7 +135,7 @@ impl Laptop {
         let script = format!(
             "set -e; cd ~/product; {change}
              git add --all; git commit -qm Change; git fetch -q
-             CARGO_TARGET_DIR=~/target scripts/install.sh; rm ~/bin/cargo; git rev-parse HEAD"
+             FROM=source CARGO_TARGET_DIR=~/target scripts/install.sh; rm ~/bin/cargo; git rev-parse HEAD"
         );
         let output = self.run(&script).await.succeeds();
         let commit = output.lines().last().unwrap();

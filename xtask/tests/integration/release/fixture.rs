@@ -30,7 +30,9 @@ pub(super) struct Fixture(TempDir);
 
 impl Fixture {
     pub(super) fn empty() -> Self {
-        Self(tempfile::tempdir().unwrap())
+        let fixture = Self(tempfile::tempdir().unwrap());
+        fixture.write("licenses.yaml", "of the crates");
+        fixture
     }
 
     pub(super) fn with_three_platforms() -> Self {
@@ -64,6 +66,8 @@ impl Fixture {
         command
             .arg("--programs")
             .arg(self.path("programs"))
+            .arg("--licenses")
+            .arg(self.path("licenses.yaml"))
             .arg("--release")
             .arg(self.path("release"));
         command

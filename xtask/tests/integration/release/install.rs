@@ -9,7 +9,7 @@ use test_support::{built, repository};
 
 use super::fixture::{Fixture, PLUGIN, PROVIDER, VERSION};
 use super::signing_key::SigningKey;
-use crate::provider_address::address;
+use crate::provider_address::full_address;
 use crate::task::{fails, succeeds};
 
 #[test]
@@ -70,8 +70,8 @@ fn package_built_programs(fixture: &Fixture) -> String {
     platform
 }
 
-fn installs_both_programs(tool: &Path) {
-    let address = address();
+fn installs_both_programs(tool: &Path, registry: &str) {
+    let address = full_address(registry);
     let fixture = Fixture::empty();
     let platform = package_built_programs(&fixture);
 
@@ -103,7 +103,7 @@ fn installs_both_programs(tool: &Path) {
     };
     let initialized = run(tool, &["init", "-no-color", "-plugin-dir=mirror"]);
     assert!(
-        initialized.contains(&format!("Installed {address} v{VERSION}")),
+        initialized.contains(&format!("/inferadb v{VERSION}")),
         "{initialized}"
     );
     run(tool, &["validate", "-no-color"]);
@@ -124,11 +124,11 @@ fn installs_both_programs(tool: &Path) {
 #[test]
 #[ignore = "slow, needs terraform"]
 fn terraform_installs_the_release() {
-    installs_both_programs(&test_support::program("terraform"));
+    installs_both_programs(&test_support::program("terraform"), "registry.terraform.io");
 }
 
 #[test]
 #[ignore = "slow, needs tofu"]
 fn opentofu_installs_the_release() {
-    installs_both_programs(&test_support::program("tofu"));
+    installs_both_programs(&test_support::program("tofu"), "registry.opentofu.org");
 }

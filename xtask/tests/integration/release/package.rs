@@ -12,6 +12,7 @@ use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION
 use crate::checkout::read;
 use crate::task::{fails, succeeds};
 
+const LICENSES: &str = "THIRD-PARTY-LICENSES.yaml";
 const MANIFEST: &str = "release/plugin/inferadb.yaml";
 
 fn manifest(fixture: &Fixture) -> Json {
@@ -35,6 +36,7 @@ fn checksums(folder: &Path, files: &[String]) -> String {
 /// Returns the name and the mode of each file.
 fn zip_entries(path: &Path) -> Vec<(String, u32)> {
     let mut archive = zip::ZipArchive::new(fs::File::open(path).unwrap()).unwrap();
+    let count = archive.len();
     let entry = |index| {
         let file = archive.by_index(index).unwrap();
         (
@@ -42,7 +44,13 @@ fn zip_entries(path: &Path) -> Vec<(String, u32)> {
             file.unix_mode().unwrap() & 0o777,
         )
     };
-    (0..2).map(entry).collect()
+    (0..count).map(entry).collect()
+}
+
+/// Returns the entries of an archive with one program.
+fn with_notices(program: String) -> Vec<(String, u32)> {
+    let notices = ["LICENSE", "NOTICE", LICENSES].map(|name| (name.to_owned(), 0o644));
+    notices.into_iter().chain([(program, 0o755)]).collect()
 }
 
 /// Flux 2.9 and its catalog refuse other fields and other spellings.
@@ -103,10 +111,7 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
 
     assert_eq!(
         zip_entries(&folder.join(&archives[2])),
-        [
-            ("LICENSE".to_owned(), 0o644),
-            (format!("{PLUGIN}.exe"), 0o755)
-        ]
+        with_notices(format!("{PLUGIN}.exe"))
     );
     succeeds(
         Command::new("tar")
@@ -115,6 +120,10 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
     );
     assert_eq!(fs::read(folder.join(PLUGIN)).unwrap(), MACH_O_ARM64);
     assert_eq!(fixture.text("release/plugin/LICENSE"), read("LICENSE"));
+    assert_eq!(
+        fixture.text(&format!("release/plugin/{LICENSES}")),
+        "of the crates"
+    );
 }
 
 #[test]
@@ -141,10 +150,7 @@ fn packages_the_provider_for_the_registries_and_replaces_the_last_release() {
     );
     assert_eq!(
         zip_entries(&folder.join(&files[1])),
-        [
-            ("LICENSE".to_owned(), 0o644),
-            (format!("{PROVIDER}_v{VERSION}"), 0o755)
-        ]
+        with_notices(format!("{PROVIDER}_v{VERSION}"))
     );
     let registry: Json =
         serde_json::from_slice(&fs::read(folder.join(&files[3])).unwrap()).unwrap();
@@ -194,15 +200,9 @@ fn keeps_earlier_versions_with_the_newest_first_and_prereleases_last() {
             .arg("--previous")
             .arg(fixture.write("previous.yaml", previous.to_string())),
     );
-    let expected = [
-        "99.1.0",
-        VERSION,
-        "0.0.10",
-        "0.0.9",
-        "99.0.0-rc.10",
-        "99.0.0-rc.9",
-    ]
-    .map(release);
+    let mut expected = vec!["99.1.0", "0.0.10", "0.0.9", "99.0.0-rc.10", "99.0.0-rc.9"];
+    expected.insert(if VERSION.contains('-') { 5 } else { 1 }, VERSION);
+    let expected: Vec<Json> = expected.into_iter().map(release).collect();
     assert_eq!(manifest(&fixture)["versions"], json!(expected));
 }
 
@@ -235,6 +235,9 @@ fn refuses_invalid_options_and_writes_nothing() {
 #[test]
 fn refuses_missing_and_misplaced_programs_and_writes_nothing() {
     fails(&mut Fixture::empty().package(), "cargo xtask release build");
+    let fixture = Fixture::with_three_platforms();
+    fs::remove_file(fixture.path("licenses.yaml")).unwrap();
+    fails(&mut fixture.package(), "make licenses");
     for (platform, program, content, message) in [
         ("linux_arm64", PLUGIN, ELF_AMD64, "does not exist"),
         (

@@ -22,6 +22,7 @@ case $2 in
 esac
 "#;
 
+const REPOSITORY: &str = "inferadb/deploy";
 const GUIDE: &str = "[a](../guides/a.md)\n[index](../index.md)\n\
     [install](https://github.com/inferadb/deploy/blob/main/docs/deploy/install.md#c)\n";
 
@@ -112,20 +113,21 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
         "Cargo.toml has the version",
     );
 
+    let (owner, name) = REPOSITORY.split_once('/').unwrap();
     // Nothing goes to a registry's repository unless the address names it.
     let address = "clone/provider/package/address";
-    fixture.write(address, "unpublished.invalid/example/inferadb\n");
+    fixture.write(address, "example.invalid/example/inferadb\n");
     succeeds(&mut publish(&fixture));
     assert!(!fixture.path(PROVIDER).exists());
     assert_eq!(git(&remote, &["tag"]), "");
-    fs::remove_file(fixture.path("deploy")).unwrap();
-    fixture.write(address, "registry.terraform.io/example/inferadb\n");
+    fs::remove_file(fixture.path(name)).unwrap();
+    fixture.write(address, "example/inferadb\n");
 
     fails(
-        publish(&fixture).env("UNAVAILABLE", "inferadb/deploy"),
+        publish(&fixture).env("UNAVAILABLE", REPOSITORY),
         "gh release create",
     );
-    assert!(fixture.path(PROVIDER).exists() && !fixture.path("deploy").exists());
+    assert!(fixture.path(PROVIDER).exists() && !fixture.path(name).exists());
     succeeds(publish(&fixture).env("TZ", "Asia/Tokyo"));
     succeeds(&mut publish(&fixture));
 
@@ -133,8 +135,7 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
     let provider = names(&fixture.path("release/provider"));
     let plugin = names(&fixture.path("release/plugin"));
     let all = [provider.clone(), plugin, vec!["sbom.json".to_owned()]].concat();
-    for (owner, repository, files) in [("example", PROVIDER, provider), ("inferadb", "deploy", all)]
-    {
+    for (owner, repository, files) in [("example", PROVIDER, provider), (owner, name, all)] {
         let arguments = fixture.text(repository);
         assert!(arguments.starts_with(&format!(
             "release\ncreate\nv{VERSION}\n--repo\n{owner}/{repository}\n--verify-tag\n"

@@ -1,5 +1,6 @@
 //! Ports of the Go libraries that Flux and Kubernetes use. Their results must equal Go's, so no
-//! Rust library can replace them. Tests compare them with the originals.
+//! Rust library can replace them. Tests compare them with the originals. The repository's
+//! `NOTICE` names their authors and licenses.
 //!
 //! Nothing here reads files, or knows about repositories.
 

@@ -293,7 +293,7 @@ fn downloads_nothing_unless_it_is_told_where_releases_are() {
     let mut install = release.install();
     // Every download fails, which stops the script.
     install
-        .env_remove("INFERADB_RELEASES")
+        .env("INFERADB_RELEASES", "")
         .env("ALL_PROXY", "http://127.0.0.1:1");
     succeeds(&mut install);
     assert_eq!(release.installed(), both(b"debug\n"));

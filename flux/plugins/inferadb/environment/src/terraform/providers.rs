@@ -9,6 +9,18 @@ use crate::hcl::Body;
 use crate::settings::{Region, Release};
 
 const ADDRESS: &str = include_str!("../../../../../../provider/package/address").trim_ascii();
+/// Only an exact constraint selects a pre-release. `scripts/set-release.sh` gives the modules the
+/// same constraint.
+const LOCAL_VERSIONS: &str = if env!("CARGO_PKG_VERSION_PRE").is_empty() {
+    concat!(
+        "~> ",
+        env!("CARGO_PKG_VERSION_MAJOR"),
+        ".",
+        env!("CARGO_PKG_VERSION_MINOR")
+    )
+} else {
+    env!("CARGO_PKG_VERSION")
+};
 
 /// An entry of `required_providers`, and its block.
 pub(super) struct Provider {
@@ -51,7 +63,7 @@ pub(super) fn module(release: &Release, modules: &str, name: &str) -> Body {
 pub(super) fn inferadb(environment: &Environment, region: &Region) -> Provider {
     let settings = environment.settings();
     let version = match environment.release(region) {
-        Release::Local => "~> 0.1",
+        Release::Local => LOCAL_VERSIONS,
         Release::Pinned(pin) => &pin.version,
     };
     let base = Body::of(&json!({ "environment": environment.name() }));

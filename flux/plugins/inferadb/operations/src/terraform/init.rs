@@ -8,7 +8,7 @@ use inferadb_terminal::error::{Error, Result};
 use tokio::fs;
 
 use super::Terraform;
-use super::lock_file::{self, ADDRESS};
+use super::lock_file;
 use crate::process::blocking;
 
 /// Terraform and OpenTofu look for providers in this folder of a root module, without any CLI
@@ -31,9 +31,11 @@ impl Terraform {
         // A killed repair can have left its override file behind.
         self.delete_repair_override().await?;
         let mirror = self.folder.join(MIRROR);
-        write_package(&mirror, &self.provider.version)
-            .await
-            .map_err(|error| Error::file("write", &mirror, error))?;
+        for address in lock_file::full_addresses() {
+            write_package(&mirror, &address, &self.provider.version)
+                .await
+                .map_err(|error| Error::file("write", &mirror, error))?;
+        }
         let options = if has_backend {
             self.backend_options()?
         } else {
@@ -108,12 +110,12 @@ fn prune(modules: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-async fn write_package(mirror: &Path, version: &str) -> std::io::Result<()> {
+async fn write_package(mirror: &Path, address: &str, version: &str) -> std::io::Result<()> {
     let system = std::env::consts::OS.replace("macos", "darwin");
     let processor = std::env::consts::ARCH
         .replace("x86_64", "amd64")
         .replace("aarch64", "arm64");
-    let package = mirror.join(format!("{ADDRESS}/{version}/{system}_{processor}"));
+    let package = mirror.join(format!("{address}/{version}/{system}_{processor}"));
     fs::create_dir_all(&package).await?;
     fs::write(mirror.with_file_name(".gitignore"), "*\n").await?;
     // The launcher is replaced atomically, because Terraform may be running it for another

@@ -256,7 +256,14 @@ fn locks_the_provider_of_the_pinned_release() {
     );
     workspace.install("terraform", &script);
     let address = include_str!("../../../../../../provider/package/address").trim();
-    let entry = |version| format!("provider \"{address}\" {{\n  version     = \"{version}\"\n");
+    let has_host = address.matches('/').count() > 1;
+    let host = if has_host {
+        ""
+    } else {
+        "registry.terraform.io/"
+    };
+    let entry =
+        |version| format!("provider \"{host}{address}\" {{\n  version     = \"{version}\"\n");
     let lock = format!("{folder}/.terraform.lock.hcl");
     let read = || std::fs::read_to_string(workspace.path(&lock)).unwrap();
 

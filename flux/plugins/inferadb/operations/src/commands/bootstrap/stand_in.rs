@@ -14,7 +14,7 @@ use crate::prompt;
 use crate::remote::ImageRepository;
 
 /// Where .github/workflows/stand-in.yaml publishes it.
-const PUBLISHED: &str = "ghcr.io/inferadb/stand-in";
+const PUBLISHED: &str = "ghcr.io/inferadb/deploy/stand-in";
 
 /// Returns whether the user has accepted, which changes the environment's files.
 pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
