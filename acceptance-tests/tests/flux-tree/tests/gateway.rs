@@ -290,3 +290,16 @@ fn the_gateway_has_the_preferred_versions() {
     );
     assert!(read("flux/optional/rate-limits/controllers/valkey.yaml").contains(&image));
 }
+
+/// The region gate only makes pods unready. `TestRegions/lost_region` shows the effect.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn no_route_reaches_a_pod_that_is_not_ready() {
+    let objects = built_objects();
+    for cluster in clusters() {
+        let bootstrap = &spec(objects, cluster, "EnvoyProxy", "public")["bootstrap"]["value"];
+        let bootstrap: Json = serde_saphyr::from_str(bootstrap.as_str().unwrap()).unwrap();
+        let values = &bootstrap["layered_runtime"]["layers"][0]["static_layer"];
+        assert_eq!(values["upstream.healthy_panic_threshold"], 0, "{cluster}");
+    }
+}

@@ -19,6 +19,8 @@ metadata:
   namespace: envoy-gateway-system
 spec:
   # Envoy's default buckets go from 100 to 250 ms, and the latency SLO needs 200.
+  # If no pod of a service is ready, Envoy's panic mode would send requests to all its pods, also behind a closed region gate. Unlike
+  # a BackendTrafficPolicy, the runtime value covers every route.
   bootstrap:
     type: Merge
     value: |
@@ -26,6 +28,10 @@ spec:
         histogram_bucket_settings:
           - match: { suffix: upstream_rq_time }
             buckets: [1, 2.5, 5, 10, 25, 50, 100, 200, 500, 1000, 2500, 10000, 60000]
+      layered_runtime:
+        layers:
+          - name: readiness
+            static_layer: { upstream.healthy_panic_threshold: 0 }
   telemetry:
     metrics:
       enablePerEndpointStats: true # Flagger judges canary pods by them
