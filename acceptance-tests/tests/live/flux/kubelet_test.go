@@ -152,7 +152,10 @@ func (c *cluster) provision(claim object) error {
 	})}))
 }
 
-// volumePath returns the folder that has the data of a real pod. isolate.sh keeps it in memory.
+// isolate.sh keeps this folder in memory.
+const volumesFolder = "/var/lib/volumes"
+
+// volumePath returns the folder that has the data of a real pod.
 func volumePath(claim object) string {
-	return "/var/lib/volumes/" + claim.text("metadata", "uid")
+	return volumesFolder + "/" + claim.text("metadata", "uid")
 }

@@ -166,18 +166,18 @@ func (r *regionsScenario) testRates() {
 		work()
 		r.report("%s of %d MB: %s, %.1f MB/s", what, *fillMegabytes, time.Since(start).Round(time.Second), float64(*fillMegabytes)/time.Since(start).Seconds())
 	}
-	standby := "tor1"
+	active, standby := "nyc1", "tor1"
 	if r.dnsRecord() == regionAddresses[standby] {
-		standby = "nyc1"
+		active, standby = standby, active
 	}
 	r.paused.Lock() // a restore goes back in time
 	defer r.paused.Unlock()
 	measure("the filling", r.fill)
-	r.awaitCopyIn(standby)
 	// The command first saves the standby's old copy in a new backup, and prints the time of each step.
 	measure("a backup and a first copy", func() { r.command("replicate", databaseEnvironment, standby, "--rebuild", "--yes") })
+	filled := time.Now().UTC().Format(time.RFC3339)
 	r.command("backup", "now", databaseEnvironment)
-	measure("a backup and a restore", func() { r.command("restore", databaseEnvironment, "--to", "latest", "--yes") })
+	measure("a backup and a restore", func() { r.command("restore", databaseEnvironment, active, "--to", filled, "--yes") })
 }
 
 func (r *regionsScenario) fill() {

@@ -129,6 +129,9 @@ func TestRegion(t *testing.T) {
 	authority = loadAuthority(shared.Authority, shared.AuthorityKey)
 	c := newOfflineCluster(t)
 	c.readSettings(shared.Root, databaseEnvironment+"-"+*regionName)
+	// In memory, the files of a filled database would count towards its pods' limits.
+	run("mkdir " + c.path("volumes") + " " + volumesFolder)
+	run("mount --bind " + c.path("volumes") + " " + volumesFolder)
 	joinInternet(filepath.Join(folder, "namespace"), *regionName, regionAddresses[*regionName])
 	for _, address := range shared.Forwarded {
 		forward(t, address, samePortOn(internetHost, address))
