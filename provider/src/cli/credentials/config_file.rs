@@ -36,9 +36,8 @@ pub(super) fn merge(path: &Path, format: Format, config: &Json) -> Result<usize,
 /// context has. Returns the names of the contexts. Any other file stays as it is.
 pub(super) fn remove_contexts(path: &Path, cluster: &str) -> Result<Vec<String>, Diagnostic> {
     let is_own = |context: &Json| {
-        let name = context["name"].as_str().unwrap_or_default();
-        name.rsplit_once('@').is_some_and(|(_, it)| it == cluster)
-            && context["context"]["cluster"] == cluster
+        let parts = context["name"].as_str().and_then(|it| it.rsplit_once('@'));
+        parts.is_some_and(|(_, it)| it == cluster) && context["context"]["cluster"] == cluster
     };
     let contexts = |config: &Map<String, Json>| {
         let contexts = config.get("contexts").and_then(Json::as_array);
