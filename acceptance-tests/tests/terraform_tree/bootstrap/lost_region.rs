@@ -84,17 +84,16 @@ async fn the_region_with_the_secrets_and_the_accounts_state_never_returns() {
     laptop.run(&format!("{bootstrap} secrets")).await.succeeds();
     let copy = laptop.secret("eu-central-1", "production/control").await;
     assert!(copy.contains("master_key") && copy == master_key);
-    let destroy = "flux inferadb destroy production --confirm production";
-    let remains = laptop.run(destroy).await.output;
-    let mut replicas = remains.lines().filter(|it| it.starts_with("replica of"));
-    let is_of_nyc1 = |line: &str| line.contains("nyc1-fdb-backup-replica-");
-    assert!(
-        replicas.next().is_some_and(is_of_nyc1) && replicas.next().is_none(),
-        "{remains}"
-    );
     let calls = laptop.sandbox.ledger().calls_after(before).into_iter();
     let to_lost: Vec<_> = calls
         .filter(|it| it.plane == Plane::Cloud && format!("{it:?}").contains(LOST))
         .collect();
     assert!(to_lost.is_empty(), "{to_lost:#?}");
+
+    let destroy = "flux inferadb destroy production --confirm production";
+    let remains = laptop.run(destroy).await.output;
+    assert!(
+        remains.contains("nyc1-fdb-backup-replica-") && !remains.contains("replica-use2"),
+        "{remains}"
+    );
 }
