@@ -84,13 +84,13 @@ helm:
 
 cilium:
   # renovate: datasource=docker depName=quay.io/cilium/charts/cilium prefix=v
-  preferred: v1.20.5
+  preferred: v1.20.6
   supported: { from: v1.20, to: v1.20 }
   kubernetes: { from: "1.33", to: "1.36" }
-  source: cilium/cilium v1.20.5, Documentation/network/kubernetes/compatibility.rst
+  source: cilium/cilium v1.20.6, Documentation/network/kubernetes/compatibility.rst
   # The chart has the same version.
   chart: oci://quay.io/cilium/charts/cilium
-  chart_source: cilium/cilium v1.20.5, install/kubernetes/cilium/Chart.yaml and values.schema.json
+  chart_source: cilium/cilium v1.20.6, install/kubernetes/cilium/Chart.yaml and values.schema.json
 
 cert_manager:
   # renovate: datasource=docker depName=quay.io/jetstack/charts/cert-manager

@@ -164,7 +164,7 @@ node-exporter:
     node_memory_MemAvailable_bytes: []
     node_memory_MemTotal_bytes: []
 hubble:
-  version: v1.20.5
+  version: v1.20.6
   source: cilium/cilium, pkg/hubble/metrics/drop/handler.go. The namespaces are those of `labelsContext`
   scraped_by: PodMonitor kube-system/hubble
   target_labels: [node]

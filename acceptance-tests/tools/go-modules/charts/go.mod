@@ -2,11 +2,11 @@
 // (xtask/toolbox/src/recipes/charts.rs).
 module inferadb.com/acceptance-tests/tools/go-modules/charts
 
-go 1.26.6
+go 1.26.7
 
 require (
 	github.com/cert-manager/cert-manager v1.21.3
-	github.com/cilium/cilium v1.20.5
+	github.com/cilium/cilium v1.20.6
 	github.com/envoyproxy/gateway v1.9.1
 	github.com/fluxcd/flagger v1.44.0
 	github.com/kyverno/kyverno v1.19.1

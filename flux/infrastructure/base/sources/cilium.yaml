@@ -8,7 +8,7 @@ spec:
   interval: 12h
   url: oci://quay.io/cilium/charts/cilium
   ref:
-    tag: 1.20.5
+    tag: 1.20.6
   layerSelector:
     mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
     operation: copy
