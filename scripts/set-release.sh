@@ -4,14 +4,25 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-fail() {
-  echo "error: $*" >&2
-  exit 1
-}
+# shellcheck source=scripts/ci-tools.sh
+source scripts/ci-tools.sh
 
 edit() { # PERL_CODE PATTERN PATH...
   git grep -zIlE "$2" -- "${@:3}" | xargs -0 perl -0777 -pi -e "$1"
 }
+
+list_checksums() (
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  cd "$work"
+  for tool in terraform tofu kustomize helm; do
+    for architecture in amd64 arm64; do
+      locate $tool $architecture
+      published_checksum | grep -xE '[0-9a-f]{64} +[A-Za-z0-9._-]+' ||
+        fail "Cannot get the checksum of $url/$archive. Nothing was changed. Check your connection, and run the command again."
+    done
+  done
+)
 
 if [[ $# -ne 1 || $1 == -* ]]; then
   echo 'usage: scripts/set-release.sh VERSION    such as 0.1.0-rc.1 or 1.0.0' >&2
@@ -26,7 +37,8 @@ NAME=$(sed -n 's/.*const REPOSITORY: &str = "\(.*\)";/\1/p' xtask/src/release/na
 # Only an exact constraint selects a pre-release.
 case $VERSION in *-*) CONSTRAINT=$VERSION ;; *) CONSTRAINT="~> ${VERSION%.*}" ;; esac
 DATE=$(date -u +%F)
-export VERSION ADDRESS NAME CONSTRAINT DATE
+CHECKSUMS=$(list_checksums)
+export VERSION ADDRESS NAME CONSTRAINT DATE CHECKSUMS
 
 edit 's/^version = "\K[^"]+/$ENV{VERSION}/m' '^version = ' Cargo.toml
 cargo update --quiet --workspace
@@ -34,6 +46,7 @@ edit 's/"\Q$ENV{ADDRESS}\E",?\s+version\s*=\s*"\K[^"]+/$ENV{CONSTRAINT}/g' "\"$A
 edit 's/^- inferadb \(\K[^)]+/$ENV{CONSTRAINT}/m' '^- inferadb \(' terraform/modules
 perl -0777 -pi -e 's/^release:\n  version: \K.*/$ENV{VERSION}/m' README.md
 edit 's{^published_releases=\K.*}{\x27https://github.com/$ENV{NAME}/releases/download\x27}m' '^published_releases=' scripts/install.sh
+edit 's/^recorded_checksums=\x27\K[^\x27]*/\n$ENV{CHECKSUMS}\n/m' '^recorded_checksums=' scripts/ci-tools.sh
 grep -qF "## $VERSION (" CHANGELOG.md ||
   edit 's/^## .*not released yet.*/## Next (not released yet)\n\n## $ENV{VERSION} ($ENV{DATE})/m' 'not released yet' CHANGELOG.md
 

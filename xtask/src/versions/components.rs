@@ -21,8 +21,7 @@ pub(super) const CLOUD_CONTROLLER_MANAGER: &str = "aws_cloud_controller_manager"
 const SOURCE_TAG: &str = "spec/ref/tag";
 const CHART_VERSION: &str = "spec/chart/spec/version";
 const IMAGE_TAG: &str = "spec/values/image/tag";
-const CI_INSTALLER: &str = "flux/plugins/inferadb/environment/src/ci/templates/install.sh.tmpl";
-const ACTION_INSTALLER: &str = ".github/actions/diff/install.sh";
+const CI_TOOLS: &str = "scripts/ci-tools.sh";
 const WORKFLOWS: &str = ".github/**/*.yaml";
 const FDB_OPERATOR_RELEASE: &str = "flux/optional/**/foundationdb-operator/helmrelease.yaml";
 const TOOLS: &str = "tools.yaml";
@@ -143,8 +142,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "kustomize",
         &[
             Key(TOOLS, "kustomize/version"),
-            Text(CI_INSTALLER, "^kustomize_version={version}"),
-            Text(ACTION_INSTALLER, "^kustomize_version={version}"),
+            Text(CI_TOOLS, "^kustomize_version={version}"),
             Text(
                 "flux/plugins/inferadb/fleet/src/**/kustomize.rs",
                 r#"const VERSION: &str = "{version}""#,
@@ -156,8 +154,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "helm",
         &[
             Key(TOOLS, "helm/version"),
-            Text(CI_INSTALLER, "^helm_version={version}"),
-            Text(ACTION_INSTALLER, "^helm_version={version}"),
+            Text(CI_TOOLS, "^helm_version={version}"),
             Text(
                 "flux/plugins/inferadb/fleet/src/helm/template.rs",
                 r#"const VERSION: &str = "{version}""#,
@@ -513,7 +510,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "terraform",
         &[
             Key(TOOLS, "terraform/version"),
-            Text(CI_INSTALLER, "^terraform_version={version}"),
+            Text(CI_TOOLS, "^terraform_version={version}"),
             Text(WORKFLOWS, "^ *terraform_version: {version}"),
         ],
         &[],
@@ -522,7 +519,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "opentofu",
         &[
             Key(TOOLS, "tofu/version"),
-            Text(CI_INSTALLER, "^tofu_version={version}"),
+            Text(CI_TOOLS, "^tofu_version={version}"),
         ],
         &[go_get!(
             "tools/go-modules/tofu",

@@ -13,9 +13,11 @@ use crate::task::{fails, succeeds};
 const NAME: &str = concat!("Ac", "me/platform");
 const ADDRESS: &str = concat!("ac", "me/inferadb");
 
-/// Formatting all crates would take most of the test's time.
+/// Formatting all crates would take most of the test's time. `curl` answers with a list of
+/// checksums, which has the archive that the script looks for.
 const SHELL: &str = r#"cargo() { [ "$1" = fmt ] || command cargo --offline "$@"; }
-export -f cargo
+curl() { [ -z "${OFFLINE:-}" ] && printf '%064d  %s\n' 1 other.zip 2 "$archive" >"${*: -2:1}"; }
+export -f cargo curl
 exec bash "$@""#;
 
 fn script(checkout: &Checkout, arguments: &[&str]) -> Command {
@@ -55,6 +57,8 @@ fn two_commands_leave_no_old_name_and_no_claim_that_nothing_is_published() {
 
     let set = |version| script(&checkout, &["scripts/set-release.sh", version]);
     fails(&mut set("1.0"), "not a version");
+    fails(set("97.0.0").env("OFFLINE", "1"), "Cannot get the checksum");
+    assert!(!text("Cargo.toml").contains("97.0.0"));
     for version in ["98.0.0", "99.0.0", "99.0.0"] {
         succeeds(&mut set(version));
     }
@@ -67,6 +71,8 @@ fn two_commands_leave_no_old_name_and_no_claim_that_nothing_is_published() {
     );
     assert!(text("Cargo.lock").contains("name = \"xtask\"\nversion = \"99.0.0\""));
     assert_eq!(text("CHANGELOG.md").matches("\n## 99.0.0 (").count(), 1);
+    let recorded = format!("\n{:064}  ", 2);
+    assert_eq!(text("scripts/ci-tools.sh").matches(&recorded).count(), 8);
     let releases = format!("published_releases='https://github.com/{NAME}/releases/download'");
     assert!(text("scripts/install.sh").contains(&releases));
 }

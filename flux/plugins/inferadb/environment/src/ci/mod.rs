@@ -16,6 +16,7 @@ use crate::settings::{Ci, CiProvider, PinnedRelease};
 const INSTALLER: &str = include_str!("templates/install.sh.tmpl");
 const SIGN_IMAGE: &str = ".github/workflows/sign-image.yaml";
 const HOSTED_RUNNER: &str = "ubuntu-24.04";
+const CI_TOOLS: &str = include_str!("../../../../../../scripts/ci-tools.sh");
 const CHECK_RUNNER: &str = include_str!("../../../../../../scripts/check-runner.sh");
 
 /// Returns the files by path. There are none without the key `ci`.
@@ -38,6 +39,10 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     }
     let placeholders = placeholders
         .with("INSTALLER", &installer)
+        .with(
+            "CI_TOOLS",
+            CI_TOOLS.trim_start_matches("# shellcheck shell=bash\n"),
+        )
         .with("RELEASES", &install_releases(environment));
     let script = placeholders.fill(INSTALLER);
     let mut files = match ci.provider {

@@ -22,9 +22,13 @@ fn installs_the_programs_that_have_their_checksums() {
     let read = |name: &str| {
         std::fs::read_to_string(repository().join(".github/actions/diff").join(name)).unwrap()
     };
-    let installer = read("install.sh");
+    let tools = read("../../../scripts/ci-tools.sh");
     let runner = Repo::new(&[
-        ("action/.github/actions/diff/install.sh", &installer),
+        (
+            "action/.github/actions/diff/install.sh",
+            &read("install.sh"),
+        ),
+        ("action/scripts/ci-tools.sh", &tools),
         // The tests of releases run the real one.
         ("action/scripts/install.sh", r#"touch "$1/flux-inferadb""#),
         ("bin/curl", CURL),
@@ -33,7 +37,7 @@ fn installs_the_programs_that_have_their_checksums() {
     std::fs::set_permissions(path("bin/curl"), std::fs::Permissions::from_mode(0o755)).unwrap();
     let version = |program: &str| {
         let start = format!("{program}_version=");
-        installer
+        tools
             .lines()
             .find_map(|line| line.strip_prefix(&start))
             .unwrap()
@@ -78,4 +82,16 @@ fn installs_the_programs_that_have_their_checksums() {
         ran.code == 1 && ran.err.contains("published checksum"),
         "{ran:?}"
     );
+
+    // A server that replaces both the archive and its checksum does not get past a release.
+    let line = |content: &[u8]| format!("{}  {helm}\n", sha256(content));
+    runner.write("served/gz.sha256sum", &line(b"another archive"));
+    let original = packed("linux-amd64", "helm");
+    let start = "recorded_checksums='\n";
+    let released = tools.replace(start, &format!("{start}{}", line(&original)));
+    runner.write("action/scripts/ci-tools.sh", &released);
+    let ran = run();
+    assert!(ran.code == 1 && ran.err.contains("has recorded"), "{ran:?}");
+    std::fs::write(path("served").join(&helm), original).unwrap();
+    assert_eq!(run().code, 0);
 }
