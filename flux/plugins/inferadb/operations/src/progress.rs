@@ -21,8 +21,10 @@ const REMINDER: Duration = Duration::from_mins(1);
 /// The pauses between the checks of [`wait_until`].
 const MIN_PAUSE: Duration = Duration::from_millis(100);
 const MAX_PAUSE: Duration = Duration::from_secs(3);
-/// The first check may outlast a short timeout, so that the error can say what is missing.
-const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(20);
+/// The first checks may outlast a short timeout. A wait often has to make a request and then see
+/// its effect, and the error has to say what is missing, however slow the machine is.
+const FIRST_CHECKS: usize = 3;
+const FIRST_CHECKS_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A step of a command that is under way. Each has its own live line.
 pub struct Step {
@@ -174,10 +176,17 @@ pub async fn wait_until<T>(
         .without_max_times()
         .build();
     let started = Instant::now();
-    let remaining = || timeout.saturating_sub(started.elapsed());
-    let mut limit = timeout.max(FIRST_CHECK_TIMEOUT);
-    while !limit.is_zero() {
-        missing = match tokio::time::timeout(limit, check()).await {
+    let remaining = |checks| {
+        let timeout = if checks < FIRST_CHECKS {
+            timeout.max(FIRST_CHECKS_TIMEOUT)
+        } else {
+            timeout
+        };
+        timeout.saturating_sub(started.elapsed())
+    };
+    let mut checks = 0;
+    while !remaining(checks).is_zero() {
+        missing = match tokio::time::timeout(remaining(checks), check()).await {
             Ok(Ok(Poll::Done(value))) => return Ok(value),
             Ok(Ok(Poll::Pending(reason))) => reason,
             Ok(Err(error)) if error.status() == Status::Unreachable => error.problem().to_owned(),
@@ -185,8 +194,8 @@ pub async fn wait_until<T>(
             Err(_) => break,
         };
         step.update(&missing);
-        tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE).min(remaining())).await;
-        limit = remaining();
+        checks += 1;
+        tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE).min(remaining(checks))).await;
     }
     Err(Error::new(format!(
         "timed out after {}: {missing}",
@@ -206,5 +215,16 @@ mod tests {
         };
         let error = wait_until(&Step::start("Waiting"), Duration::ZERO, check).await;
         assert!(error.unwrap_err().problem().ends_with(": a pod"));
+    }
+
+    #[tokio::test]
+    async fn a_short_timeout_leaves_time_to_see_the_effect_of_a_request() {
+        let mut answers = ["requested", "accepted"].into_iter();
+        let check = async || {
+            let answer = answers.next().map(str::to_owned);
+            Ok(answer.map_or(Poll::Done(()), Poll::Pending))
+        };
+        let result = wait_until(&Step::start("Waiting"), Duration::ZERO, check).await;
+        assert!(result.is_ok());
     }
 }

@@ -49,7 +49,7 @@ fn no_node_goes_while_the_operator_moves_data() {
     production.resize_database(12, 9, &[]);
     for options in ["", "--accept-problems"] {
         production
-            .apply(&format!("sfo1 --yes --timeout 8s {options}"))
+            .apply(&format!("sfo1 --yes --timeout 3s {options}"))
             .exits(1)
             .says("the operator moves data off processes. 2 of 3 processes are up to date");
         assert_eq!(production.applied(), "");
@@ -63,12 +63,12 @@ fn no_node_goes_while_the_operator_moves_data() {
 
     production.finish_rollout(2);
     production
-        .apply("sfo1 --yes --timeout 8s")
+        .apply("sfo1 --yes --timeout 3s")
         .exits(1)
         .says("the pod storage-10-20-0-9 runs on database-9, which leaves");
     production.workspace.write("home/sfo1.servers", "pending");
     production
-        .apply("sfo1 --yes --timeout 8s")
+        .apply("sfo1 --yes --timeout 3s")
         .exits(1)
         .says("the pod storage-pending has no node");
     assert_eq!(production.applied(), "");
