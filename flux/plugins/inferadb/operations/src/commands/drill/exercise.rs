@@ -8,7 +8,7 @@ use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::Deployment;
 use crate::inventory::{Cluster, Fleet};
-use crate::procedures::{LeaseArgs, Region, Regions, Session, way_home};
+use crate::procedures::{LeaseArgs, Regions, Session, way_home};
 use crate::progress::{Poll, Step, wait_until};
 use crate::smoke::{self, Target, TargetArgs, TestData};
 
@@ -18,7 +18,7 @@ const MAX_COMMANDS: usize = 8;
 pub(super) struct Exercise<'a> {
     pub(super) fleet: &'a Fleet,
     pub(super) lease: LeaseArgs,
-    pub(super) home: &'a Region,
+    pub(super) home: &'a Cluster,
     pub(super) away: &'a Cluster,
     pub(super) endpoint: &'a TargetArgs,
     pub(super) timeout: Duration,
@@ -31,7 +31,7 @@ impl Exercise<'_> {
         let standby = Regions::name_of(self.away)?;
         // An interrupted drill has measured nothing, so it starts again from the beginning.
         self.return_home(&regions).await?;
-        let home = self.home;
+        let home = &self.home.name;
         let away = regions.get(standby).await?;
         let step = Step::start(format!(
             "Waiting for the database and the gateway of {}",
@@ -45,7 +45,7 @@ impl Exercise<'_> {
             ))
         });
         let there = there.await?;
-        let here = Target::of(&home.cluster, self.endpoint).await?;
+        let here = Target::of(self.home, self.endpoint).await?;
         drop(step);
         self.await_service(&here).await?;
         self.perform(&regions, Request::replicate(standby)).await?;
@@ -56,7 +56,7 @@ impl Exercise<'_> {
         let started = Instant::now();
         let promotion = Request::failover(standby, Method::WithoutLoss);
         let lag = self.perform(&regions, promotion).await?;
-        let lag = lag.ok_or_else(|| Error::new(format!("{} was already locked", home.name())))?;
+        let lag = lag.ok_or_else(|| Error::new(format!("{home} was already locked")))?;
         self.await_service(&there).await?;
         let duration = started.elapsed();
         data.check(&there).await?;
@@ -74,15 +74,14 @@ impl Exercise<'_> {
         let regions = Regions::of_deployment(deployment).await?;
         self.return_home(&regions).await?;
         // Otherwise, the permanent region keeps every mutation for a standby that no longer exists.
-        let home = Regions::name_of(&self.home.cluster)?;
+        let home = Regions::name_of(self.home)?;
         self.perform(&regions, Request::EndDrill(home)).await?;
-        // Only this connection knows which pin the drill has left.
         regions.get(home).await?.unpin().await
     }
 
     /// Makes the permanent region the active one, from any point of a drill and without loss.
     async fn return_home(&self, regions: &Regions) -> Result<()> {
-        let home = Regions::name_of(&self.home.cluster)?;
+        let home = Regions::name_of(self.home)?;
         for _ in 0..MAX_COMMANDS {
             let Some(request) = way_home(regions, home, Regions::name_of(self.away)?).await? else {
                 return Ok(());

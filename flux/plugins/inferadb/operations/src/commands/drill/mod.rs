@@ -77,7 +77,7 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
         lease: LeaseArgs {
             take_over: args.clean_up,
         },
-        home: &home,
+        home: &home.cluster,
         away,
         endpoint: &args.target,
         timeout,
