@@ -54,19 +54,23 @@ pub(crate) struct ImageRepository {
 }
 
 impl ImageRepository {
-    /// Returns the repository from which nodes pull a tag. Nodes ask the mirror first, without
-    /// credentials.
-    pub(crate) fn for_nodes(
+    /// Returns the repository from which nodes pull a tag, and the manifest. Nodes ask the mirror
+    /// first, without credentials. Returns `None` if the tag does not exist, or if the registry
+    /// denies access.
+    pub(crate) fn find(
         name: &str,
         tag: &str,
         mirror: Option<&str>,
         authorization: Option<Secret>,
-    ) -> Result<Self> {
-        let mirror = mirror.map(|name| Self::new(name, None)).transpose()?;
-        match mirror.filter(|it| matches!(it.manifest(tag), Ok(Some(_)))) {
-            Some(mirror) => Ok(mirror),
-            None => Self::new(name, authorization),
+    ) -> Result<Option<(Self, Vec<u8>)>> {
+        if let Some(mirror) = mirror {
+            let mirror = Self::new(mirror, None)?;
+            if let Ok(Some(manifest)) = mirror.manifest(tag) {
+                return Ok(Some((mirror, manifest)));
+            }
         }
+        let registry = Self::new(name, authorization)?;
+        Ok(registry.manifest(tag)?.map(|manifest| (registry, manifest)))
     }
 
     /// As with Docker, only a registry on loopback has no TLS.
@@ -103,8 +107,7 @@ impl ImageRepository {
         Ok(is_granted(&url, response.status)?.then_some(response.body))
     }
 
-    /// Returns `None` if the tag does not exist, or if the registry denies access.
-    pub(crate) fn manifest(&self, tag: &str) -> Result<Option<Vec<u8>>> {
+    fn manifest(&self, tag: &str) -> Result<Option<Vec<u8>>> {
         self.get(&format!("manifests/{tag}"))
     }
 
@@ -279,8 +282,8 @@ mod tests {
             ("127.0.0.1:1/a", "1", "mirror"),
             (&registry, "2", "registry"),
         ] {
-            let repository = ImageRepository::for_nodes(name, tag, Some(&mirror), None).unwrap();
-            let manifest = repository.manifest(tag).unwrap().unwrap();
+            let found = ImageRepository::find(name, tag, Some(&mirror), None);
+            let (_, manifest) = found.unwrap().unwrap();
             assert_eq!(manifest, expected.as_bytes());
         }
     }

@@ -33,10 +33,8 @@ pub(crate) async fn check(deployment: &Deployment, clusters: &[&Cluster]) -> Res
         };
         let build = format!("make agent-image REPOSITORY=REPOSITORY TAG={tag}{architecture}");
         let mirror = deployment.settings().mirrored(&name);
-        let manifest = blocking(move || {
-            ImageRepository::for_nodes(&name, &tag, mirror.as_deref(), None)?.manifest(&tag)
-        });
-        match manifest.await {
+        let found = blocking(move || ImageRepository::find(&name, &tag, mirror.as_deref(), None));
+        match found.await {
             Ok(Some(_)) => {}
             Ok(None) => {
                 let problem =

@@ -97,8 +97,8 @@ fn inspect(
         .map_or(tag.as_str(), |(_, digest)| digest);
     // Kyverno reads signatures from the registry itself.
     let mirror = mirror.filter(|_| !needs_signature);
-    let repository = ImageRepository::for_nodes(name, reference, mirror, authorization)?;
-    let manifest = repository.manifest(reference)?.ok_or_else(|| {
+    let found = ImageRepository::find(name, reference, mirror, authorization)?;
+    let (repository, manifest) = found.ok_or_else(|| {
         Error::new(format!("the image {name}:{tag} does not exist or {reason}")).next(format!(
             "Push the image as {PAGES}/docs/deploy/images.md describes, or run `{init} \
              --image-tag {service}=TAG`."

@@ -64,9 +64,8 @@ fn find(settings: &Settings) -> Option<(String, String)> {
     let is_complete = |repository: &String| {
         SERVICES.iter().all(|service| {
             let name = format!("{repository}/{service}");
-            ImageRepository::for_nodes(&name, &tag, settings.mirrored(&name).as_deref(), None)
-                .and_then(|images| images.manifest(&tag))
-                .is_ok_and(|manifest| manifest.is_some())
+            ImageRepository::find(&name, &tag, settings.mirrored(&name).as_deref(), None)
+                .is_ok_and(|found| found.is_some())
         })
     };
     let own = settings
