@@ -62,7 +62,6 @@ async fn generates_everything_from_one_file() {
       wrote terraform/environments/production/nyc1/main.tf
       wrote .flux-inferadb.yaml
       wrote .gitignore
-      wrote flux/bootstrap.yaml
       wrote renovate.json
       wrote terraform/accounts/production/.terraform.lock.hcl
       wrote terraform/environments/production/nyc1/.terraform.lock.hcl

@@ -23,7 +23,6 @@ const IGNORED: [&str; 12] = [
 ];
 
 const PLUGIN_SETTINGS: &str = include_str!("../../../../../.flux-inferadb.yaml");
-const OBJECTS_OUTSIDE_GIT: &str = include_str!("../../../../bootstrap.yaml");
 const RENOVATE: &str = include_str!("ci/templates/renovate.json");
 /// Renovate reads only the first that exists.
 const RENOVATE_FILES: [&str; 9] = [
@@ -45,12 +44,11 @@ resources: []
 ";
 
 /// The files that all environments of a repository share.
-pub const SHARED_FILES: [&str; 6] = [
+pub const SHARED_FILES: [&str; 5] = [
     ".flux-inferadb.yaml",
     ".github/workflows/sign-image.yaml",
     ".gitignore",
     ".gitlab-ci.yml",
-    "flux/bootstrap.yaml",
     RENOVATE_FILES[0],
 ];
 
@@ -73,10 +71,6 @@ pub(crate) fn missing(environment: &Environment) -> Result<Vec<GeneratedFile>> {
     let is_own_repository = environment.settings().release.pinned().is_some();
     if is_own_repository {
         texts.insert(".flux-inferadb.yaml".to_owned(), PLUGIN_SETTINGS.to_owned());
-        texts.insert(
-            "flux/bootstrap.yaml".to_owned(),
-            OBJECTS_OUTSIDE_GIT.to_owned(),
-        );
         let has_rules = RENOVATE_FILES.iter().any(|path| tree.has_file(path));
         if environment.profile().is_on_cloud() && !has_rules {
             texts.insert(RENOVATE_FILES[0].to_owned(), RENOVATE.to_owned());

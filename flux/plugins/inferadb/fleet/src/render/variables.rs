@@ -184,8 +184,8 @@ impl ExternalValues {
     /// Adds the files in the setting `vars` of a revision. The command line takes precedence.
     pub(crate) fn with_settings(&self, repository: &Tree) -> Result<Self> {
         let mut declared = ExternalValues::default();
-        for path in settings_file::vars_files(repository)? {
-            declared.add_file(&path, &repository.text(&path)?)?;
+        for (name, text) in settings_file::vars_files(repository)? {
+            declared.add_file(&name, &text)?;
         }
         Ok(ExternalValues {
             from_options: self.objects.len(),

@@ -8,6 +8,9 @@ use crate::error::{Error, Result};
 use crate::repository::tree::{Tree, join};
 
 const FILE: &str = ".flux-inferadb.yaml";
+/// An item of `vars`. Each release has its own objects, so users' repositories have no copy.
+const BOOTSTRAP: &str = "inferadb:bootstrap";
+const BOOTSTRAP_OBJECTS: &str = include_str!("../../../../../bootstrap.yaml");
 
 /// Returns the settings, which are empty if there is no file.
 pub(crate) fn read(repository: &Tree) -> Result<Node> {
@@ -37,9 +40,9 @@ pub(crate) fn read(repository: &Tree) -> Result<Node> {
     Ok(settings)
 }
 
-/// Returns the paths in `vars`. Each is a file of the repository, since whoever wrote the settings
-/// may be hostile.
-pub(crate) fn vars_files(repository: &Tree) -> Result<Vec<String>> {
+/// Returns the name and the content of each item of `vars`. A path must be a file of the repository,
+/// since whoever wrote the settings may be hostile.
+pub(crate) fn vars_files(repository: &Tree) -> Result<Vec<(String, String)>> {
     let settings = read(repository)?;
     let Some(entry) = settings.entry("vars") else {
         return Ok(Vec::new());
@@ -48,14 +51,20 @@ pub(crate) fn vars_files(repository: &Tree) -> Result<Vec<String>> {
         return Err(invalid(entry.line, "`vars` must be a list of files"));
     };
     let file = |item: &Node| {
+        if item.text() == Some(BOOTSTRAP) {
+            return Ok((BOOTSTRAP.to_owned(), BOOTSTRAP_OBJECTS.to_owned()));
+        }
         let path = item
             .text()
             .filter(|path| !path.starts_with('/'))
             .and_then(|path| join("", path));
         let why = "this item of `vars` is not a file of the repository. Use a path relative to \
                    its root. For links, other files and those that Git ignores, use `--vars`.";
-        path.filter(|path| repository.has_file(path))
-            .ok_or_else(|| invalid(item.line, why))
+        let path = path
+            .filter(|path| repository.has_file(path))
+            .ok_or_else(|| invalid(item.line, why))?;
+        let text = repository.text(&path)?;
+        Ok((path, text))
     };
     items.iter().map(file).collect()
 }

@@ -14,7 +14,7 @@ fn init_keeps_what_the_user_wrote() {
     user.repo.write(".flux-inferadb.yaml", "strict: false\n");
     let command = format!("qa {} --region eu-central-1", user.answers("staging"));
     user.init(&command);
-    assert!(user.files().len() <= 31, "{:#?}", user.files().keys());
+    assert!(user.files().len() <= 30, "{:#?}", user.files().keys());
     assert!(user.read(".gitignore").contains("*.tfstate\n"));
     assert!(user.read(".gitignore").ends_with("\n!kubeconfig.md\n"));
     assert_eq!(user.read(".flux-inferadb.yaml"), "strict: false\n");
@@ -58,7 +58,7 @@ fn init_follows_no_link() {
 fn validate_reports_stale_missing_and_obsolete_files() {
     let user = User::with("trial");
     user.repo
-        .write(".flux-inferadb.yaml", "vars: [flux/bootstrap.yaml]\n");
+        .write(".flux-inferadb.yaml", "vars: [inferadb:bootstrap]\n");
     let reports = |expected: &[(&str, &str)]| {
         let ran = user.run("validate --releases never");
         assert_eq!(ran.code, 1, "{ran:?}");
