@@ -103,7 +103,7 @@ fn no_run_removes_nodes_before_the_smaller_database_is_checked() {
     production.merge(&format!("{nodes}=12"));
     production.apply("sfo1 --yes").exits(0);
     production.merge(&format!("{nodes}=9"));
-    production.change("update", 9);
+    production.resize_database(12, 9, &[]);
     production
         .apply("sfo1 --repair --yes")
         .exits(2)
@@ -115,8 +115,13 @@ fn no_run_removes_nodes_before_the_smaller_database_is_checked() {
         .exits(2)
         .says("Merge the branch");
     production.merge_branch("apply/prod-sfo1");
+    // The servers have left, so only the check holds back Terraform.
+    workspace.write("home/sfo1.servers", "");
     workspace.write("home/sfo1.broken", "");
-    production.apply("sfo1 --yes --timeout 1s").exits(1);
+    production
+        .apply("sfo1 --yes --timeout 1s")
+        .exits(1)
+        .says("general-0 in prod-sfo1");
     assert_eq!(production.applied(), "");
 }
 
