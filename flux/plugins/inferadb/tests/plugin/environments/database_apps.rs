@@ -134,3 +134,16 @@ fn init_refuses_a_client_that_could_not_work() {
     user.refuses("qa --set apps.shop.hosts=[]", "Give one of them `hosts`");
     user.refuses("qa --set apps.epoch.database=true", "/healthz/epoch");
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_standby_does_not_wait_for_claims_that_no_pod_uses() {
+    let user = production();
+    let claim = "{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data } }";
+    user.add_manifests("shop", "claim.yaml", claim);
+    let standby = user.objects("qa-lon1");
+    assert!(has(&standby, "PersistentVolumeClaim", "data") && !has(&standby, "Deployment", "shop"));
+    let checks = &standby.get("Kustomization", "app-shop")["spec"]["healthCheckExprs"];
+    let always = json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "current": "true" });
+    assert!(checks.as_array().unwrap().contains(&always), "{checks}");
+}
