@@ -44,7 +44,7 @@ pub struct Outcome {
     cleanup_error: Option<String>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Check {
     name: String,
@@ -152,12 +152,7 @@ pub(crate) async fn run_until_it_passes_without(
         let checks = &mut outcome.checks;
         checks.retain(|check| check.passed || !known.contains(check.id()));
         outcome.passed = checks.iter().all(|check| check.passed);
-        let mut failed = outcome.checks.iter().filter(|check| !check.passed);
-        let timeout = if failed.all(|check| check.app_url.is_some()) {
-            timeout.min(SETTLE_TIMEOUT)
-        } else {
-            timeout
-        };
+        let timeout = time_to_pass(checks, timeout);
         Ok(match outcome.failure() {
             Some(failure) if started.elapsed() < timeout && !outcome.is_refused() => {
                 Poll::Pending(failure.problem().to_owned())
@@ -166,6 +161,16 @@ pub(crate) async fn run_until_it_passes_without(
         })
     })
     .await
+}
+
+/// Returns how long to repeat the test. Apps only get the time that DNS and the load balancer need.
+fn time_to_pass(checks: &[Check], timeout: Duration) -> Duration {
+    let mut failed = checks.iter().filter(|check| !check.passed);
+    if failed.all(|check| check.app_url.is_some()) {
+        timeout.min(SETTLE_TIMEOUT)
+    } else {
+        timeout
+    }
 }
 
 struct Checks<'a> {
@@ -303,5 +308,30 @@ impl Report for Outcome {
         let place = self.url.as_ref().map(|url| format!(" at {url}"));
         let place = place.unwrap_or_default();
         format!("{}\n{} {verdict}{place}\n", table.text(), self.cluster)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_inferadb_gets_all_of_a_long_timeout() {
+        let (short, long) = (SETTLE_TIMEOUT / 2, SETTLE_TIMEOUT * 2);
+        for (has_inferadb_passed, timeout, expected) in [
+            (true, long, SETTLE_TIMEOUT),
+            (true, short, short),
+            (false, long, long),
+        ] {
+            let inferadb = Check {
+                passed: has_inferadb_passed,
+                ..Check::default()
+            };
+            let broken_app = Check {
+                app_url: Some("https://shop.example.com".to_owned()),
+                ..Check::default()
+            };
+            assert_eq!(time_to_pass(&[inferadb, broken_app], timeout), expected);
+        }
     }
 }
