@@ -146,3 +146,20 @@ fn changes_only_what_is_approved_and_still_wanted() {
         .says("This checkout may be behind");
     assert_eq!(production.applied(), "sfo1 nyc1");
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn says_how_to_resume_after_an_error_that_has_no_advice() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    production.change("update", 2);
+    workspace.write("home/sfo1.effect", "mv fork.git moved.git");
+    production
+        .apply("--yes")
+        .exits(2)
+        .says("if this apply is interrupted, run `apply` again")
+        .says("Run the command again to resume.");
+    workspace.shell("mv home/moved.git home/fork.git");
+    production.apply("--yes").exits(0);
+    assert_eq!(production.applied(), "sfo1 nyc1");
+}
