@@ -163,3 +163,32 @@ fn says_how_to_resume_after_an_error_that_has_no_advice() {
     production.apply("--yes").exits(0);
     assert_eq!(production.applied(), "sfo1 nyc1");
 }
+
+#[test]
+fn a_region_that_bootstrap_cannot_create_neither_stops_nor_hides_another() {
+    let production = Production::with_apps(&["shop"]);
+    let workspace = &production.workspace;
+    let fail = |region: &str| {
+        let error = json!({ "severity": "error", "summary": format!("No capacity in {region}") });
+        let script = format!("echo '{}'; exit 1", json!({ "diagnostic": error }));
+        workspace.write(&format!("home/{region}.effect"), &script);
+    };
+    let bootstrap =
+        || production.run("bootstrap production --only infrastructure --yes --skip-dns-check");
+    production.change("create", 1);
+    fail("nyc1");
+    fail("sfo1");
+    bootstrap()
+        .exits(2)
+        .says("No capacity in nyc1")
+        .says("No capacity in sfo1");
+
+    workspace.shell("rm home/sfo1.effect");
+    bootstrap()
+        .exits(2)
+        .says("To resume it: flux inferadb bootstrap production");
+    assert_eq!(production.applied(), "sfo1");
+    workspace.shell("rm home/nyc1.effect");
+    bootstrap().exits(0);
+    assert_eq!(production.applied(), "sfo1 nyc1");
+}
