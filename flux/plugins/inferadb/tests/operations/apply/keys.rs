@@ -1,6 +1,8 @@
 //! A changed key reaches Flux only through `apply`, in the order that the key declares.
 
-use super::production::Production;
+use test_support::program;
+
+use super::production::{Production, WITHOUT_INFERADB};
 
 const PROTECT: &str = "#!/bin/sh\n[ $1 != refs/heads/main ]";
 
@@ -309,4 +311,38 @@ fn a_host_is_served_until_its_replacement_has_a_certificate() {
         ["www.example.com", "*.example.com"].map(|host| lines.matches(host).count() >= 2)
     });
     assert_eq!(served, [[true, false], [true, true], [false, true]]);
+}
+
+#[test]
+#[ignore = "needs kustomize, age, sops"]
+fn each_cluster_still_reads_the_secrets_after_a_person_has_lost_access() {
+    let production = Production::install("");
+    let workspace = &production.workspace;
+    workspace.edit_account(|it| "5df3e300-4a17-4e24-8b7c-20ca6c9fc25b".clone_into(&mut it.id));
+    let [keygen, sops] = ["age-keygen", "sops"].map(|it| program(it).display().to_string());
+    let [user, leaving, joining] = ["user", "leaving", "joining"]
+        .map(|it| workspace.shell(&format!("'{keygen}' | tee home/{it}.key | '{keygen}' -y")));
+    workspace.shell(&format!(
+        "ln -s '{sops}' home/bin; install -D home/user.key home/.config/sops/age/keys.txt"
+    ));
+    let options =
+        format!("--cloud digitalocean {WITHOUT_INFERADB} --secret-recipients {user},{leaving}");
+    let production = production.init(["--region nyc3", "--region sfo3"], &options);
+    let workspace = &production.workspace;
+    production
+        .run("bootstrap production --only secrets --yes")
+        .exits(0);
+    workspace.shell("git pull -q origin main");
+
+    production.merge(&format!("--secret-recipients {user},{joining}"));
+    production
+        .apply("nyc1 --yes")
+        .exits(0)
+        .says(&format!("{leaving} can still decrypt"))
+        .says("They are dns.");
+    let readers = "git pull -q origin main; rm -r home/.config/sops
+        for it in joining leaving nyc1 sfo1; do
+          ! SOPS_AGE_KEY_FILE=~/$it.key ~/bin/sops -d secrets/production/dns.yaml >/dev/null || echo $it
+        done";
+    assert_eq!(workspace.shell(readers), "joining\nnyc1\nsfo1");
 }

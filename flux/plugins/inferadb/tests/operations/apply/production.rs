@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use stand_in::{Fault, Services};
 use test_server::{Request, Response, TlsServer};
@@ -13,6 +15,18 @@ use test_support::{program, repository};
 
 use crate::fake_api::{self, FakeApi, Refusal};
 use crate::workspace::{PUBLIC_NAME, Run, TERRAFORM, Workspace, agent_repository};
+
+const AWS: [&str; 2] = [
+    "--region us-east-1 --email a@example.com",
+    "--region us-west-2",
+];
+pub(super) const WITHOUT_INFERADB: &str = "--components monitoring --admin-cidrs 203.0.113.7/32";
+/// What a home on DigitalOcean needs.
+const CREDENTIALS: [&str; 3] = [
+    "SPACES_ACCESS_KEY_ID",
+    "SPACES_SECRET_ACCESS_KEY",
+    "INFERADB_SECRET_DNS_TOKEN",
+];
 
 /// Commits the product twice, and installs each commit.
 const INSTALL: &str = r#"
@@ -50,7 +64,7 @@ impl Production {
     /// `change` is a shell command that edits the second release. It has no single quotes.
     pub(super) fn with_second_release(change: &str) -> Self {
         let values = "--image-repository ghcr.io/example --require-signatures=false";
-        Self::create(change, &format!("{values} {}", agent_repository()))
+        Self::install(change).init(AWS, &format!("{values} {}", agent_repository()))
     }
 
     /// Returns a production without InferaDB, whose apps are in `nyc1`, at `NAME.example.com`.
@@ -59,16 +73,11 @@ impl Production {
             format!("--set apps.{app}.hosts=[{app}.example.com] --set apps.{app}.regions=[nyc1]")
         };
         let options: Vec<String> = apps.iter().map(option).collect();
-        Self::create(
-            "",
-            &format!(
-                "--components monitoring --admin-cidrs 203.0.113.7/32 {}",
-                options.join(" ")
-            ),
-        )
+        Self::install("").init(AWS, &format!("{WITHOUT_INFERADB} {}", options.join(" ")))
     }
 
-    fn create(change: &str, options: &str) -> Self {
+    /// Returns a repository without an environment.
+    pub(super) fn install(change: &str) -> Self {
         let workspace = Workspace::with_remote();
         workspace.install("terraform", TERRAFORM);
         // The plugin downloads no release from a folder.
@@ -88,24 +97,22 @@ impl Production {
             }));
             workspace.add_credentials(&format!("prod-{region}"), &url, "");
         }
-        let production = Self {
+        Self {
             workspace,
             releases: releases.lines().map(str::to_owned).collect(),
             port: services.port(),
             services,
-        };
-        let values =
-            "--domain example.com --email a@example.com --allowed-client-cidrs 203.0.113.7/32";
-        production
-            .run(&format!(
-                "init production --region us-east-1 {values} {options}"
-            ))
+        }
+    }
+
+    /// Adds the environment, with the options of each region.
+    pub(super) fn init(self, [first, second]: [&str; 2], options: &str) -> Self {
+        let values = "--domain example.com --allowed-client-cidrs 203.0.113.7/32";
+        self.run(&format!("init production {first} {values} {options}"))
             .exits(0);
-        production
-            .run("init production --region us-west-2")
-            .exits(0);
-        production.push();
-        production
+        self.run(&format!("init production {second}")).exits(0);
+        self.push();
+        self
     }
 
     /// Lets the names below `example.com` lead to a gateway that answers each path with a status.
@@ -130,6 +137,7 @@ impl Production {
         Run::of(
             self.workspace
                 .command_of(&plugin, arguments)
+                .envs(CREDENTIALS.map(|name| (name, "planted-credential")))
                 .env("KUSTOMIZE", program("kustomize")),
         )
     }
@@ -197,7 +205,7 @@ impl Production {
 
 /// An API with one node, the database's log, the settings in `REGION.settings`, a Deployment with the
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
-/// and a place for the baseline. `REGION.database` replaces the FoundationDBCluster,
+/// and a place for the baseline and the store's key. `REGION.database` replaces the FoundationDBCluster,
 /// `REGION.sample` adds to the log, and `REGION.servers` lists the addresses of the servers' nodes.
 struct Api {
     /// The path of the region's files, without an extension.
@@ -230,6 +238,11 @@ impl FakeApi for Api {
             ("PATCH", "inferadb-apply") => {
                 fs::write(self.file("baseline"), body.to_string()).unwrap();
                 read("baseline")
+            }
+            ("PATCH", "secret-store-key") => {
+                let key = STANDARD.decode(body["data"]["age.agekey"].as_str()?).ok()?;
+                fs::write(self.file("key"), key).unwrap();
+                Some(body.clone())
             }
             ("DELETE", "inferadb-apply") => {
                 fs::remove_file(self.file("baseline")).ok()?;
