@@ -473,6 +473,23 @@ async fn a_removal_fails_if_the_machine_returns_as_a_member(kind: Kind) {
 }
 
 #[acceptance(slow)]
+async fn adopt_shuts_down_removed_machines_only_if_an_address_is_static(kind: Kind) {
+    const SHUT_DOWN: &str = "shut_down_after_reset = true";
+    let mut lab = Lab::start(kind).await;
+    start_cluster(&mut lab, TALOS, "machine: {sysctls: {a: b}}", true).await;
+    assert!(!draft(&lab, &[1, 2, 3], &[4]).await.contains(SHUT_DOWN));
+
+    let addresses = json!([{ "address": format!("{}/24", lab.address(4)) }]);
+    let link = json!({ "apiVersion": "v1alpha1", "kind": "LinkConfig", "name": "eth0", "addresses": addresses });
+    let config = format!("{}\n---\n{link}\n", lab.nodes().config("m4").unwrap());
+    lab.nodes().apply_config("m4", &config).await.unwrap();
+    let hcl = draft(&lab, &[1, 2, 3], &[4]).await;
+    assert!(hcl.contains(SHUT_DOWN), "{hcl}");
+    lab.write(&hcl);
+    lab.workspace.plan().await.unwrap().has_changes();
+}
+
+#[acceptance(slow)]
 async fn the_patch_that_made_a_config_describes_it(kind: Kind) {
     let mut lab = Lab::start(kind).await;
     let file = "machine: {files: [{op: create, path: /var/a, content: secret MODE}]}";
