@@ -317,6 +317,34 @@ async fn a_reboot_changes_the_boot_id_and_connections_hang() {
     assert_ne!(cluster.host.boot_id(&id(10)), Some(before));
 }
 
+#[tokio::test]
+#[ignore = "needs machinery"]
+async fn a_node_sends_a_slow_answer_to_its_first_config_before_it_reboots() {
+    let cluster = Cluster::new(159);
+    cluster.start(10, b"");
+    cluster.host.wait_for_maintenance_mode(&id(10)).await;
+    let slow = |_| tokio::time::sleep(Timing::default().down * 20);
+    let apply = Matcher::talos("ApplyConfiguration");
+    cluster.ledger.on_answer(apply, false, slow);
+    let request = ApplyConfigurationRequest {
+        data: cluster.config().into_bytes(),
+        ..Default::default()
+    };
+    let answer = talos_client::call(
+        SocketAddr::from((cluster.address(10), 50_000)),
+        &cluster.secrets,
+        &Credentials::insecure(),
+        "/machine.MachineService/ApplyConfiguration",
+        &[],
+        request.encode_to_vec().into(),
+        TIMEOUT,
+    )
+    .await;
+    assert_eq!(answer.code, "OK", "{}", answer.message);
+    cluster.wait_until_reachable(10).await;
+    assert_eq!(cluster.host.boots(&id(10)), 2);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs machinery"]
 async fn later_boots_use_the_config_on_the_disk() {
