@@ -209,6 +209,8 @@ fn is_equivalent(one: Option<&ConfigValue>, other: Option<&ConfigValue>) -> bool
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
 
     fn needs_reboot(version: &str, old: &str, new: &str) -> bool {
@@ -287,9 +289,9 @@ mod tests {
             (&isolation(true), &isolation(false)),
             (&isolation(true), &BASE.to_owned()),
         ] {
-            assert!(needs_reboot("v1.14.1", old, new), "{new}");
+            assert!(needs_reboot(TALOS, old, new), "{new}");
         }
-        assert!(!needs_reboot("v1.14.1", &isolation(false), BASE));
+        assert!(!needs_reboot(TALOS, &isolation(false), BASE));
     }
 
     #[test]
@@ -299,9 +301,9 @@ mod tests {
                 "kind: KernelModuleConfig\nname: nbd\nparameters: [{parameter}]"
             ))
         };
-        assert!(!needs_reboot("v1.14.1", BASE, &module("a=1")));
-        assert!(needs_reboot("v1.14.1", &module("a=1"), &module("a=2")));
-        assert!(needs_reboot("v1.14.1", &module("a=1"), BASE));
+        assert!(!needs_reboot(TALOS, BASE, &module("a=1")));
+        assert!(needs_reboot(TALOS, &module("a=1"), &module("a=2")));
+        assert!(needs_reboot(TALOS, &module("a=1"), BASE));
         let in_main_document = BASE.replace(
             "type: worker",
             "type: worker, kernel: {modules: [{name: nbd, parameters: [a=1]}]}",
@@ -317,15 +319,15 @@ mod tests {
                 "kind: UserVolumeConfig\nname: data\nprovisioning: {{maxSize: {size}}}"
             ))
         };
-        assert!(!needs_reboot("v1.14.1", BASE, &user_volume("10GiB")));
+        assert!(!needs_reboot(TALOS, BASE, &user_volume("10GiB")));
         assert!(needs_reboot(
-            "v1.14.1",
+            TALOS,
             &user_volume("10GiB"),
             &user_volume("20GiB")
         ));
         let system_volume = with("kind: VolumeConfig\nname: EPHEMERAL\nmount: {secure: false}");
-        assert!(needs_reboot("v1.14.1", BASE, &system_volume));
-        assert!(needs_reboot("v1.14.1", &system_volume, BASE));
+        assert!(needs_reboot(TALOS, BASE, &system_volume));
+        assert!(needs_reboot(TALOS, &system_volume, BASE));
     }
 
     #[test]

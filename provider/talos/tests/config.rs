@@ -15,6 +15,7 @@ use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::validate::validate;
 use talos::version::{KubernetesVersion, TalosVersion};
+use test_support::versions::TALOS;
 
 static BUNDLE: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
 
@@ -26,7 +27,7 @@ fn cluster(contract: &str) -> ClusterInput {
     ClusterInput {
         cluster_name: "prod".to_owned(),
         endpoint: "https://api.example.com:6443".to_owned(),
-        talos_version: version("v1.14.1"),
+        talos_version: version(TALOS),
         contract: version(contract),
         kubernetes_version: KubernetesVersion::parse("1.35.4").unwrap(),
         pod_cidrs: vec!["10.200.0.0/16".parse().unwrap()],
@@ -42,7 +43,7 @@ fn cluster(contract: &str) -> ClusterInput {
 
 fn generate_valid(contract: &str, node: &NodeInput<'_>) -> MachineConfig {
     let config = generate(&BUNDLE, &cluster(contract), node).unwrap();
-    assert_eq!(validate(&config, &version("v1.14.1")), []);
+    assert_eq!(validate(&config, &version(TALOS)), []);
     config
 }
 
@@ -93,7 +94,7 @@ fn large_patches_take_less_than_a_cpu_minute() {
         .collect();
     let patches = [Patch::parse(
         &format!("machine:\n  nodeLabels:\n{labels}"),
-        &version("v1.14.1"),
+        &version(TALOS),
     )
     .unwrap()];
     let config = generate_valid(
@@ -103,9 +104,9 @@ fn large_patches_take_less_than_a_cpu_minute() {
             ..NodeInput::new(Role::Worker)
         },
     );
-    assert!(config.is_equivalent(&config.clone(), &version("v1.14.1")));
+    assert!(config.is_equivalent(&config.clone(), &version(TALOS)));
     assert!(
-        MachineConfig::parse(config.to_yaml(), &version("v1.14.1"))
+        MachineConfig::parse(config.to_yaml(), &version(TALOS))
             .unwrap()
             .fingerprint()
             == config.fingerprint()
@@ -163,10 +164,10 @@ fn fingerprints_ignore_the_order_of_keys() {
     let config = generate_valid("v1.13.0", &node);
     let again = generate_valid("v1.13.0", &node);
     assert_eq!(config.fingerprint(), again.fingerprint());
-    let parsed = MachineConfig::parse(config.to_yaml(), &version("v1.14.1")).unwrap();
+    let parsed = MachineConfig::parse(config.to_yaml(), &version(TALOS)).unwrap();
     assert_eq!(parsed.fingerprint(), config.fingerprint());
     let read = |text| {
-        MachineConfig::parse(text, &version("v1.14.1"))
+        MachineConfig::parse(text, &version(TALOS))
             .unwrap()
             .fingerprint()
     };
@@ -180,7 +181,7 @@ fn fingerprints_ignore_the_order_of_keys() {
 #[test]
 fn detects_whether_a_config_installs_a_cni() {
     let parse = |text: &str, version: &TalosVersion| Patch::parse(text, version).unwrap();
-    let talos = version("v1.14.1");
+    let talos = version(TALOS);
     let without = parse("cluster: {network: {cni: {name: none}}}\n", &talos);
     let cilium = parse(
         "cluster:\n  inlineManifests:\n    - name: cilium\n      contents: |\n        kind: DaemonSet\n        path: /opt/cni/bin\n",
@@ -232,7 +233,7 @@ fn detects_whether_a_config_installs_a_cni() {
 
 #[test]
 fn removes_inline_manifests() {
-    let talos = version("v1.14.1");
+    let talos = version(TALOS);
     let old = "cluster:\n  inlineManifests:\n    - {name: a, contents: 'kind: A'}\n    - {name: b, contents: 'kind: B'}\n";
     let new =
         "apiVersion: v1alpha1\nkind: KubeInlineManifestConfig\nname: c\nmanifest: 'kind: C'\n";
@@ -291,7 +292,7 @@ fn rejects_incompatible_versions_and_invalid_taints() {
 
 /// Generates a config with a patch.
 fn patched(contract: &str, role: Role, patch: &str) -> Result<MachineConfig, String> {
-    let patches = [Patch::parse(patch, &version("v1.14.1")).unwrap()];
+    let patches = [Patch::parse(patch, &version(TALOS)).unwrap()];
     generate(
         &BUNDLE,
         &cluster(contract),
@@ -351,7 +352,7 @@ fn rejects_patches_of_immutable_fields() {
         ),
     ] {
         let document = format!("apiVersion: v1alpha1\nkind: {kind}\n{patch}\n");
-        let error = patched("v1.14.1", Role::ControlPlane, &document)
+        let error = patched(TALOS, Role::ControlPlane, &document)
             .err()
             .unwrap_or_default();
         assert!(
@@ -400,7 +401,7 @@ fn the_cidr_block_of_the_cluster_stays_first() {
 fn rotates_cas_and_keeps_those_of_patches() {
     use base64::Engine;
 
-    let talos = version("v1.14.1");
+    let talos = version(TALOS);
     let rotated = BUNDLE.with_new_cas().unwrap();
     let old = BUNDLE.ca_certificates();
     let new = rotated.ca_certificates();

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Call, Matcher};
 use terraform_driver::Kind;
+use test_support::versions::TALOS;
 
 use crate::harness::assertions;
 use crate::harness::cloud::Cloud;
@@ -265,7 +266,7 @@ async fn applies_large_manifests_before_the_bootstrap(kind: Kind) {
 
 #[acceptance(every_cloud, slow)]
 async fn creates_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
-    for (talos, kubernetes) in [("v1.8.0", "1.31.14"), ("v1.14.1", "1.37.0")] {
+    for (talos, kubernetes) in [("v1.8.0", "1.31.14"), (TALOS, "1.37.0")] {
         let world = World::start().await;
         let configuration = world.cluster().with_cluster(|it| {
             talos.clone_into(&mut it.talos_version);

@@ -3,6 +3,7 @@
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::{Kind, Workspace};
+use test_support::versions::TALOS;
 
 use super::cloud_controller::{
     create_objects_of_controllers, nodes_are_initialized, remaining_kinds,
@@ -125,7 +126,7 @@ async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
 #[acceptance(aws, slow)]
 async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &configuration(&world, "v1.14.1", false));
+    let workspace = world.workspace(kind, &configuration(&world, TALOS, false));
     workspace.apply().await.unwrap().succeeds();
     let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"]
         .as_str()
@@ -133,7 +134,7 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
         .to_owned();
 
     workspace
-        .write("main.tf", &configuration(&world, "v1.14.1", true).hcl())
+        .write("main.tf", &configuration(&world, TALOS, true).hcl())
         .unwrap();
     // When the first API server accepts the new issuer, and when it issues such tokens.
     for _ in 0..2 {
@@ -147,7 +148,7 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
             .await;
     }
     workspace
-        .write("main.tf", &configuration(&world, "v1.14.1", false).hcl())
+        .write("main.tf", &configuration(&world, TALOS, false).hcl())
         .unwrap();
     workspace
         .plan()
@@ -157,7 +158,7 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
         .says(&["`cloud_integration` of an existing cluster cannot be disabled"]);
 
     workspace
-        .write("main.tf", &configuration(&world, "v1.14.1", true).hcl())
+        .write("main.tf", &configuration(&world, TALOS, true).hcl())
         .unwrap();
     workspace.apply().await.unwrap().succeeds();
     is_enabled(&world, &workspace).await;

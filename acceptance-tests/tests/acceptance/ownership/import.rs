@@ -273,7 +273,7 @@ fn in_documents(everything: &str) -> String {
 
 #[acceptance(slow)]
 async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
-    for (talos, kubernetes) in [("v1.8.0", "1.31.14"), ("v1.14.1", "1.37.0")] {
+    for (talos, kubernetes) in [("v1.8.0", "1.31.14"), (TALOS, "1.37.0")] {
         let world = World::start().await;
         let configuration = everything(&world).with_cluster(|it| {
             talos.clone_into(&mut it.talos_version);

@@ -10,6 +10,7 @@ use sandbox::ledger::Matcher;
 use serde_json::json;
 use talos::secrets::{ClusterDetails, SecretsBundle};
 use terraform_driver::{Kind, Outcome, Workspace};
+use test_support::versions::TALOS;
 
 use crate::harness::assertions;
 use crate::harness::configuration::{Cluster, Configuration};
@@ -184,7 +185,7 @@ async fn stay_secret_through_upgrades_and_a_rotation_of_the_cas(kind: Kind) {
     let changes: [fn(&mut Cluster); 3] = [
         |_| (),
         |it| {
-            "v1.14.1".clone_into(&mut it.talos_version);
+            TALOS.clone_into(&mut it.talos_version);
             "1.37.0".clone_into(&mut it.kubernetes_version);
         },
         |it| it.extra.push_str("\nca_generation = 1"),

@@ -155,6 +155,7 @@ fn describe(write: &VolumeWrite<'_>) -> String {
 #[cfg(test)]
 mod tests {
     use talos::version::TalosVersion;
+    use test_support::versions::TALOS;
 
     use super::*;
 
@@ -165,7 +166,7 @@ mod tests {
                 "{{apiVersion: v1alpha1, kind: UserVolumeConfig, name: a, \
                  provisioning: {{diskSelector: {{match: '!system_disk'}}, minSize: {size}}}}}"
             );
-            MachineConfig::parse(&text, &TalosVersion::parse("v1.14.1").unwrap()).unwrap()
+            MachineConfig::parse(&text, &TalosVersion::parse(TALOS).unwrap()).unwrap()
         };
         let running = config("500GiB");
         assert_eq!(new_claims(Some(&running), &config("500GiB")).len(), 0);

@@ -179,10 +179,12 @@ fn keys<'m>(one: &'m Map, other: &'m Map) -> BTreeSet<&'m str> {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
 
     fn changes(old: &str, new: &str) -> Vec<String> {
-        let version = &TalosVersion::parse("v1.14.1").unwrap();
+        let version = &TalosVersion::parse(TALOS).unwrap();
         let [old, new] = [old, new].map(|text| MachineConfig::parse(text, version).unwrap());
         let changes = old.changes_to(&new, version).into_iter();
         changes

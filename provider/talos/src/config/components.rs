@@ -161,11 +161,13 @@ pub(super) fn image_version(image: &str) -> Option<KubernetesVersion> {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::version::TalosVersion;
 
     fn parse(text: &str) -> MachineConfig {
-        MachineConfig::parse(text, &TalosVersion::parse("v1.14.1").unwrap()).unwrap()
+        MachineConfig::parse(text, &TalosVersion::parse(TALOS).unwrap()).unwrap()
     }
 
     #[test]

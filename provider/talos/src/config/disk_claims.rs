@@ -171,6 +171,8 @@ impl MachineConfig {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::version::TalosVersion;
 
@@ -178,7 +180,7 @@ mod tests {
         let text = documents
             .join("\n---\n")
             .replace("{kind", "{apiVersion: v1alpha1, kind");
-        MachineConfig::parse(&text, &TalosVersion::parse("v1.14.1").unwrap()).unwrap()
+        MachineConfig::parse(&text, &TalosVersion::parse(TALOS).unwrap()).unwrap()
     }
 
     #[test]

@@ -107,11 +107,13 @@ fn is_same_key(one: &ConfigValue, other: &ConfigValue) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::patch::apply_all;
 
     fn config(patches: &[String]) -> MachineConfig {
-        let version = &TalosVersion::parse("v1.14.1").unwrap();
+        let version = &TalosVersion::parse(TALOS).unwrap();
         let base = MachineConfig::parse("version: v1alpha1\nmachine: {type: worker}", version);
         apply_all(&base.unwrap(), patches, version).unwrap()
     }

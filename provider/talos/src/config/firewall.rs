@@ -105,6 +105,8 @@ fn items<'v>(value: &'v ConfigValue, path: &[&str]) -> std::slice::Iter<'v, Conf
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::version::TalosVersion;
 
@@ -119,7 +121,7 @@ mod tests {
                  {{apiVersion: v1alpha1, kind: NetworkRuleConfig, name: b, \
                  portSelector: {{protocol: udp, ports: [80]}}, ingress: [{{subnet: 0.0.0.0/0}}]}}\n"
             );
-            let version = TalosVersion::parse("v1.14.1").unwrap();
+            let version = TalosVersion::parse(TALOS).unwrap();
             let config = MachineConfig::parse(&text, &version).unwrap();
             let admits = |port, network: &str| {
                 config

@@ -123,6 +123,8 @@ fn section<'d>(
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::patch::apply_all;
     use crate::version::TalosVersion;
@@ -133,7 +135,7 @@ mod tests {
     const OTHER: &str = "machine: {token: other, network: {hostname: other}}";
 
     fn config(patches: &[&str]) -> MachineConfig {
-        let version = &TalosVersion::parse("v1.14.1").unwrap();
+        let version = &TalosVersion::parse(TALOS).unwrap();
         let base = MachineConfig::parse("version: v1alpha1\nmachine: {type: worker}", version);
         apply_all(&base.unwrap(), patches, version).unwrap()
     }

@@ -30,12 +30,14 @@ impl MachineConfig {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::version::TalosVersion;
 
     #[test]
     fn only_a_new_no_execute_taint_evicts_pods() {
-        let version = TalosVersion::parse("v1.14.1").unwrap();
+        let version = TalosVersion::parse(TALOS).unwrap();
         for template in [
             "machine: {kubelet: {extraArgs: {register-with-taints: 'a=TAINT'}}}",
             "machine: {nodeTaints: {a: 'TAINT'}}",

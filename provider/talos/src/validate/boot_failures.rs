@@ -35,11 +35,13 @@ pub fn boot_failures(config: &MachineConfig, version: &TalosVersion) -> Vec<Viol
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
 
     #[test]
     fn finds_files_that_talos_cannot_write() {
-        let version = TalosVersion::parse("v1.14.1").unwrap();
+        let version = TalosVersion::parse(TALOS).unwrap();
         let files = "machine:
   files:
     - {op: create, path: /var/example.conf}

@@ -51,13 +51,15 @@ pub fn ignored_settings(config: &MachineConfig) -> Vec<Violation> {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::version::TalosVersion;
 
     #[test]
     fn finds_the_settings_of_the_installer() {
         let paths = |text: &str| -> Vec<String> {
-            let version = TalosVersion::parse("v1.14.1").unwrap();
+            let version = TalosVersion::parse(TALOS).unwrap();
             let config = MachineConfig::parse(text, &version).unwrap();
             ignored_settings(&config)
                 .into_iter()

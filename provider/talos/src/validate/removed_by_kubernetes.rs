@@ -106,6 +106,8 @@ fn values<'a>(arguments: Option<&'a ConfigValue>, name: &str) -> Vec<&'a str> {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
     use crate::version::TalosVersion;
 
@@ -162,7 +164,7 @@ mod tests {
         let text = "machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\n\
                     image: kubelet:v1.37.0\n\
                     config: {featureGates: {SizeMemoryBackedVolumes: true}}\n";
-        let config = MachineConfig::parse(text, &TalosVersion::parse("v1.14.1").unwrap()).unwrap();
+        let config = MachineConfig::parse(text, &TalosVersion::parse(TALOS).unwrap()).unwrap();
         let paths: Vec<String> = removed_by_kubernetes(&config)
             .into_iter()
             .map(|violation| violation.path)

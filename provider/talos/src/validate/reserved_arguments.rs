@@ -90,6 +90,8 @@ fn reserved(component: Component) -> &'static [(&'static str, u16)] {
 
 #[cfg(test)]
 mod tests {
+    use test_support::versions::TALOS;
+
     use super::*;
 
     fn reserved_in(talos: &str, text: &str) -> Vec<String> {
@@ -119,7 +121,7 @@ mod tests {
     fn finds_arguments_in_separate_documents() {
         let text = "machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\n\
                     image: kubelet:v1.36.8\nextraArgs: {cert-dir: /tmp, v: '2'}\n";
-        let violations = reserved_in("v1.14.1", text);
+        let violations = reserved_in(TALOS, text);
         assert_eq!(violations.len(), 1, "{violations:?}");
         assert!(
             violations[0].starts_with("`KubeletConfig: extraArgs.cert-dir`: "),
