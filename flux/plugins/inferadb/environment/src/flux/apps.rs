@@ -12,7 +12,8 @@ use super::role::Role;
 use super::secrets::SecretFiles;
 use crate::error::Result;
 use crate::names::{
-    ABSENT_IN, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, HTTP_ISSUER, POSTGRES,
+    ABSENT_IN, DATABASE_CLIENT_LABEL, DATABASE_LAYER, DNS_CHECKED, EXTERNAL_HOST, HTTP_ISSUER,
+    POSTGRES,
 };
 use crate::settings::{App, Home, listener_of, name_for};
 use crate::yaml_edit;
@@ -34,7 +35,11 @@ pub(super) fn text(
     let components = layers.parts.of_app(app).folders(release, "app");
     let mut platform = layers.of_release("platform", "flux/infrastructure/app".into(), components);
     platform.name = format!("platform-{name}");
-    let dependency = if app.database { "database" } else { "configs" };
+    let dependency = if app.database {
+        DATABASE_LAYER
+    } else {
+        "configs"
+    };
     platform.spec.push(depends_on(dependency));
     let hosts = layers.environment.served_hosts(layers.region, name, app);
     platform

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 
-use crate::names::GATEWAY_NAMESPACE;
+use crate::names::{DATABASE_LAYER, GATEWAY_NAMESPACE, INFERADB_LAYER};
 
 /// Returns each patch with its layer. `records` are relative to the domain.
 pub(super) fn patches(records: &BTreeSet<String>) -> Vec<(&'static str, Json)> {
@@ -53,10 +53,10 @@ pub(super) fn patches(records: &BTreeSet<String>) -> Vec<(&'static str, Json)> {
         // The listeners then decide a route's names.
         let any_host = json!({"apiVersion": "v1", "kind": "Any", "metadata": {"name": "any"}, "spec": {"hostnames": null}});
         patches.extend([
-            ("database", patch(route("fdb-epoch"), attach())),
-            ("apps", patch(routes.clone(), attach())),
-            ("apps", patch(routes, any_host)),
-            ("apps", patch(json!({"kind": "Canary"}), canary)),
+            (DATABASE_LAYER, patch(route("fdb-epoch"), attach())),
+            (INFERADB_LAYER, patch(routes.clone(), attach())),
+            (INFERADB_LAYER, patch(routes, any_host)),
+            (INFERADB_LAYER, patch(json!({"kind": "Canary"}), canary)),
         ]);
     }
     patches
