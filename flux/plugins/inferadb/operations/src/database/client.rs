@@ -49,9 +49,16 @@ impl<'a> Database<'a> {
     /// Whether the cluster file is still empty. The kubelet gives the operator's file to the pods up
     /// to a minute after a new database is ready.
     pub(crate) async fn has_empty_file(&self) -> bool {
+        matches!(self.has_file().await, Ok(false))
+    }
+
+    /// Whether the cluster file exists and has content.
+    pub(super) async fn has_file(&self) -> Result<bool> {
         let command = ["test", "-s", self.file];
-        let answer = self.api.exec(self.container, &command, TIMEOUT).await;
-        answer.is_err_and(|error| error.kind() == ErrorKind::Exit(1))
+        match self.api.exec(self.container, &command, TIMEOUT).await {
+            Err(error) if error.kind() == ErrorKind::Exit(1) => Ok(false),
+            result => result.map(|_| true),
+        }
     }
 
     /// Returns `status json`.

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use inferadb_agent_protocol::PROGRAM;
-use inferadb_terminal::error::{ErrorKind, Result};
+use inferadb_terminal::error::Result;
 
-use super::client::{Database, TIMEOUT};
+use super::client::Database;
 use super::containers::{DR_AGENT, LOCAL_FILE, REMOTE_FILE, REVERSE_AGENT};
 use crate::kubernetes::Kubernetes;
 
@@ -31,11 +31,12 @@ impl<'a> Link<'a> {
     /// Whether the container `link` has seen the announcement of a switch, and lets the reverse
     /// agents run.
     pub(crate) async fn may_reverse(&self) -> Result<bool> {
-        let command = ["test", "-s", "/var/run/fdb/destination.cluster"];
-        match self.0.exec(REVERSE_AGENT, &command, TIMEOUT).await {
-            Err(error) if error.kind() == ErrorKind::Exit(1) => Ok(false),
-            result => result.map(|_| true),
-        }
+        let destination = Database {
+            api: self.0,
+            container: REVERSE_AGENT,
+            file: "/var/run/fdb/destination.cluster",
+        };
+        destination.has_file().await
     }
 
     /// Compares a sample of both databases, and returns the result as a sentence.
