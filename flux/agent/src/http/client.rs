@@ -22,7 +22,7 @@ fn probing() -> ClientBuilder {
     builder().timeout(PROBE_TIMEOUT).pool_max_idle_per_host(0)
 }
 
-/// A headless Service can still have the address of a lost pod, so this leaves time for the next pod.
+/// A headless Service can still have the address of a lost pod. This leaves time for the next pod.
 fn probing_pods() -> ClientBuilder {
     probing().connect_timeout(PROBE_TIMEOUT / 2)
 }
