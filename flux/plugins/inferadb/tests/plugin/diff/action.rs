@@ -22,7 +22,12 @@ fn installs_the_programs_that_have_their_checksums() {
     let read = |name: &str| {
         std::fs::read_to_string(repository().join(".github/actions/diff").join(name)).unwrap()
     };
-    let tools = read("../../../scripts/ci-tools.sh");
+    // After a release, the script has the checksums of the real archives.
+    let is_checksum = |line: &str| line.bytes().take_while(u8::is_ascii_hexdigit).count() == 64;
+    let tools: String = read("../../../scripts/ci-tools.sh")
+        .split_inclusive('\n')
+        .filter(|line| !is_checksum(line))
+        .collect();
     let runner = Repo::new(&[
         (
             "action/.github/actions/diff/install.sh",
