@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -95,6 +96,12 @@ func (p *pool) plan(count int) object {
 
 // testResize takes the pool from three nodes to four, to three, and to four again. It kills each `apply` while the operator works.
 func (d databaseScenario) testResize() {
+	// The probe of the public name does not trust Pebble, and nothing scrapes the API server. `apply` would wait for these alerts if
+	// they began during a change.
+	d.eventually("the test's own alerts fire", func() error {
+		alerts, err := d.query(`ALERTS{alertname=~"AppDown|KubernetesAPIDown", alertstate="firing"}`)
+		return cmp.Or(err, expect(len(alerts) == 2, "these fire: %v", alerts))
+	})
 	d.resize(4)
 	start := time.Now()
 	plan := d.resize(3)
