@@ -39,12 +39,17 @@ maintainers() {
 }
 
 change() { # METHOD PATH [JSON]
-  gh api --silent --method "$1" "repos/{owner}/{repo}/$2" --input - <<<"${3:-{\}}"
+  local empty='{}' # Bash 3.2 cannot escape a brace in a default
+  gh api --silent --method "$1" "repos/{owner}/{repo}/$2" --input - <<<"${3:-$empty}"
+}
+
+ruleset_id() { # NAME
+  gh api 'repos/{owner}/{repo}/rulesets?per_page=100' --jq ".[] | select(.name == \"$1\") | .id"
 }
 
 set_ruleset() { # NAME TARGET INCLUDE EXCLUDE RULES BYPASS_ACTORS
   local id body
-  id=$(gh api 'repos/{owner}/{repo}/rulesets?per_page=100' --jq ".[] | select(.name == \"$1\") | .id")
+  id=$(ruleset_id "$1")
   body=$(jq --null-input "{name: \"$1\", target: \"$2\", enforcement: \"active\",
     conditions: {ref_name: {include: [\"$3\"], exclude: $4}}, rules: $5, bypass_actors: $6}")
   if [ -n "$id" ]; then change PUT "rulesets/$id" "$body"; else change POST rulesets "$body"; fi
@@ -69,7 +74,7 @@ create_signing_key() { # FILE
 }
 
 prepare() {
-  local address people apps reviews=0 secrets key=provider/package/signing-key.asc
+  local address people apps id reviews=0 secrets key=provider/package/signing-key.asc
   address=$(cat provider/package/address)
   [[ $address != */*/* ]] || fail 'The repository has no name of yours yet. Run scripts/set-name.sh first.'
   # Not a remote's name: in a fork, gh would choose the original.
@@ -83,6 +88,9 @@ prepare() {
     apps=$(for app in dependabot renovate; do gh api "apps/$app" --jq .id; done | jq --slurp .)
     set_ruleset branches branch '~ALL' '["~DEFAULT_BRANCH"]' '[{type: ("creation", "update")}]' \
       "[{actor_id: ${apps}[], actor_type: \"Integration\", bypass_mode: \"always\"}]"
+  else
+    id=$(ruleset_id branches)
+    [ -z "$id" ] || change DELETE "rulesets/$id"
   fi
   set_ruleset main branch '~DEFAULT_BRANCH' '[]' "[{type: (\"deletion\", \"non_fast_forward\")}, {type: \"pull_request\", parameters: {
     required_approving_review_count: $reviews, require_last_push_approval: ($reviews > 0), dismiss_stale_reviews_on_push: true,
@@ -101,7 +109,8 @@ prepare() {
   gh api --silent "repos/$for_registries" 2>/dev/null ||
     gh repo create "$for_registries" --public --add-readme --description "Releases of https://github.com/$name for the registries"
   secrets=$(gh api 'repos/{owner}/{repo}/environments/release/secrets' --jq '.secrets[].name')
-  [[ -f $key && $secrets == *GPG_PRIVATE_KEY* ]] || create_signing_key $key
+  [[ $secrets == *GPG_PRIVATE_KEY* ]] || create_signing_key $key
+  [ -f $key ] || fail "GitHub has a signing key, but $key is missing. Pull main. To replace the key, delete the secret GPG_PRIVATE_KEY."
   if [[ $secrets != *RELEASE_TOKEN* ]]; then
     echo "Create a token that can write the contents of $name and $for_registries: https://github.com/settings/personal-access-tokens/new"
     gh secret set RELEASE_TOKEN --env release --repo "$name"

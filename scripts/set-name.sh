@@ -25,11 +25,16 @@ if [ "$ADDRESS" = inferadb/inferadb ]; then
   echo 'error: The Terraform Registry has another provider inferadb/inferadb. Pass another NAMESPACE.' >&2
   exit 1
 fi
+if [ "$ADDRESS" = "$NAME" ]; then
+  echo "error: $NAME is the provider's address too, so this script could not change either again. Rename the repository." >&2
+  exit 1
+fi
 
 # One pass, so that no replacement is replaced again. The names of images are in lower case.
 # shellcheck disable=SC2016
 git grep -zIliF -e "$OLD_NAME" -e "$OLD_ADDRESS" | xargs -0 perl -pi -e '
   s{ (?: (ghcr\.io/\L\Q$ENV{OLD_NAME}\E\E) | (?<![\w.-]) (?: (\Q$ENV{OLD_ADDRESS}\E) | \Q$ENV{OLD_NAME}\E ) ) (?![\w-]) }
    { $1 ? "ghcr.io/\L$ENV{NAME}" : $2 ? $ENV{ADDRESS} : $ENV{NAME} }gex'
+perl -pi -e "s{^site-url = \\K.*}{\"/${NAME#*/}/\"}" docs/site/book.toml
 cargo fmt --all
 echo "The repository is $NAME, and the provider is $ADDRESS. Commit the changes."

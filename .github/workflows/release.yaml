@@ -10,7 +10,7 @@ jobs:
   tests:
     if: github.event_name == 'push'
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240 # Validate can still be running for an earlier commit
     permissions:
       actions: read
       contents: read

@@ -26,8 +26,9 @@ done
 if [ "$method" = GET ]; then
   exec jq --raw-output --arg path "$path" "(.[\$path] // error(\"HTTP 404\")) | $filter" "$SETTINGS"
 fi
-update --arg path "$path" --argjson body "$(cat)" '
-  if $path == "rulesets" then (."rulesets?per_page=100" | length + 1) as $id
+update --arg method "$method" --arg path "$path" --argjson body "$(cat)" '
+  if $method == "DELETE" then del(.[$path], (."rulesets?per_page=100"[] | select("rulesets/\(.id)" == $path)))
+  elif $path == "rulesets" then (."rulesets?per_page=100" | length + 1) as $id
     | ."rulesets?per_page=100" += [{$id, name: $body.name}] | .["rulesets/\($id)"] = $body
   elif $path | endswith("-policies") then .[$path].branch_policies += [$body]
   elif $path | startswith("environments/") then .["\($path)/deployment-branch-policies"] //= {branch_policies: []}

@@ -100,6 +100,19 @@ fn one_maintainer_needs_no_review_until_a_second_joins() {
     assert!(output.status.success(), "{output:?}");
     assert_eq!(reviews(&settings), 1);
     assert_eq!(settings["environments/release/secrets"], secrets);
+
+    // The last maintainer can push branches again.
+    assert_eq!(settings["rulesets/3"]["name"], "branches");
+    settings["collaborators"] = people(1);
+    let output = checkout.run(&mut settings, "prepare");
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(reviews(&settings), 0);
+    assert_eq!(settings["rulesets/3"], Json::Null);
+
+    // A checkout of an older commit must not replace the only copy of the secret key.
+    fs::remove_file(checkout.0.path().join(KEY)).unwrap();
+    assert_fails(&checkout.run(&mut settings, "prepare"), "Pull main");
+    assert_eq!(settings["environments/release/secrets"], secrets);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Terraform configurations for tests.
 
-use sandbox::cli_config::ADDRESS;
+use sandbox::cli_config::{ADDRESS, VERSION};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use std::fmt::Write as _;
@@ -111,7 +111,8 @@ impl Configuration {
 terraform {{
   required_providers {{
     inferadb = {{
-      source = "{ADDRESS}"
+      source  = "{ADDRESS}"
+      version = "{VERSION}"
     }}
   }}
 }}

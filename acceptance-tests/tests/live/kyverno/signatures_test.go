@@ -3,6 +3,7 @@ package kyverno
 import (
 	"os"
 	"os/exec"
+	"path"
 	"strings"
 	"testing"
 
@@ -69,6 +70,9 @@ func workflowSteps(t *testing.T) []map[string]any {
 	return items(parse(t, read(t, repository, workflowFile))[0].Object, "jobs", "sign", "steps")
 }
 
+// The workflow only signs for repositories of its own owner.
+var workflowOwner = strings.Split(workflow, "/")[3]
+
 // runWorkflow runs the shell steps of the workflow with a cosign that prints its arguments.
 func runWorkflow(t *testing.T, variables ...string) (string, error) {
 	script := `cosign() { echo "cosign $*"; }` + "\n"
@@ -76,8 +80,8 @@ func runWorkflow(t *testing.T, variables ...string) (string, error) {
 		script += text(step, "run") + "\n"
 	}
 	command := exec.Command("bash", "-e", "-c", script)
-	command.Env = append([]string{"GITHUB_REPOSITORY=inferadb/engine", "GITHUB_EVENT_NAME=push", "GITHUB_REF=refs/heads/main", "DIGEST=" + digest,
-		"WORKFLOW=" + strings.TrimPrefix(workflow, "https://github.com/")}, variables...)
+	command.Env = append([]string{"GITHUB_REPOSITORY=" + workflowOwner + "/engine", "GITHUB_EVENT_NAME=push", "GITHUB_REF=refs/heads/main",
+		"DIGEST=" + digest, "WORKFLOW=" + strings.TrimPrefix(workflow, "https://github.com/")}, variables...)
 	output, err := command.CombinedOutput()
 	return string(output), err
 }
@@ -98,9 +102,11 @@ func TestWorkflowSignsForTheRepositoriesOfOurImages(t *testing.T) {
 	// The policy exempts the database's agent, whose image is not signed.
 	delete(names, "inferadb/deploy/fdb-agent")
 	require.NotEmpty(t, names)
-	for name := range names {
+	for image := range names {
+		caller := workflowOwner + "/" + path.Base(image)
+		name := strings.ToLower(caller)
 		for _, ref := range []string{"refs/heads/main", "refs/tags/v1.0.0"} {
-			output, err := runWorkflow(t, "GITHUB_REPOSITORY="+name, "GITHUB_REF="+ref)
+			output, err := runWorkflow(t, "GITHUB_REPOSITORY="+caller, "GITHUB_REF="+ref)
 			require.NoError(t, err, output)
 			assert.Contains(t, output, "cosign sign --yes --annotations repository="+name+" ghcr.io/"+name+"@"+digest+"\n")
 			assert.Contains(t, output, "--certificate-oidc-issuer "+github+" --certificate-identity "+workflow+"\n")
@@ -118,9 +124,9 @@ func TestWorkflowOfAnotherOwnerSignsTheirImages(t *testing.T) {
 
 func TestWorkflowRefusesOtherCallers(t *testing.T) {
 	for _, variable := range []string{
-		"GITHUB_REPOSITORY=someone/engine", "GITHUB_REPOSITORY=not-inferadb/engine", "GITHUB_REPOSITORY=inferadb/engine-copy",
+		"GITHUB_REPOSITORY=someone/engine", "GITHUB_REPOSITORY=not-" + workflowOwner + "/engine", "GITHUB_REPOSITORY=" + workflowOwner + "/engine-copy",
 		"GITHUB_EVENT_NAME=pull_request_target", "GITHUB_REF=refs/heads/main-copy", "GITHUB_REF=refs/pull/1/merge", "DIGEST=latest",
-		"WORKFLOW=", "WORKFLOW=acme/deploy/" + workflowFile + "@refs/heads/main",
+		"WORKFLOW=", "WORKFLOW=someone/deploy/" + workflowFile + "@refs/heads/main",
 	} {
 		output, err := runWorkflow(t, variable)
 		assert.Error(t, err, variable)

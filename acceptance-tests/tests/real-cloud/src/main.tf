@@ -1,7 +1,8 @@
 terraform {
   required_providers {
     inferadb = {
-      source = "unpublished.invalid/inferadb-deploy/inferadb"
+      source  = "unpublished.invalid/inferadb-deploy/inferadb"
+      version = "~> 0.1"
     }
   }
 }

@@ -54,6 +54,9 @@ fn two_commands_leave_no_old_name_and_no_claim_that_nothing_is_published() {
     assert_eq!(text("provider/package/address").trim(), ADDRESS);
     let mut invalid = script(&checkout, &["scripts/set-name.sh", "platform"]);
     fails(&mut invalid, "OWNER/REPOSITORY");
+    let mut ambiguous = script(&checkout, &["scripts/set-name.sh", ADDRESS]);
+    fails(&mut ambiguous, "Rename the repository");
+    assert!(text("docs/site/book.toml").contains("site-url = \"/platform/\""));
 
     let set = |version| script(&checkout, &["scripts/set-release.sh", version]);
     fails(&mut set("1.0"), "not a version");
@@ -96,8 +99,12 @@ fn initializes_each_version(tool: &Path) {
         };
         run(Path::new("bash"), &["-c", INSTALL], checkout.path());
 
-        // Each file that constrains the provider becomes a module of one root.
-        let files = git(checkout.path(), &["grep", "-l", ADDRESS, "--", "*.tf"]);
+        // Each file or page that requires the provider becomes a module of one root.
+        let source = format!("source *= \"{ADDRESS}\"");
+        let files = git(
+            checkout.path(),
+            &["grep", "-l", &source, "--", "*.tf", "*.md"],
+        );
         let constraint = format!(r#""{ADDRESS}",?\s+version\s*=\s*("[^"]+")"#);
         let constraint = regex_lite::Regex::new(&constraint).unwrap();
         let require = |version: &str| {
@@ -108,7 +115,7 @@ fn initializes_each_version(tool: &Path) {
         for (index, file) in files.lines().enumerate() {
             let text = fs::read_to_string(checkout.path().join(file)).unwrap();
             let Some(found) = constraint.captures(&text) else {
-                continue;
+                panic!("{file} needs a `version`, or it cannot select a release candidate");
             };
             let folder = home.path().join(format!("m{index}"));
             fs::create_dir(&folder).unwrap();

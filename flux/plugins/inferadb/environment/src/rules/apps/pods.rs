@@ -4,10 +4,10 @@ use serde_json::Value as Json;
 
 use super::{App, Obstacle, containers, items};
 
-/// The volume types of the Pod Security Standard `restricted`.
-const VOLUMES: [&str; 9] = [
+/// The volume types that name nothing outside of the namespace. The Pod Security Standard
+/// `restricted` also allows `csi`.
+pub(super) const VOLUMES: [&str; 8] = [
     "configMap",
-    "csi",
     "downwardAPI",
     "emptyDir",
     "ephemeral",
@@ -200,7 +200,7 @@ fn steps_to_restricted(pod: &Json) -> Vec<&'static str> {
             .into_iter()
             .flatten()
             .map(|(key, _)| key.as_str());
-        keys.all(|key| key == "name" || key == "hostPath" || VOLUMES.contains(&key))
+        keys.all(|key| ["name", "csi", "hostPath"].contains(&key) || VOLUMES.contains(&key))
     };
     let checks = [
         (

@@ -2,20 +2,8 @@
 
 use serde_json::Value as Json;
 
+use super::pods::VOLUMES;
 use super::{App, Obstacle, items};
-
-/// The fields of a volume that name nothing outside of the namespace.
-const VOLUME_FIELDS: [&str; 9] = [
-    "name",
-    "configMap",
-    "downwardAPI",
-    "emptyDir",
-    "ephemeral",
-    "image",
-    "persistentVolumeClaim",
-    "projected",
-    "secret",
-];
 
 pub(super) fn obstacles<'c>(app: &App<'c, '_>) -> Vec<Obstacle<'c>> {
     let pods = app.workloads().map(|(subject, template, start)| {
@@ -78,7 +66,9 @@ fn is_for_platform(toleration: &Json) -> bool {
 
 fn names_a_disk(volume: &Json) -> bool {
     let mut fields = volume.as_object().into_iter().flatten();
-    fields.any(|(name, value)| !value.is_null() && !VOLUME_FIELDS.contains(&name.as_str()))
+    fields.any(|(name, value)| {
+        !value.is_null() && name != "name" && !VOLUMES.contains(&name.as_str())
+    })
 }
 
 fn text(value: &Json) -> &str {
