@@ -59,7 +59,7 @@ async fn a_plan_changes_nothing_and_a_second_clone_applies_it() {
         "cd terraform/environments/qa/fra1 && terraform init && terraform plan -detailed-exitcode";
     laptop.run(plain).await.succeeds();
     fs::write(laptop.path("../plan.json"), report).unwrap();
-    let commands = section(GUIDE, "Apply it");
+    let commands = section(GUIDE, "Apply the change");
     let (merge, apply) = commands.split_at(2);
     laptop.follow(merge, "").await;
     let unchanged = "git diff --exit-code HEAD~1 -- flux";

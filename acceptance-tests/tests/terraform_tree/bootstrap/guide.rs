@@ -13,7 +13,9 @@ pub(super) fn commands(page: &str) -> Vec<String> {
 /// Returns the commands between a heading and the next one.
 pub(super) fn section(file: &str, heading: &str) -> Vec<String> {
     let page = read(&format!("docs/{file}"));
-    let (_, rest) = page.split_once(&format!("# {heading}\n")).unwrap();
+    let Some((_, rest)) = page.split_once(&format!("# {heading}\n")) else {
+        panic!("{file} has no heading `{heading}`");
+    };
     let commands = commands(rest.split("\n#").next().unwrap());
     assert!(!commands.is_empty(), "{file}: {heading}");
     commands

@@ -328,7 +328,10 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
     let bootstrap = "flux inferadb bootstrap production --push --yes --until secrets && \
                      flux inferadb plan production";
     laptop.run(bootstrap).await.succeeds();
-    assert_eq!(Vec::from_iter(laptop.names_of("key")), ["flux-inferadb"]);
+    assert_eq!(
+        Vec::from_iter(laptop.names_of("key")),
+        ["flux-inferadb", "idb-5df3e3004a17-production-nyc1-etcd"]
+    );
 
     let revoke = "sed -i \"s/KEY_ID='/&OLD/\" ~/.config/inferadb/spaces-keys/*";
     laptop.run(revoke).await.succeeds();
