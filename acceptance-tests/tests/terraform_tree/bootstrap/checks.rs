@@ -19,9 +19,11 @@ async fn refusal(laptop: &Laptop, script: &str) -> String {
     assert_eq!(laptop.writes_after(before), Vec::<String>::new());
     assert!(!ended.output.contains("planted"), "{}", ended.output);
     let error = ended.output.split_once("error: ").unwrap().1.trim_end();
+    // Only in the path: an image's tag can have the same version.
+    let release = format!("/releases/{}/", sandbox::cli_config::VERSION);
     let error = error
         .replace(&laptop.host, "HOST")
-        .replace(sandbox::cli_config::VERSION, "VERSION")
+        .replace(&release, "/releases/VERSION/")
         .replace(laptop.home().to_str().unwrap(), "~");
     format!("{error} [{}]", ended.code.unwrap())
 }
