@@ -112,7 +112,10 @@ prepare() {
   [[ $secrets == *GPG_PRIVATE_KEY* ]] || create_signing_key $key
   [ -f $key ] || fail "GitHub has a signing key, but $key is missing. Pull main. To replace the key, delete the secret GPG_PRIVATE_KEY."
   if [[ $secrets != *RELEASE_TOKEN* ]]; then
-    echo "Create a token that can write the contents of $name and $for_registries: https://github.com/settings/personal-access-tokens/new"
+    # A fine-grained token only reaches the repositories of one owner.
+    local form=personal-access-tokens/new
+    [ "$(tr '[:upper:]' '[:lower:]' <<<"${name%/*}")" = "${address%/*}" ] || form='tokens/new?scopes=public_repo'
+    echo "Create a token that can write the contents of $name and $for_registries: https://github.com/settings/$form"
     gh secret set RELEASE_TOKEN --env release --repo "$name"
   fi
   check_settings --admin

@@ -116,6 +116,18 @@ fn one_maintainer_needs_no_review_until_a_second_joins() {
 }
 
 #[test]
+#[ignore = "needs gpg, jq"]
+fn two_owners_need_a_classic_token() {
+    let checkout = Checkout::new();
+    let mut settings = checkout.prepare(1);
+    let only_key = json!([{ "name": "GPG_PRIVATE_KEY" }]);
+    settings["environments/release/secrets"]["secrets"] = only_key;
+    let output = checkout.run(&mut settings, "prepare");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(printed.contains("scopes=public_repo"), "{output:?}");
+}
+
+#[test]
 #[ignore = "needs jq"]
 fn a_release_goes_on_only_if_validate_has_passed_on_main() {
     let checkout = Checkout::new();
