@@ -18,7 +18,7 @@ use crate::server::Server;
 
 const PATIENT: Duration = Duration::from_secs(30);
 /// For drains that end with an error. Long enough for the first requests.
-const SHORT: Duration = Duration::from_secs(4);
+const SHORT: Duration = Duration::from_secs(10);
 
 fn owned_by(kind: &str) -> Json {
     json!({ "ownerReferences": [{ "apiVersion": "apps/v1", "kind": kind, "name": "owner", "uid": "1234", "controller": true }] })

@@ -78,7 +78,7 @@ async fn kills_a_hanging_command_and_its_children(kind: Kind) {
     let hanging = r#"
 resource "terraform_data" "hangs" {
   provisioner "local-exec" {
-    command = "echo $$ > child; exec sleep 600"
+    command = "echo $$ > draft; mv draft child; exec sleep 600"
   }
 }
 "#;
@@ -87,19 +87,21 @@ resource "terraform_data" "hangs" {
         .start(&["apply", "-json", "-auto-approve"])
         .unwrap();
     let terraform = run.process();
-    let Err(error) = run.finish(Duration::from_secs(5)).await else {
+    let limit = Duration::from_mins(1);
+    let child = tokio::time::timeout(limit, async {
+        loop {
+            match std::fs::read_to_string(workspace.path().join("child")) {
+                Ok(text) => break text.trim().parse().unwrap(),
+                Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
+            }
+        }
+    });
+    let child = child.await.expect("a provisioner");
+    let Err(error) = run.finish(Duration::ZERO).await else {
         panic!("it should hang")
     };
     assert!(matches!(error, Error::TimedOut { .. }), "{error}");
-    assert!(
-        process::wait_until_ended(terraform, Duration::from_secs(5))
-            .await
-            .is_some()
-    );
-    let child = std::fs::read_to_string(workspace.path().join("child")).unwrap();
-    assert!(
-        process::wait_until_ended(child.trim().parse().unwrap(), Duration::from_secs(5))
-            .await
-            .is_some()
-    );
+    for id in [terraform, child] {
+        assert!(process::wait_until_ended(id, limit).await.is_some());
+    }
 }

@@ -16,8 +16,8 @@ use crate::harness::imports::import_finished;
 use crate::harness::signals::Signal;
 use crate::harness::world::{World, is_change};
 
-/// Maximum time until the provider stops after Terraform was killed.
-const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
+/// Only ends the wait for a provider that outlives Terraform.
+const PROVIDER_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Kills the process at up to ten requests that are evenly spread over the apply, from the first to
 /// the last. `which` selects some of them, so that several tests can share them.

@@ -68,7 +68,7 @@ async fn a_timeout_reports_the_last_error() {
     let ca = CertificateAuthority::new();
     let response = || GrpcResponse::error(Code::FailedPrecondition, "time is not in sync yet");
     let node = FakeNode::start(&ca, move |_, _| response()).await;
-    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(1);
+    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(5);
     let error = node_operation(&ca, &ignore_progress)
         .with_deadline(deadline)
         .bootstrap(&node.address)

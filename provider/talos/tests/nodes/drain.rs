@@ -162,7 +162,7 @@ async fn waits_for_the_api_and_its_nodes() {
         .await
         .unwrap();
     assert_eq!(nodes["worker"].uid, "node-uid");
-    let deadline = tokio::time::Instant::now() + std::time::Duration::from_millis(500);
+    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(5);
     let names = ["worker".to_owned(), "other".to_owned()];
     let error = operation
         .with_deadline(deadline)

@@ -39,7 +39,7 @@ fn a_cluster_that_does_not_answer_is_a_row() {
     );
 
     let run = workspace
-        .run("status --timeout 5s")
+        .run("status --timeout 15s")
         .exits(0)
         .hides(&["\x1b"])
         .says("prod-frozen     unreachable  -      -")

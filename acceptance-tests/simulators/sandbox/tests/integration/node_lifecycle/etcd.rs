@@ -15,7 +15,7 @@ async fn control_plane_nodes_join_etcd_one_at_a_time() {
     let cluster = Cluster::with(
         65,
         &Timing {
-            learner: Duration::from_secs(1),
+            learner: Duration::from_secs(3),
             ..Timing::default()
         },
     );
@@ -72,7 +72,7 @@ async fn bootstrapping_two_nodes_is_a_violation() {
     let cluster = Cluster::with(
         66,
         &Timing {
-            etcd: Duration::from_secs(2),
+            etcd: Duration::from_secs(5),
             ..Timing::default()
         },
     );

@@ -252,19 +252,17 @@ impl Cluster {
     /// Returns the names of etcd's members, whether they are learners, and their IDs.
     async fn members(&self, number: u8) -> Vec<(String, bool, u64)> {
         let request = wire::EtcdMemberListRequest { query_local: true }.encode_to_vec();
-        let limit = Duration::from_millis(300);
-        let answer = self
-            .call_for(
-                number,
-                "/machine.MachineService/EtcdMemberList",
-                request,
-                limit,
-            )
-            .await;
-        let response = answer
-            .messages
-            .first()
-            .and_then(|message| wire::EtcdMemberListResponse::decode(message.clone()).ok());
+        let path = "/machine.MachineService/EtcdMemberList";
+        let mut response = None;
+        self.wait_until("etcd's members", async || {
+            // A call from before the start of etcd never ends, so the next attempt replaces it.
+            let limit = Duration::from_millis(300);
+            let answer = self.call_for(number, path, request.clone(), limit).await;
+            let message = answer.messages.first().cloned();
+            response = message.and_then(|it| wire::EtcdMemberListResponse::decode(it).ok());
+            response.is_some()
+        })
+        .await;
         let members = response
             .into_iter()
             .flat_map(|response| response.messages)
@@ -290,7 +288,7 @@ async fn a_reboot_changes_the_boot_id_and_connections_hang() {
         ..Default::default()
     };
     let watching = async {
-        let limit = Duration::from_secs(2);
+        let limit = Duration::from_secs(5);
         cluster
             .call_for(
                 10,
@@ -301,7 +299,9 @@ async fn a_reboot_changes_the_boot_id_and_connections_hang() {
             .await
     };
     let rebooting = async {
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        let watch = Matcher::talos("Watch");
+        let answered = cluster.ledger.wait_answered(&watch, 1, TIMEOUT).await;
+        answered.expect("a watch");
         cluster.reboot(10).await;
         cluster
             .wait_until("another boot", async || cluster.host.boots(&id(10)) == 2)

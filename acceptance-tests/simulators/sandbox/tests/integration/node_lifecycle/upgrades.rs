@@ -3,6 +3,7 @@
 use proto::talos::common::{ContainerdInstance, ContainerdNamespace};
 use proto::talos::machine::lifecycle_service_install_progress::Response;
 use sandbox::ledger::{Fault, Injection};
+use tokio::sync::oneshot;
 
 use super::*;
 
@@ -162,7 +163,7 @@ async fn a_failed_installer_reboots_into_the_old_version() {
 async fn the_lifecycle_service_installs_for_the_next_boot() {
     let cluster = running_node(172, "v1.13.9").await;
     let image = installer("v1.14.1");
-    let limit = Duration::from_secs(5);
+    let limit = TIMEOUT;
     assert_eq!(
         cluster.install(&image, limit).await.code,
         "Internal",
@@ -178,22 +179,23 @@ async fn the_lifecycle_service_installs_for_the_next_boot() {
     assert_eq!(cluster.pull(&image).await.code, "OK");
 
     // The installer continues without its client, and no second one starts.
-    cluster.ledger.inject(
-        Matcher::node("install"),
-        Injection::Delay(Duration::from_millis(500)),
-        Some(1),
-    );
-    assert_eq!(
-        cluster
-            .install(&image, Duration::from_millis(100))
-            .await
-            .code,
-        "DeadlineExceeded"
-    );
+    let (report_start, started) = oneshot::channel();
+    let (release, released) = oneshot::channel();
+    let hold = |_| async {
+        report_start.send(()).unwrap();
+        released.await.unwrap();
+    };
+    let installer = Matcher::node("install");
+    cluster.ledger.on_answer(installer, false, hold);
+    tokio::select! {
+        answer = cluster.install(&image, limit) => panic!("the call ended with {}", answer.code),
+        _ = started => {}
+    }
     assert_eq!(
         cluster.install(&image, limit).await.code,
         "FailedPrecondition"
     );
+    release.send(()).expect("a running installer");
     cluster
         .wait_until("the end of the installer", async || {
             exit_code(&cluster.install(&image, limit).await) == Some(0)

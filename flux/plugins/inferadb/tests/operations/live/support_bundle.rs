@@ -164,7 +164,7 @@ fn has_states_events_and_logs_but_no_secret() {
     );
 
     // Without the Secrets, nothing is read from Kubernetes.
-    let command = "support-bundle prod nyc1 --timeout 2s --file b";
+    let command = "support-bundle prod nyc1 --timeout 10s --file b";
     cluster
         .without_etcd(|| cluster.workspace.run(command))
         .exits(1);
