@@ -8,6 +8,9 @@ spec:
   values:
     prometheus:
       prometheusSpec:
+        # A pod with runaway labels then fails its own scrape, instead of exhausting Prometheus' memory. The limit holds for every
+        # target, so it leaves room for the API server and kube-state-metrics.
+        enforcedSampleLimit: 200000
         enforcedNamespaceLabel: namespace
         excludedFromEnforcement:
           - { group: monitoring.coreos.com, resource: podmonitors, namespace: alloy }

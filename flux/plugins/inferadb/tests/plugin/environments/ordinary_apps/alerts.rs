@@ -193,6 +193,7 @@ fn only_the_monitors_of_apps_are_confined_to_their_namespace() {
         let values = &objects.get("HelmRelease", "kube-prometheus-stack")["spec"]["values"];
         let spec = &values["prometheus"]["prometheusSpec"];
         assert_eq!(spec["enforcedNamespaceLabel"], "namespace");
+        assert!(spec["enforcedSampleLimit"].as_u64() > Some(0), "{home}");
         let excluded = spec["excludedFromEnforcement"].as_array().unwrap();
         for kind in ["PodMonitor", "Probe", "PrometheusRule", "ServiceMonitor"] {
             for object in objects.of_kind(kind) {
