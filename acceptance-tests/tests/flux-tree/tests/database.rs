@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
 
-use crate::apps::list;
+use crate::apps::{find, list};
 use crate::tree::{
     BuiltObject, built_objects, clusters, files, is_full_size, region_of, setting, yaml,
 };
@@ -169,6 +169,18 @@ fn standbys_copy_from_the_only_active_region() {
             has_agents,
             "{cluster}"
         );
+    }
+}
+
+/// A failover must not need a registry.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn a_standby_keeps_the_image_of_the_agent() {
+    for cluster in clusters().filter(|cluster| setting(cluster, "DATABASE_ROLE") == "standby") {
+        let [name, tag] = ["FDB_AGENT_REPOSITORY", "FDB_AGENT_TAG"].map(|it| setting(cluster, it));
+        let pod = &find(built_objects(), cluster, "DaemonSet", "fdb-images")["spec"]["template"];
+        let agent = named(&pod["spec"]["initContainers"], "agent").unwrap();
+        assert_eq!(agent["image"], format!("{name}:{tag}"), "{cluster}");
     }
 }
 

@@ -120,6 +120,13 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
             .find(|object| object["metadata"]["name"] == "fdb-log")
             .unwrap();
         assert_eq!(budget["spec"]["minAvailable"], nodes - 1, "{case}");
+        // The monthly restore test holds one copy of a full database.
+        let copies = if mode == "double" { 2 } else { 3 };
+        let size = |name: &str| quantity(&settings["data"][name]);
+        assert!(
+            size("FDB_RESTORE_TEST_SIZE") * copies >= size("FDB_VOLUME_SIZE") * nodes,
+            "{case}"
+        );
 
         let pod = &spec["processes"]["general"]["podTemplate"];
         let room = |resource| room(&environment, cluster, "database", resource);

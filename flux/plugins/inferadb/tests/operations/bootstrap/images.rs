@@ -3,7 +3,7 @@
 use serde_json::json;
 use test_server::{Response, serve};
 
-use super::{run, trial};
+use super::{run, trial, trial_with};
 use crate::question::Question;
 use crate::workspace::agent_repository;
 
@@ -83,6 +83,17 @@ fn a_database_needs_the_image_of_its_agent() {
         run(&workspace, &format!("init trial {images}")).exits(0);
         run(&workspace, CHECK).exits(code).says(message);
     }
+}
+
+#[test]
+fn flux_is_not_installed_without_the_image_of_the_agent() {
+    let registry = serve(|_| Response::empty(404));
+    let workspace = trial_with(&format!(
+        "--image-repository ghcr.io/example --set agent_repository={registry}/typo"
+    ));
+    run(&workspace, "bootstrap trial --only flux --dry-run")
+        .exits(2)
+        .says("run `make agent-image");
 }
 
 #[test]

@@ -255,3 +255,38 @@ fn diff_names_the_keys_that_await_apply() {
     let ran = user.run("diff HEAD --releases never");
     assert!(!ran.err.contains("await `apply`"), "{ran:?}");
 }
+
+/// Flux deploys the repository's own tree at the merge, so `apply` comes too late to check it.
+#[test]
+#[ignore = "needs kustomize"]
+fn with_the_local_release_the_report_refuses_an_upgrade_that_cuts_off_the_clients() {
+    let mut user = User::new();
+    std::mem::swap(&mut user.repo, &mut user.product);
+    let answers = user.answers("dev");
+    let answers = answers.replace(&user.release().to_string(), "local");
+    user.init(&format!("qa {answers}"));
+    user.repo.commit();
+    let servers = "flux/database/base/cluster.yaml";
+    user.edit(servers, "  version: 7.", "  version: 99.");
+    let ran = user.run("plan qa --offline --base HEAD");
+    assert!(
+        ran.code != 0 && ran.err.contains("has no client library"),
+        "{ran:?}"
+    );
+}
+
+#[test]
+fn the_proposed_budget_follows_the_estimate() {
+    for profile in ["trial", "production"] {
+        let user = User::new();
+        user.init_for_apps(profile, "digitalocean", "--components monitoring");
+        let estimate = user.environment().estimate().unwrap().total().unwrap();
+        let limit = user.yaml(FILE)["costs"]["monthly_limit"].as_f64().unwrap();
+        // The alert at 80% must be silent at first, and must notice a doubled bill.
+        let alert = 0.8 * limit;
+        assert!(
+            estimate < alert && alert < 2.0 * estimate,
+            "{profile}: {limit} for {estimate}"
+        );
+    }
+}
