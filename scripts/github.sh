@@ -10,7 +10,7 @@ usage: scripts/github.sh COMMAND
   prepare                creates the settings, the signing key and the provider's repository. Run it again when maintainers change
   check-settings         checks the rulesets and environments that `prepare` creates
   check-settings --admin also checks what only an administrator's token can read
-  await-tests COMMIT     waits until the workflow Validate has passed for a commit on main
+  await-tests COMMIT TAG waits until Validate has passed for a commit on main, and Agent has published the tag's image
   previous-catalog FILE  downloads the plugin's catalog entry of the latest release, if there is a release
 TEXT
 }
@@ -121,19 +121,19 @@ prepare() {
   check_settings --admin
 }
 
-await_tests() { # COMMIT
+await_workflow() { # FILE BRANCH_OR_TAG COMMIT
   local state absent=0
   while :; do
-    state=$(gh api "repos/{owner}/{repo}/actions/workflows/validate.yaml/runs?event=push&branch=main&head_sha=$1" \
+    state=$(gh api "repos/{owner}/{repo}/actions/workflows/$1/runs?event=push&branch=$2&head_sha=$3" \
       --jq '.workflow_runs[0] | if . then .conclusion // "running" else "absent" end')
     case $state in
       success) return ;;
       running) ;;
       # GitHub needs a moment to start a run.
-      absent) ((++absent < 5)) || fail "Validate has not run for $1. Tag a commit that main has pointed to." ;;
-      *) fail "Validate has ended with \`$state\` for $1. When it passes, run this job again." ;;
+      absent) ((++absent < 5)) || fail "The workflow $1 has not run for $3. Tag a commit that main has pointed to." ;;
+      *) fail "The workflow $1 has ended with \`$state\` for $3. When the workflow passes, run this job again." ;;
     esac
-    echo "Waiting for Validate, whose run is $state."
+    echo "Waiting for $1, whose run is $state."
     sleep 30
   done
 }
@@ -191,7 +191,10 @@ case ${1:-} in
     if [ "$releases" -gt 0 ]; then gh release download --pattern inferadb.yaml --output "$2" --clobber; fi
     ;;
   prepare) prepare ;;
-  await-tests) await_tests "${2:?Pass a commit.}" ;;
+  await-tests)
+    await_workflow validate.yaml main "${2:?Pass a commit.}"
+    await_workflow agent.yaml "${3:?Pass a tag.}" "$2"
+    ;;
   check-settings) check_settings "${2:-}" ;;
   -h | --help) usage ;;
   *) usage >&2 && exit 2 ;;

@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: scripts/github.sh await-tests "$(git rev-parse HEAD)"
+      - run: scripts/github.sh await-tests "$(git rev-parse HEAD)" "$GITHUB_REF_NAME"
         env:
           GH_TOKEN: ${{ github.token }}
 

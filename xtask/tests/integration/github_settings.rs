@@ -129,26 +129,27 @@ fn two_owners_need_a_classic_token() {
 
 #[test]
 #[ignore = "needs jq"]
-fn a_release_goes_on_only_if_validate_has_passed_on_main() {
+fn a_release_goes_on_only_if_the_tests_have_passed_and_the_agent_is_published() {
     let checkout = Checkout::new();
-    let await_tests = |runs: Json| {
-        let path = "actions/workflows/validate.yaml/runs?event=push&branch=main&head_sha=abc";
-        checkout.run(
-            &mut json!({ path: { "workflow_runs": runs } }),
-            "await-tests abc",
-        )
+    let await_tests = |validate: &Json, agent: &Json| {
+        let path = |file, branch| {
+            format!("actions/workflows/{file}.yaml/runs?event=push&branch={branch}&head_sha=abc")
+        };
+        let mut runs = json!({
+            path("validate", "main"): { "workflow_runs": validate },
+            path("agent", "v1.0.0"): { "workflow_runs": agent },
+        });
+        checkout.run(&mut runs, "await-tests abc v1.0.0")
     };
-    assert!(
-        await_tests(json!([{ "conclusion": "success" }]))
-            .status
-            .success()
-    );
-    assert_fails(&await_tests(json!([])), "has not run");
-    for conclusion in ["failure", "skipped"] {
-        assert_fails(
-            &await_tests(json!([{ "conclusion": conclusion }])),
-            conclusion,
-        );
+    let passed = json!([{ "conclusion": "success" }]);
+    assert!(await_tests(&passed, &passed).status.success());
+    for (runs, message) in [
+        (json!([]), "has not run"),
+        (json!([{ "conclusion": "failure" }]), "failure"),
+        (json!([{ "conclusion": "skipped" }]), "skipped"),
+    ] {
+        assert_fails(&await_tests(&runs, &passed), message);
+        assert_fails(&await_tests(&passed, &runs), message);
     }
 }
 
