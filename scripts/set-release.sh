@@ -47,7 +47,8 @@ edit 's/^- inferadb \(\K[^)]+/$ENV{CONSTRAINT}/m' '^- inferadb \(' terraform/mod
 perl -0777 -pi -e 's/^release:\n  version: \K.*/$ENV{VERSION}/m' README.md
 edit 's{^published_releases=\K.*}{\x27https://github.com/$ENV{NAME}/releases/download\x27}m' '^published_releases=' scripts/install.sh
 edit 's/^recorded_checksums=\x27\K[^\x27]*/\n$ENV{CHECKSUMS}\n/m' '^recorded_checksums=' scripts/ci-tools.sh
-grep -qF "## $VERSION (" CHANGELOG.md ||
+# The changes of a release candidate belong to the release that follows.
+[[ $VERSION == *-* ]] || grep -qF "## $VERSION (" CHANGELOG.md ||
   edit 's/^## .*not released yet.*/## Next (not released yet)\n\n## $ENV{VERSION} ($ENV{DATE})/m' 'not released yet' CHANGELOG.md
 
 # Pages say that nothing is published in a paragraph or a list item that starts with these words, or in a last clause.

@@ -62,7 +62,7 @@ fn two_commands_leave_no_old_name_and_no_claim_that_nothing_is_published() {
     fails(&mut set("1.0"), "not a version");
     fails(set("97.0.0").env("OFFLINE", "1"), "Cannot get the checksum");
     assert!(!text("Cargo.toml").contains("97.0.0"));
-    for version in ["98.0.0", "99.0.0", "99.0.0"] {
+    for version in ["98.0.0", "99.0.0-rc.1", "99.0.0", "99.0.0"] {
         succeeds(&mut set(version));
     }
     let claims = "(There|and there) is no (published )?release|[Nn]o release (yet|has been)|\
@@ -73,7 +73,8 @@ fn two_commands_leave_no_old_name_and_no_claim_that_nothing_is_published() {
         &[r#""(~> 98\.0|98\.0\.0)"|\(~> 98"#, "--", ":!*.rs"],
     );
     assert!(text("Cargo.lock").contains("name = \"xtask\"\nversion = \"99.0.0\""));
-    assert_eq!(text("CHANGELOG.md").matches("\n## 99.0.0 (").count(), 1);
+    assert_eq!(text("CHANGELOG.md").matches("\n## 99.0.0").count(), 1);
+    assert!(text("CHANGELOG.md").contains("\n## 99.0.0 ("));
     let recorded = format!("\n{:064}  ", 2);
     assert_eq!(text("scripts/ci-tools.sh").matches(&recorded).count(), 8);
     let releases = format!("published_releases='https://github.com/{NAME}/releases/download'");
