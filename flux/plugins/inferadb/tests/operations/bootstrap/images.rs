@@ -91,6 +91,7 @@ fn flux_is_not_installed_without_the_image_of_the_agent() {
     let workspace = trial_with(&format!(
         "--image-repository ghcr.io/example --set agent_repository={registry}/typo"
     ));
+    super::answer_with(&workspace, 200);
     run(&workspace, "bootstrap trial --only flux --dry-run")
         .exits(2)
         .says("run `make agent-image");

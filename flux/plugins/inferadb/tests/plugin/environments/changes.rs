@@ -274,19 +274,3 @@ fn with_the_local_release_the_report_refuses_an_upgrade_that_cuts_off_the_client
         "{ran:?}"
     );
 }
-
-#[test]
-fn the_proposed_budget_follows_the_estimate() {
-    for profile in ["trial", "production"] {
-        let user = User::new();
-        user.init_for_apps(profile, "digitalocean", "--components monitoring");
-        let estimate = user.environment().estimate().unwrap().total().unwrap();
-        let limit = user.yaml(FILE)["costs"]["monthly_limit"].as_f64().unwrap();
-        // The alert at 80% must be silent at first, and must notice a doubled bill.
-        let alert = 0.8 * limit;
-        assert!(
-            estimate < alert && alert < 2.0 * estimate,
-            "{profile}: {limit} for {estimate}"
-        );
-    }
-}

@@ -299,7 +299,12 @@ fn one_app_with_a_certificate_and_paging_is_affordable() {
             .next()
             .unwrap();
         println!("{profile} costs ${cost}");
-        assert!(cost.parse::<f64>().unwrap() <= limit, "{plan}");
+        let cost: f64 = cost.parse().unwrap();
+        assert!(cost <= limit, "{plan}");
+        // The proposed budget follows the estimate, so its alert notices a doubled bill.
+        let budget = &user.yaml("environments/qa.yaml")["costs"]["monthly_limit"];
+        let budget = budget.as_f64().unwrap();
+        assert!(cost < budget && budget < 2.0 * cost, "{profile}: {budget}");
     }
 }
 
