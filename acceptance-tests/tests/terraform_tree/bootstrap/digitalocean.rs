@@ -308,7 +308,7 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
     assert_eq!(session.finish().await.code, None);
     let output = laptop.run(&bootstrap).await.succeeds();
     assert!(output.contains("revoke unused Spaces key"), "{output}");
-    assert_eq!(laptop.documents_of("key").len(), 4);
+    assert_eq!(laptop.documents_of("key").len(), 5);
     assert_eq!(
         laptop.decrypted("staging/dns", "token").await,
         "planted-dns"
@@ -332,7 +332,7 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
     // The pods of nyc1 may still have their first key.
     let until_secrets = bootstrap.replace("infrastructure", "secrets");
     laptop.run(&until_secrets).await.succeeds();
-    assert_eq!(laptop.documents_of("key").len(), 9);
+    assert_eq!(laptop.documents_of("key").len(), 11);
     for (person, code) in [("second", 128), ("stranger", 0)] {
         let read = format!(
             "XDG_CONFIG_HOME=~/none SOPS_AGE_KEY_FILE=~/{person}.txt sops -d \

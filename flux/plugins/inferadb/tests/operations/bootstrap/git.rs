@@ -8,7 +8,7 @@ const CHECK: &str = "bootstrap trial --only secrets --dry-run";
 
 /// Stands for the client and the server. As ssh(1) says, its own failures have the exit code 255,
 /// and it ignores a key that others can read.
-const SSH: &str = r#"#!/bin/sh
+pub(super) const SSH: &str = r#"#!/bin/sh
 for command; do :; done
 pwd >>~/folders
 grep -q right known_hosts || { echo 'Host key verification failed.' >&2; exit 255; }

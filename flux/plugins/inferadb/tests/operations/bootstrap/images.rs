@@ -3,7 +3,7 @@
 use serde_json::json;
 use test_server::{Response, serve};
 
-use super::{run, trial, trial_with};
+use super::{run, run_with, trial, trial_with};
 use crate::question::Question;
 use crate::workspace::agent_repository;
 
@@ -89,10 +89,13 @@ fn a_database_needs_the_image_of_its_agent() {
 fn flux_is_not_installed_without_the_image_of_the_agent() {
     let registry = serve(|_| Response::empty(404));
     let workspace = trial_with(&format!(
-        "--image-repository ghcr.io/example --set agent_repository={registry}/typo"
+        "--image-repository ghcr.io/example --set agent_repository={registry}/typo \
+         --git-url ssh://git@git.example/team/fork.git"
     ));
-    super::answer_with(&workspace, 200);
-    run(&workspace, "bootstrap trial --only flux --dry-run")
+    super::answer_with(&workspace, 404);
+    workspace.install("ssh", super::git::SSH);
+    let key = [("GIT_PRIVATE_KEY", "reader"), ("GIT_KNOWN_HOSTS", "right")];
+    run_with(&workspace, "bootstrap trial --only flux --dry-run", &key)
         .exits(2)
         .says("run `make agent-image");
 }
