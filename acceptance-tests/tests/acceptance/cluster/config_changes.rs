@@ -67,6 +67,8 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     let world = World::start().await;
     let workspace = create_cluster(kind, &world).await;
     let first = instance(&cluster(&workspace).await, "control-plane-0");
+    let config = || world.nodes().unwrap().config(&first).unwrap();
+    let original = config();
 
     let broken = world.cluster().with_cluster(|it| {
         it.control_plane_extra = format!("config_patches = [jsonencode({patch})]");
@@ -92,15 +94,7 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     workspace.write("main.tf", &world.cluster().hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
-    assert!(
-        !world
-            .nodes()
-            .unwrap()
-            .config(&first)
-            .unwrap()
-            .contains("extraArgs"),
-        "the node has its previous config"
-    );
+    assert_eq!(config(), original);
     finish(&world, &workspace).await;
 }
 
