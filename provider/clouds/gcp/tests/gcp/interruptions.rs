@@ -7,10 +7,10 @@ use std::time::Duration;
 use clouds::{MachineSpec, Result, Topology};
 use futures_util::{StreamExt, stream};
 use sandbox_core::ledger::{Call, Injection, Matcher, Outcome, Plane};
-use sandbox_gcp::Sandbox;
+use sandbox_gcp::{PROJECT, Sandbox};
 use tokio::sync::oneshot;
 
-use crate::fixture::{Run, cluster_ref, counts, destroy, start};
+use crate::fixture::{Run, cluster_ref, counts, destroy, get, start};
 
 fn is_change(call: &Call) -> bool {
     let is_read = |method: &str| {
@@ -60,6 +60,19 @@ fn nth_change(mut remaining: usize) -> impl FnMut(&Call) -> bool + Send {
     }
 }
 
+/// Lists lag. A new Terraform process starts too slowly to notice, but a test does not.
+async fn wait_until_anchors_are_listed(sandbox: &Sandbox) {
+    let path = format!("/v1/projects/{PROJECT}/secrets");
+    let listed = || get(sandbox, &path)["secrets"].as_array().map(Vec::len);
+    let waiting = async {
+        while listed() < counts(sandbox).get("secret").copied() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    let limit = Duration::from_mins(1);
+    tokio::time::timeout(limit, waiting).await.unwrap();
+}
+
 #[tokio::test]
 #[ignore = "slow, needs gcp"]
 async fn resumes_after_a_kill_at_every_change() {
@@ -87,6 +100,7 @@ async fn resumes_after_a_kill_at_every_change() {
             kill_at(&sandbox, nth_change(point), private(&sandbox).apply()).await,
             "{point} of {creation}"
         );
+        wait_until_anchors_are_listed(&sandbox).await;
         let run = private(&sandbox);
         let (_, _, machine) = run.apply().await.unwrap();
         assert_eq!(
