@@ -48,16 +48,26 @@ impl HostPod {
 }
 
 impl KubernetesClient {
-    /// Returns the pods with `hostNetwork` that are not ready, except static pods.
-    pub(crate) async fn unready_host_pods(&self) -> Result<Vec<HostPod>, Error> {
+    /// Returns the pods with `hostNetwork` that are not ready, except static pods. With `node`,
+    /// reads only the pods of that node.
+    pub(crate) async fn unready_host_pods(
+        &self,
+        node: Option<&str>,
+    ) -> Result<Vec<HostPod>, Error> {
         let api: &Api<corev1::Pod> = &self.api_of_all_namespaces();
-        let list = |parameters| {
+        let on_node = node.map(|name| format!("spec.nodeName={name}"));
+        let list = |field: Option<&str>| {
+            let fields: Vec<&str> = field.into_iter().chain(on_node.as_deref()).collect();
+            let parameters = ListParams {
+                field_selector: (!fields.is_empty()).then(|| fields.join(",")),
+                ..ListParams::default()
+            };
             let call = || "list pods with hostNetwork".to_owned();
             self.list_as(call, api, parameters, HostPod::if_unready)
         };
-        let (pods, _) = match list(ListParams::default().fields("spec.hostNetwork=true")).await {
+        let (pods, _) = match list(Some("spec.hostNetwork=true")).await {
             // Kubernetes has this selector since v1.28.
-            Err(error) if error.code() == Some(400) => list(ListParams::default()).await,
+            Err(error) if error.code() == Some(400) => list(None).await,
             result => result,
         }?;
         Ok(pods)
@@ -68,7 +78,17 @@ impl KubernetesClient {
     /// crashes. Not every CNI taints the node, and Cilium only does so once its operator runs.
     pub async fn nodes_with_networks(&self) -> Result<BTreeMap<String, Node>, Error> {
         let mut nodes = self.nodes().await?;
-        let pods = self.unready_host_pods().await?;
+        self.add_network_problems(&mut nodes).await?;
+        Ok(nodes)
+    }
+
+    /// Sets [`Node::network_problem`] of each of these nodes whose agent is not ready.
+    pub(crate) async fn add_network_problems(
+        &self,
+        nodes: &mut BTreeMap<String, Node>,
+    ) -> Result<(), Error> {
+        let only = nodes.keys().next().filter(|_| nodes.len() == 1);
+        let pods = self.unready_host_pods(only.map(String::as_str)).await?;
         for pod in pods.into_iter().filter(|pod| pod.is_network_agent) {
             let Some(node) = nodes.get_mut(&pod.node) else {
                 continue;
@@ -80,7 +100,7 @@ impl KubernetesClient {
             };
             node.network_problem = Some(format!("pod `{}` {problem}", pod.name));
         }
-        Ok(nodes)
+        Ok(())
     }
 }
 

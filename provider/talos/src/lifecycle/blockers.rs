@@ -111,7 +111,7 @@ impl Operation<'_> {
     /// Returns the failing pods that the network of the nodes with these names can depend on. An
     /// agent can wait for an operator on another node.
     pub(super) async fn pod_blockers(&self, names: &[String]) -> Vec<Blocker> {
-        let Ok(Ok(mut pods)) = timeout(CALL_TIMEOUT, self.kubernetes.unready_host_pods()).await
+        let Ok(Ok(mut pods)) = timeout(CALL_TIMEOUT, self.kubernetes.unready_host_pods(None)).await
         else {
             return Vec::new();
         };

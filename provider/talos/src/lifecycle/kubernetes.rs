@@ -64,11 +64,18 @@ impl Operation<'_> {
             "Waiting for Kubernetes nodes",
             REJECTION_GRACE_PERIOD,
             || async move {
-                let mut nodes = match readiness {
-                    NodeReadiness::Registered => self.kubernetes.nodes().await?,
-                    NodeReadiness::Ready => self.kubernetes.nodes_with_networks().await?,
+                let mut nodes = match names {
+                    // A rollout waits for each node in turn. With a list each time, the rollout's
+                    // work would grow with the square of the cluster's size.
+                    [name] => (self.kubernetes.node(name).await?.into_iter())
+                        .map(|node| (name.clone(), node))
+                        .collect(),
+                    _ => self.kubernetes.nodes().await?,
                 };
                 nodes.retain(|name, _| names.contains(name));
+                if readiness == NodeReadiness::Ready {
+                    self.kubernetes.add_network_problems(&mut nodes).await?;
+                }
                 Ok(check_nodes(names, nodes, readiness))
             },
         )

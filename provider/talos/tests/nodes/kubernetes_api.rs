@@ -46,6 +46,8 @@ pub(crate) struct State {
     /// The annotations of the node.
     pub(crate) annotations: BTreeMap<String, String>,
     pub(crate) deleted: bool,
+    /// The path and the query of each request, in order.
+    pub(crate) requests: Vec<String>,
     /// The requests that change something, in order.
     pub(crate) changes: Vec<String>,
     /// The status codes of the next responses, the last one first.
@@ -147,6 +149,7 @@ fn error(code: u16, message: &str) -> (u16, Value) {
 
 impl State {
     fn respond(&mut self, method: &Method, path: &str, query: &str, body: &[u8]) -> (u16, Value) {
+        self.requests.push(format!("{path}?{query}"));
         if let Some(code) = self.next_errors.pop() {
             return error(code, "error");
         }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use talos::lifecycle::NodeReadiness;
 
-use crate::{kubernetes_api::FakeKubernetesApi, kubernetes_operation};
+use crate::{ignore_progress, kubernetes_api::FakeKubernetesApi, kubernetes_operation};
 
 #[tokio::test]
 async fn waits_for_the_agent_of_the_cni_unless_the_user_installs_it_later() {
@@ -28,4 +28,18 @@ async fn waits_for_the_agent_of_the_cni_unless_the_user_installs_it_later() {
         wait.await.unwrap();
         assert_eq!(api.state.lock().unwrap().system_pods.len(), crashing);
     }
+}
+
+#[tokio::test]
+async fn a_wait_for_one_node_reads_nothing_about_other_nodes() {
+    let api = FakeKubernetesApi::start(Vec::new()).await;
+    let operation = kubernetes_operation(&api, &ignore_progress);
+    let names = ["worker".to_owned()];
+    for readiness in [NodeReadiness::Registered, NodeReadiness::Ready] {
+        let wait = operation.wait_for_kubernetes_nodes(&names, readiness);
+        wait.await.unwrap();
+    }
+    let requests = api.state.lock().unwrap().requests.clone();
+    let names_the_node = |request: &String| request.contains("worker");
+    assert!(requests.iter().all(names_the_node), "{requests:?}");
 }
