@@ -251,10 +251,10 @@ impl ModelField {
         let Self { ident, name, .. } = self;
         match self.kind {
             Kind::Attribute => quote! {
-                (::std::string::String::from(#name), ::tf_provider::__private::AttributeField::write(&self.#ident))
+                (#name, ::tf_provider::__private::AttributeField::write(&self.#ident))
             },
             Kind::Block => quote! {
-                (::std::string::String::from(#name), ::tf_provider::__private::BlockField::write(&self.#ident))
+                (#name, ::tf_provider::__private::BlockField::write(&self.#ident))
             },
         }
     }

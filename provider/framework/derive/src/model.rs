@@ -62,7 +62,7 @@ fn generate(input: &DeriveInput, fields: &[ModelField], description: &str) -> To
             }
 
             fn to_cty(&self) -> ::tf_provider::__private::Cty {
-                ::tf_provider::__private::Cty::Map(::std::convert::From::from([#(#write,)*]))
+                ::tf_provider::__private::Cty::object(::std::vec![#(#write,)*])
             }
 
             fn absent() -> ::tf_provider::Value<Self> {

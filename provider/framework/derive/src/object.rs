@@ -26,11 +26,11 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
             #[allow(clippy::all, clippy::pedantic, unused_variables, unused_mut)]
             impl ::tf_provider::__private::AttributeValue for #ident {
                 fn ty() -> ::tf_provider::__private::Type {
-                    ::tf_provider::__private::Type::Object(::std::convert::From::from([#((
-                        ::std::string::String::from(#names),
+                    ::tf_provider::__private::Type::object(::std::vec![#((
+                        #names,
                         <<#types as ::tf_provider::__private::AttributeField>::Inner
                             as ::tf_provider::__private::AttributeValue>::ty(),
-                    ),)*]))
+                    ),)*])
                 }
 
                 fn from_cty(
@@ -42,10 +42,10 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
                 }
 
                 fn to_cty(&self) -> ::tf_provider::__private::Cty {
-                    ::tf_provider::__private::Cty::Map(::std::convert::From::from([#((
-                        ::std::string::String::from(#names),
+                    ::tf_provider::__private::Cty::object(::std::vec![#((
+                        #names,
                         ::tf_provider::__private::AttributeField::write(&self.#idents),
-                    ),)*]))
+                    ),)*])
                 }
             }
         }

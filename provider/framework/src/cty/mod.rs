@@ -44,6 +44,11 @@ impl Cty {
         Self::Unknown(Refinement::none())
     }
 
+    /// Creates an object from the names and values of its attributes.
+    pub fn object(attributes: Vec<(&str, Self)>) -> Self {
+        Self::Map(by_name(attributes))
+    }
+
     /// Returns whether the value is not set. A dynamic value can be null and still have a type.
     pub fn is_null(&self) -> bool {
         match self {
@@ -142,7 +147,17 @@ pub enum Type {
     Object(BTreeMap<String, Type>),
 }
 
+fn by_name<T>(attributes: Vec<(&str, T)>) -> BTreeMap<String, T> {
+    let with_owned_name = |(name, value): (&str, T)| (name.to_owned(), value);
+    attributes.into_iter().map(with_owned_name).collect()
+}
+
 impl Type {
+    /// Creates the type of an object from the names and types of its attributes.
+    pub fn object(attributes: Vec<(&str, Self)>) -> Self {
+        Self::Object(by_name(attributes))
+    }
+
     /// Encodes the type as schemas do, for example `["map","string"]`.
     pub fn to_json(&self) -> Json {
         match self {

@@ -11,6 +11,7 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use tf_provider_protocol::health::health_server::HealthServer;
 use tf_provider_protocol::plugin::grpc_broker_server::GrpcBrokerServer;
 use tf_provider_protocol::plugin::grpc_controller_server::GrpcControllerServer;
@@ -18,6 +19,7 @@ use tf_provider_protocol::plugin::grpc_stdio_server::GrpcStdioServer;
 use tf_provider_protocol::tfplugin5::provider_server::ProviderServer;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
 use tonic::transport::Server;
 
 use crate::lifetime::Lifetime;
@@ -32,6 +34,9 @@ use tls::AutoMtls;
 
 /// HTTP/2 flow control window. Large enough to send a large state without waiting.
 const WINDOW_SIZE: u32 = 4 << 20;
+
+/// Creates the provider's gRPC service. The token is cancelled when the process shuts down.
+type NewService = Box<dyn FnOnce(Lifetime, CancellationToken) -> Routes + Send>;
 
 /// Runs the provider until Terraform no longer needs it. Call this from `main`, on a multi-threaded
 /// Tokio runtime.
@@ -50,7 +55,14 @@ pub async fn serve<P: Provider>(provider: P) -> ExitCode {
             .write_all(handshake::usage(P::NAME, P::USAGE).as_bytes());
         return ExitCode::FAILURE;
     };
-    match run(provider, mode).await {
+    let new_service = Box::new(|lifetime, shutdown| {
+        let service = ProviderServer::new(Service::new(provider, lifetime, shutdown))
+            // Terraform does not limit the size of messages, and a state can be large.
+            .max_decoding_message_size(usize::MAX)
+            .max_encoding_message_size(usize::MAX);
+        Routes::new(service)
+    });
+    match boxed_run(new_service, mode).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!("cannot start the provider: {error}");
@@ -64,7 +76,14 @@ pub async fn serve<P: Provider>(provider: P) -> ExitCode {
     }
 }
 
-async fn run<P: Provider>(provider: P, mode: LaunchMode) -> io::Result<()> {
+/// Makes rustc compile the server in this crate. An unboxed future is compiled where it is awaited,
+/// so the server's code would be scattered over a provider's crate, and need more pages of memory.
+#[inline(never)]
+fn boxed_run(new_service: NewService, mode: LaunchMode) -> BoxFuture<'static, io::Result<()>> {
+    Box::pin(run(new_service, mode))
+}
+
+async fn run(new_service: NewService, mode: LaunchMode) -> io::Result<()> {
     let shutdown = CancellationToken::new();
     let lifetime = match mode {
         LaunchMode::Plugin { .. } => Lifetime::OneCommand,
@@ -108,17 +127,11 @@ async fn run<P: Provider>(provider: P, mode: LaunchMode) -> io::Result<()> {
         stdout.flush()?;
     }
 
-    let service = Service::new(provider, lifetime, shutdown.clone());
     let go_plugin = GoPluginServices::new(shutdown.clone());
     let server = Server::builder()
         .initial_stream_window_size(WINDOW_SIZE)
         .initial_connection_window_size(WINDOW_SIZE)
-        .add_service(
-            ProviderServer::new(service)
-                // Terraform does not limit the size of messages, and a state can be large.
-                .max_decoding_message_size(usize::MAX)
-                .max_encoding_message_size(usize::MAX),
-        )
+        .add_routes(new_service(lifetime, shutdown.clone()))
         .add_service(HealthServer::new(go_plugin.clone()))
         .add_service(GrpcControllerServer::new(go_plugin.clone()))
         .add_service(GrpcStdioServer::new(go_plugin.clone()))
