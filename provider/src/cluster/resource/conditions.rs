@@ -9,7 +9,7 @@ use std::time::Duration;
 use clouds::{Group, GroupMachine, Machine, MachineRole, MachineStatus};
 use provider_requests::cluster as answer;
 use talos::client::{Clients, Identity};
-use talos::kubernetes::{KubernetesClient, Node};
+use talos::kubernetes::{KubernetesClient, Node, NodeScope};
 use talos::lifecycle::{EtcdHealth, Operation};
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostics, Object, Value};
@@ -123,7 +123,7 @@ impl Health {
                 kubernetes.ready().await?;
                 kubernetes.version().await
             },
-            kubernetes.nodes_with_networks(),
+            kubernetes.nodes_with_networks(NodeScope::All),
             operation.etcd_health(&control_plane),
             operation
                 .talos

@@ -90,6 +90,15 @@ impl Node {
     }
 }
 
+/// The nodes that a request reads about.
+#[derive(Clone, Copy, Debug)]
+pub enum NodeScope<'a> {
+    /// All nodes of the cluster.
+    All,
+    /// The node with this name.
+    One(&'a str),
+}
+
 impl KubernetesClient {
     /// Creates a client of the API at `server`, like `https://HOST:6443`. The server's certificate
     /// must be signed by the CA of `identity`. Does not connect yet. Call it within a Tokio
@@ -146,6 +155,22 @@ impl KubernetesClient {
     /// Returns all Node objects by name.
     pub async fn nodes(&self) -> Result<BTreeMap<String, Node>, Error> {
         Ok(self.versioned_nodes().await?.0)
+    }
+
+    /// Returns the nodes of `scope` that exist, by name.
+    pub(crate) async fn nodes_in(
+        &self,
+        scope: NodeScope<'_>,
+    ) -> Result<BTreeMap<String, Node>, Error> {
+        match scope {
+            NodeScope::All => self.nodes().await,
+            NodeScope::One(name) => {
+                let node = self.node(name).await?;
+                Ok(BTreeMap::from_iter(
+                    node.map(|node| (name.to_owned(), node)),
+                ))
+            }
+        }
     }
 
     /// Also returns the resource version of the list.

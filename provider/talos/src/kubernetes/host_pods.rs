@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1 as corev1;
 use kube::{Api, api::ListParams};
 
-use super::{Error, KubernetesClient, Node, PodStatus, pods::is_static};
+use super::{Error, KubernetesClient, Node, NodeScope, PodStatus, pods::is_static};
 
 /// Where the agent of a CNI installs its plugin and its config.
 const CNI_FOLDERS: [&str; 2] = ["/opt/cni/bin", "/etc/cni/net.d"];
@@ -48,14 +48,16 @@ impl HostPod {
 }
 
 impl KubernetesClient {
-    /// Returns the pods with `hostNetwork` that are not ready, except static pods. With `node`,
-    /// reads only the pods of that node.
+    /// Returns the pods with `hostNetwork` that are not ready, except static pods.
     pub(crate) async fn unready_host_pods(
         &self,
-        node: Option<&str>,
+        scope: NodeScope<'_>,
     ) -> Result<Vec<HostPod>, Error> {
         let api: &Api<corev1::Pod> = &self.api_of_all_namespaces();
-        let on_node = node.map(|name| format!("spec.nodeName={name}"));
+        let on_node = match scope {
+            NodeScope::All => None,
+            NodeScope::One(name) => Some(format!("spec.nodeName={name}")),
+        };
         let list = |field: Option<&str>| {
             let fields: Vec<&str> = field.into_iter().chain(on_node.as_deref()).collect();
             let parameters = ListParams {
@@ -76,19 +78,12 @@ impl KubernetesClient {
     /// Like [`KubernetesClient::nodes`], but [`Node::network_problem`] also covers the agents of
     /// the CNI. A node is ready once its agent has written a config file, even if the agent then
     /// crashes. Not every CNI taints the node, and Cilium only does so once its operator runs.
-    pub async fn nodes_with_networks(&self) -> Result<BTreeMap<String, Node>, Error> {
-        let mut nodes = self.nodes().await?;
-        self.add_network_problems(&mut nodes).await?;
-        Ok(nodes)
-    }
-
-    /// Sets [`Node::network_problem`] of each of these nodes whose agent is not ready.
-    pub(crate) async fn add_network_problems(
+    pub async fn nodes_with_networks(
         &self,
-        nodes: &mut BTreeMap<String, Node>,
-    ) -> Result<(), Error> {
-        let only = nodes.keys().next().filter(|_| nodes.len() == 1);
-        let pods = self.unready_host_pods(only.map(String::as_str)).await?;
+        scope: NodeScope<'_>,
+    ) -> Result<BTreeMap<String, Node>, Error> {
+        let mut nodes = self.nodes_in(scope).await?;
+        let pods = self.unready_host_pods(scope).await?;
         for pod in pods.into_iter().filter(|pod| pod.is_network_agent) {
             let Some(node) = nodes.get_mut(&pod.node) else {
                 continue;
@@ -100,7 +95,7 @@ impl KubernetesClient {
             };
             node.network_problem = Some(format!("pod `{}` {problem}", pod.name));
         }
-        Ok(())
+        Ok(nodes)
     }
 }
 

@@ -21,7 +21,7 @@ mod workload_pod;
 mod workloads;
 
 pub(crate) use client::UNINITIALIZED_TAINT;
-pub use client::{KubernetesClient, NO_NETWORK, Node};
+pub use client::{KubernetesClient, NO_NETWORK, Node, NodeScope};
 pub use error::Error;
 pub use failure::Failure;
 pub use health_checks::{Expectation, HealthCheck};

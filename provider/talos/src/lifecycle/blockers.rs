@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use super::{Error, Operation, wait::CALL_TIMEOUT};
 use crate::client::{self, Client, ETCD, KUBELET};
-use crate::kubernetes::Failure;
+use crate::kubernetes::{Failure, NodeScope};
 
 /// A shorter wait reads no log.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -111,7 +111,11 @@ impl Operation<'_> {
     /// Returns the failing pods that the network of the nodes with these names can depend on. An
     /// agent can wait for an operator on another node.
     pub(super) async fn pod_blockers(&self, names: &[String]) -> Vec<Blocker> {
-        let Ok(Ok(mut pods)) = timeout(CALL_TIMEOUT, self.kubernetes.unready_host_pods(None)).await
+        let Ok(Ok(mut pods)) = timeout(
+            CALL_TIMEOUT,
+            self.kubernetes.unready_host_pods(NodeScope::All),
+        )
+        .await
         else {
             return Vec::new();
         };

@@ -8,7 +8,7 @@ use super::{
     Error, Operation,
     wait::{Check, REJECTION_GRACE_PERIOD, first_few},
 };
-use crate::kubernetes::{self, Node, NodeWatch};
+use crate::kubernetes::{self, Node, NodeScope, NodeWatch};
 
 /// The state that nodes have to reach in Kubernetes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,22 +60,21 @@ impl Operation<'_> {
         names: &[String],
         readiness: NodeReadiness,
     ) -> Result<BTreeMap<String, Node>, Error> {
+        let scope = match names {
+            // A rollout waits for each node in turn. With a list each time, the rollout's work
+            // would grow with the square of the cluster's size.
+            [name] => NodeScope::One(name),
+            _ => NodeScope::All,
+        };
         self.poll_kubernetes(
             "Waiting for Kubernetes nodes",
             REJECTION_GRACE_PERIOD,
             || async move {
-                let mut nodes = match names {
-                    // A rollout waits for each node in turn. With a list each time, the rollout's
-                    // work would grow with the square of the cluster's size.
-                    [name] => (self.kubernetes.node(name).await?.into_iter())
-                        .map(|node| (name.clone(), node))
-                        .collect(),
-                    _ => self.kubernetes.nodes().await?,
+                let mut nodes = match readiness {
+                    NodeReadiness::Registered => self.kubernetes.nodes_in(scope).await?,
+                    NodeReadiness::Ready => self.kubernetes.nodes_with_networks(scope).await?,
                 };
                 nodes.retain(|name, _| names.contains(name));
-                if readiness == NodeReadiness::Ready {
-                    self.kubernetes.add_network_problems(&mut nodes).await?;
-                }
                 Ok(check_nodes(names, nodes, readiness))
             },
         )
@@ -97,7 +96,7 @@ impl Operation<'_> {
     pub async fn check_kubernetes_nodes(&self) -> Result<BTreeMap<String, Node>, Error> {
         let list = || async move {
             self.kubernetes
-                .nodes_with_networks()
+                .nodes_with_networks(NodeScope::All)
                 .await
                 .map(Check::Ready)
         };
