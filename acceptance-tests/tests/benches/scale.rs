@@ -19,6 +19,9 @@ use terraform_driver::{Tool, Workspace};
 use test_support::versions::{PREVIOUS_TALOS, TALOS};
 
 const WORKERS: usize = 500;
+/// A run with the small cluster takes about one CPU second, and varies by a quarter. So the
+/// benchmark takes the mean of several runs.
+const SMALL_RUNS: u32 = 4;
 const MAX_RATIO: f64 = 12.0;
 const MAX_MEGABYTES: u32 = 200;
 /// The unit of the CPU times in `/proc`.
@@ -33,8 +36,11 @@ struct Usage {
 #[tokio::main]
 async fn main() -> ExitCode {
     let workers = std::env::var("WORKERS").map_or(WORKERS, |text| text.parse().unwrap());
-    let small = plan_and_upgrade(workers / 10).await;
+    // Half of the small runs follow the large run, because the speed of a machine drifts.
+    let mut small = [Duration::ZERO; 2];
+    add_small_runs(&mut small, workers / 10).await;
     let large = plan_and_upgrade(workers).await;
+    add_small_runs(&mut small, workers / 10).await;
     println!(
         "\nCPU time of the provider for {} and {workers} workers",
         workers / 10
@@ -45,9 +51,9 @@ async fn main() -> ExitCode {
         .zip(small)
         .zip(large)
     {
-        let ratio = large.cpu.div_duration_f64(small.cpu);
+        let ratio = large.cpu.div_duration_f64(small);
         let is_met = ratio <= MAX_RATIO && large.megabytes <= MAX_MEGABYTES;
-        println!("  {name:<35} {:>10.2?} {:>10.2?}", small.cpu, large.cpu);
+        println!("  {name:<35} {small:>10.2?} {:>10.2?}", large.cpu);
         println!(
             "    {ratio:.1} × (limit: {MAX_RATIO}) in {} MB (limit: {MAX_MEGABYTES}): {}",
             large.megabytes,
@@ -56,6 +62,15 @@ async fn main() -> ExitCode {
         are_met &= is_met;
     }
     ExitCode::from(u8::from(!are_met))
+}
+
+/// Makes half of the small runs, and adds their shares to the mean CPU times.
+async fn add_small_runs(means: &mut [Duration; 2], workers: usize) {
+    for _ in 0..SMALL_RUNS / 2 {
+        for (mean, usage) in means.iter_mut().zip(plan_and_upgrade(workers).await) {
+            *mean += usage.cpu / SMALL_RUNS;
+        }
+    }
 }
 
 async fn plan_and_upgrade(workers: usize) -> [Usage; 2] {
