@@ -89,6 +89,11 @@ async fn run(new_service: NewService, mode: LaunchMode) -> io::Result<()> {
         LaunchMode::Plugin { .. } => Lifetime::OneCommand,
         LaunchMode::Debug { .. } => Lifetime::ManyCommands,
     };
+    // Another thread builds the schemas while this thread creates the certificate.
+    let service = tokio::spawn({
+        let shutdown = shutdown.clone();
+        async move { new_service(lifetime, shutdown) }
+    });
     // Before the handshake: after it, a signal can arrive at any time.
     shutdown::handle_signals(&shutdown, lifetime)?;
     let connections = Connections::new(shutdown.clone(), lifetime);
@@ -131,7 +136,7 @@ async fn run(new_service: NewService, mode: LaunchMode) -> io::Result<()> {
     let server = Server::builder()
         .initial_stream_window_size(WINDOW_SIZE)
         .initial_connection_window_size(WINDOW_SIZE)
-        .add_routes(new_service(lifetime, shutdown.clone()))
+        .add_routes(service.await?)
         .add_service(HealthServer::new(go_plugin.clone()))
         .add_service(GrpcControllerServer::new(go_plugin.clone()))
         .add_service(GrpcStdioServer::new(go_plugin.clone()))

@@ -13,7 +13,7 @@ use std::cmp::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tf_provider_protocol::tfplugin5;
+use tf_provider_protocol::tfplugin5::{self, get_provider_schema};
 use tokio_util::sync::CancellationToken;
 
 use crate::context::{ConfigureContext, Warnings, lock};
@@ -38,6 +38,9 @@ const CONFIGURE_TIMEOUT: Duration = Duration::from_mins(2);
 pub(crate) struct Service<P: Provider> {
     provider: P,
     types: Registry<P::ProviderData>,
+    /// The answer to the first request for the schemas. The service is created while the client
+    /// connects, so the client does not wait for this work.
+    prepared_schemas: Mutex<Option<get_provider_schema::Response>>,
     /// The result of [`Provider::configure`].
     provider_data: Mutex<Option<Arc<P::ProviderData>>>,
     lifetime: Lifetime,
@@ -50,14 +53,28 @@ pub(crate) struct Service<P: Provider> {
 
 impl<P: Provider> Service<P> {
     pub(crate) fn new(provider: P, lifetime: Lifetime, shutdown: CancellationToken) -> Self {
+        let types = Registry::of::<P>();
         Self {
             provider,
-            types: Registry::of::<P>(),
+            prepared_schemas: Mutex::new(Some(Self::checked_schemas(&types))),
+            types,
             provider_data: Mutex::default(),
             lifetime,
             stop: Mutex::new(shutdown.child_token()),
             shutdown,
         }
+    }
+
+    fn checked_schemas(types: &Registry<P::ProviderData>) -> get_provider_schema::Response {
+        get_provider_schema::Response {
+            diagnostics: convert::encode_diagnostics::<P>(types.check()),
+            ..types.schemas()
+        }
+    }
+
+    fn schemas(&self) -> get_provider_schema::Response {
+        let prepared = lock(&self.prepared_schemas).take();
+        prepared.unwrap_or_else(|| Self::checked_schemas(&self.types))
     }
 
     fn resource(

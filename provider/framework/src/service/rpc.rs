@@ -86,10 +86,7 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         &self,
         _: Request<tfplugin5::get_provider_schema::Request>,
     ) -> RpcResult<tfplugin5::get_provider_schema::Response> {
-        Ok(Response::new(tfplugin5::get_provider_schema::Response {
-            diagnostics: encode_diagnostics::<P>(self.types.check()),
-            ..self.types.schemas()
-        }))
+        Ok(Response::new(self.schemas()))
     }
 
     async fn get_resource_identity_schemas(
