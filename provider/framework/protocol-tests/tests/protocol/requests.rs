@@ -591,6 +591,16 @@ async fn rejects_malformed_values() {
     }
 }
 
+/// Only the first answer is prepared. In debug mode, one process serves many commands.
+#[tokio::test]
+async fn each_request_gets_the_same_schemas() {
+    let mut client = Client::start().await;
+    let request = tfplugin5::get_provider_schema::Request {};
+    let first = client.provider.get_schema(request).await.unwrap();
+    let second = client.provider.get_schema(request).await.unwrap();
+    assert_eq!(first.into_inner(), second.into_inner());
+}
+
 #[tokio::test]
 async fn schema_is_unchanged() {
     let mut client = Client::start().await;
