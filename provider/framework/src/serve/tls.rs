@@ -43,8 +43,8 @@ impl AutoMtls {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         let certificate = params.self_signed(&key)?.der().clone();
         let crypto = Arc::new(CryptoProvider {
-            // Nobody on a network can record a Unix socket, so each start would pay for a
-            // post-quantum key exchange in vain.
+            // A post-quantum key exchange would slow each start. That exchange protects recorded
+            // traffic, and nobody on a network can record a Unix socket.
             kx_groups: vec![kx_group::X25519, kx_group::SECP256R1],
             ..aws_lc_rs::default_provider()
         });
