@@ -13,6 +13,7 @@ mod runner;
 mod selection;
 mod services;
 mod suites;
+mod termination;
 mod virtual_machines;
 
 use anyhow::{Result, ensure};

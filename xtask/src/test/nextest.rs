@@ -13,6 +13,7 @@ use xshell::{Shell, cmd};
 
 use super::needs::Declaration;
 use super::programs::Programs;
+use super::termination::Forwarding;
 
 /// The script that measures each test.
 pub(super) const TIMER: &str = "xtask/scripts/record-cpu-time.sh";
@@ -155,6 +156,7 @@ pub(super) fn run(
         .env("TMPDIR", temporary.path())
         .envs(env.iter().cloned());
     let mut child = Command::from(command).stdout(Stdio::piped()).spawn()?;
+    let _forwarding = Forwarding::to(&child)?;
     let events = BufReader::new(child.stdout.take().context("no pipe to nextest")?);
 
     let mut open: BTreeSet<String> = tests.iter().map(|test| test.id()).collect();
