@@ -202,7 +202,7 @@ build() {
   echo "$clouds" >"$clouds_file"
 }
 
-# Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/0025).
+# Terraform gets a launcher, which has the same checksum for every build (docs/architecture-decisions/releases.md).
 install_for_terraform() {
   local home=$HOME/.terraform.d name=${provider}_v$version address addresses package
   address=$(cat "$store/$release/address")

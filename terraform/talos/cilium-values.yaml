@@ -35,7 +35,7 @@ securityContext:
 bpf:
   hostLegacyRouting: true
 
-# Traffic between pods on different nodes (ADR 0027). Cilium derives the MTU.
+# Traffic between pods on different nodes (docs/architecture-decisions/platform.md). Cilium derives the MTU.
 encryption:
   enabled: true
   type: wireguard

@@ -1,5 +1,5 @@
 //! The two builds of the workspace. They share all dependencies with each other, with the
-//! quickstart and with `make install` (docs/architecture-decisions/0042).
+//! quickstart and with `make install` (docs/architecture-decisions/tests.md).
 
 use anyhow::Result;
 use xshell::{Shell, cmd};

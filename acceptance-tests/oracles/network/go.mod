@@ -139,7 +139,7 @@ require (
 )
 
 // Cilium asks for slightly newer libraries than the other tools use. With them, Go would compile Kubernetes' client a second time
-// (ADR 0042).
+// (docs/architecture-decisions/tests.md).
 exclude (
 	github.com/fsnotify/fsnotify v1.10.0
 	github.com/fsnotify/fsnotify v1.10.1

@@ -108,7 +108,8 @@ async fn main() -> ExitCode {
     // The kubelet pulls the images of the three static pods in turn.
     let kubernetes = nodes.static_pod + 3 * nodes.pull + nodes.register + nodes.ready;
     let cluster = nodes.boot + nodes.etcd + nodes.health + kubernetes;
-    // ADR 0021 says why the cluster follows the ingress load balancer, and all Droplets the first.
+    // docs/architecture-decisions/environments.md says why the cluster follows the ingress load
+    // balancer, and all Droplets the first.
     let region = LOAD_BALANCER + LOAD_BALANCER.max(IMAGE) + 2 * DROPLET + cluster;
     let critical_path = region.max(DELEGATION);
     println!("\nCreate two regions with six nodes each, and wait for their delegation");

@@ -19,7 +19,7 @@ spec:
         spec:
           serviceAccountName: etcd-snapshots
           priorityClassName: infrastructure
-          # It can read all of etcd (ADR 0030).
+          # It can read all of etcd (docs/architecture-decisions/security.md).
           nodeSelector:
             node-role.kubernetes.io/control-plane: ""
           tolerations:

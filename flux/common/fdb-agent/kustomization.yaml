@@ -1,4 +1,5 @@
-# Copies the agent into the volume `agent` of the database's own workloads, which run it in FoundationDB's image: ADR 0033
+# Copies the agent into the volume `agent` of the database's own workloads, which run it in FoundationDB's image:
+# docs/architecture-decisions/database.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The agents start the backup themselves, without a FoundationDBBackup: docs/architecture-decisions/0036
+# The agents start the backup themselves, without a FoundationDBBackup: docs/architecture-decisions/database.md
 apiVersion: apps/v1
 kind: Deployment
 metadata:

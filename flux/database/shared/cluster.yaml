@@ -20,7 +20,8 @@ spec:
           tolerations:
             - { key: dedicated, value: database, effect: NoSchedule }
           # Each node runs one process of each class, so a drained pod waits for its node, and a replacement for the pod that it
-          # replaces. Spread constraints would count a lost zone as empty, and let no pod start in the other zones (ADR 0033).
+          # replaces. Spread constraints would count a lost zone as empty, and let no pod start in the other zones
+          # (docs/architecture-decisions/database.md).
           affinity:
             podAntiAffinity:
               requiredDuringSchedulingIgnoredDuringExecution:

@@ -1,5 +1,5 @@
 //! What an environment needs besides its regions, on a cloud for which `flux inferadb` creates it
-//! without Terraform (ADR 0020).
+//! without Terraform (docs/architecture-decisions/environments.md).
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

@@ -1,5 +1,5 @@
 //! What `flux inferadb` needs from a project on Google Cloud, and Terraform cannot provide without
-//! keeping a secret in its state (ADR 0020).
+//! keeping a secret in its state (docs/architecture-decisions/environments.md).
 
 use clouds_macros::async_trait;
 use zeroize::Zeroizing;

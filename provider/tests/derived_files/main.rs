@@ -1,5 +1,5 @@
 //! What is derived from the provider's schema, so that an attribute is described only once
-//! (ADR 0019). `make docs` writes the files.
+//! (docs/architecture-decisions/environments.md). `make docs` writes the files.
 
 #![allow(
     clippy::panic,

@@ -8,7 +8,8 @@ locals {
   state_bucket_prefix = "inferadb-states-${var.environment}-${data.aws_caller_identity.this.account_id}"
 }
 
-# A region's state is in its own AWS region, so that Terraform works there while another is down (ADR 0021).
+# A region's state is in its own AWS region, so that Terraform works there while another is down
+# (docs/architecture-decisions/environments.md).
 module "state_backend" {
   source   = "../state-backend"
   for_each = var.state_regions

@@ -1,4 +1,4 @@
-# Regions on other clouds have their roles and buckets in AWS too (ADR 0020).
+# Regions on other clouds have their roles and buckets in AWS too (docs/architecture-decisions/environments.md).
 
 locals {
   is_on_aws = var.provider_type == "aws"

@@ -31,7 +31,8 @@ resource "google_secret_manager_secret" "marker" {
   }
 }
 
-# A region's state is in its own cloud region, so that Terraform works there while another is down (ADR 0021).
+# A region's state is in its own cloud region, so that Terraform works there while another is down
+# (docs/architecture-decisions/environments.md).
 resource "google_storage_bucket" "states" {
   for_each = var.state_regions
 

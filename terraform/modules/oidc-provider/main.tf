@@ -62,7 +62,7 @@ resource "aws_s3_bucket_policy" "this" {
     ]
   })
 
-  # Terraform then deletes the policy before it writes a document (ADR 0014).
+  # Terraform then deletes the policy before it writes a document (docs/architecture-decisions/clouds.md).
   lifecycle {
     replace_triggered_by = [aws_s3_object.this]
   }

@@ -1,5 +1,5 @@
 //! An unchanged plan of many clusters makes the calls of one cluster, plus pages, plus those that
-//! the API cannot batch (docs/architecture-decisions/0006).
+//! the API cannot batch (docs/architecture-decisions/provider.md).
 
 use std::collections::BTreeMap;
 

@@ -7,7 +7,8 @@ use serde_json::Value as Json;
 
 use crate::tree::{built_objects, files, read, yaml};
 
-/// A token that can push to one branch can also replace the files of releases (ADR 0024).
+/// A token that can push to one branch can also replace the files of releases
+/// (docs/architecture-decisions/releases.md).
 #[test]
 #[ignore = "needs flux-oracle"]
 fn no_cluster_writes_to_git() {

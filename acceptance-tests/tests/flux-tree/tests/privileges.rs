@@ -1,4 +1,5 @@
-//! Root on a worker has the tokens of its pods. None of them may lead to an admin (ADR 0030).
+//! Root on a worker has the tokens of its pods. None of them may lead to an admin
+//! (docs/architecture-decisions/security.md).
 
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -1,5 +1,5 @@
 //! What the token of each service account can do to other nodes and pods, on a real API server
-//! (ADR 0030).
+//! (docs/architecture-decisions/security.md).
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -48,7 +48,7 @@ const ATTACKS: &[(&str, &str, &str)] = &[
 ];
 
 /// The page that lists the controllers which need such rights.
-const CONTROLLERS: &str = "docs/architecture-decisions/0030-cluster-admins.md";
+const CONTROLLERS: &str = "docs/architecture-decisions/security.md";
 const KUBELET: &str = "kubelet";
 
 struct Cluster {

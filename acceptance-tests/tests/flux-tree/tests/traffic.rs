@@ -171,7 +171,8 @@ fn the_probe_can_reach_every_canary_before_clients_do() {
     }
 }
 
-/// A proxy can get a new rule before its backends, and then answers 500 (ADR 0031).
+/// A proxy can get a new rule before its backends, and then answers 500
+/// (docs/architecture-decisions/apps.md).
 #[test]
 #[ignore = "needs flux-oracle"]
 fn a_release_only_changes_the_weights_of_its_route() {

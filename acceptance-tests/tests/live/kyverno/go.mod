@@ -425,8 +425,8 @@ replace k8s.io/pod-security-admission => github.com/kyverno/pod-security-admissi
 // Kyverno requires this version, which is not approved for use here.
 exclude github.com/sigstore/cosign/v3 v3.1.2
 
-// With these versions, Go would compile Kubernetes' client libraries a second time (ADR 0042). Keep the libraries at the versions
-// of tools/go-modules/kubernetes/go.mod.
+// With these versions, Go would compile Kubernetes' client libraries a second time (docs/architecture-decisions/tests.md). Keep the
+// libraries at the versions of tools/go-modules/kubernetes/go.mod.
 exclude (
 	github.com/go-logr/logr v1.4.4
 	github.com/go-openapi/analysis v0.25.5

@@ -1,6 +1,6 @@
 //! Keeps a continuous backup running, unless the database is a standby. Each start gets a new name,
 //! so a backup never spans two databases or a jump of the commit version
-//! (`docs/architecture-decisions/0036`).
+//! (`docs/architecture-decisions/database.md`).
 //!
 //! A backup only knows versions. So this also notes which version the database had at which time.
 

@@ -20,7 +20,7 @@ spec:
       - uri: { prefix: / }
   analysis:
     # Blue/green, because a page loads scripts that exist only in the version that served it. `sessionAffinity` would lose
-    # requests (ADR 0031).
+    # requests (docs/architecture-decisions/apps.md).
     iterations: 4
     metrics:
       - name: success-percentage

@@ -1,5 +1,5 @@
 # Passes the newest tags to the Kustomization `apps` as variables. Nothing is committed, so staging needs no token that can push
-# (ADR 0024).
+# (docs/architecture-decisions/releases.md).
 apiVersion: fluxcd.controlplane.io/v1
 kind: ResourceSet
 metadata:

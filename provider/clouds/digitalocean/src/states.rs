@@ -1,5 +1,6 @@
 //! Terraform's states in Spaces. Spaces runs on Ceph, which ignores `If-None-Match` in a bucket
-//! with versioning (ceph/ceph#63348). So a state has copies instead of versions (ADR 0020).
+//! with versioning (ceph/ceph#63348). So a state has copies instead of versions
+//! (docs/architecture-decisions/environments.md).
 
 use aws_lc_rs::digest::{SHA256, digest};
 use clouds::{Bucket as _, Result};

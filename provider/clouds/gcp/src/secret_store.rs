@@ -1,7 +1,8 @@
 //! The secrets of an environment in Secret Manager.
 //!
 //! Google replicates them to several regions. A version is added unconditionally, so a writer first
-//! claims the next version number in an annotation, which an etag protects (ADR 0020).
+//! claims the next version number in an annotation, which an etag protects
+//! (docs/architecture-decisions/environments.md).
 
 use std::time::{Duration, SystemTime};
 

@@ -1,5 +1,5 @@
 //! The copy of a cluster's secrets in the cloud's secret store, which takes the place of the one in
-//! the private state (docs/architecture-decisions/0011).
+//! the private state (docs/architecture-decisions/clusters.md).
 //!
 //! It changes only when a rotation is complete. Until then, [`super::secret_sources`] finds the new
 //! CAs in the user data, as it does after a kill.

@@ -1,4 +1,4 @@
-//! The Kubernetes group of a cluster's admins (docs/architecture-decisions/0030).
+//! The Kubernetes group of a cluster's admins (docs/architecture-decisions/security.md).
 
 use serde_json::json;
 use talos::version::TalosVersion;

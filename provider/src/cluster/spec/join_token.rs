@@ -1,4 +1,4 @@
-//! The token with which workers join Kubernetes (docs/architecture-decisions/0030).
+//! The token with which workers join Kubernetes (docs/architecture-decisions/security.md).
 
 use serde_json::json;
 use talos::secrets::SecretsBundle;

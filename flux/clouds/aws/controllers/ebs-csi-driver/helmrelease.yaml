@@ -28,7 +28,7 @@ spec:
       k8sTagClusterId: ${ENVIRONMENT}-${REGION}-${CLUSTER_NAME}
       extraCreateMetadata: true
       enableMetrics: true
-      # It can create volumes for any path of a node (ADR 0030).
+      # It can create volumes for any path of a node (docs/architecture-decisions/security.md).
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       tolerations:

@@ -39,7 +39,7 @@ spec:
     taintNode: true # `SpotNodeInterrupted` reads the taint
     emitKubernetesEvents: true
     enablePrometheusServer: true
-    # It can change every Node (ADR 0030).
+    # It can change every Node (docs/architecture-decisions/security.md).
     nodeSelector:
       node-role.kubernetes.io/control-plane: ""
     tolerations:

@@ -1,4 +1,4 @@
-# Drains a spot node in the two minutes between Google's notice and its shutdown (docs/architecture-decisions/0010).
+# Drains a spot node in the two minutes between Google's notice and its shutdown (docs/architecture-decisions/clusters.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

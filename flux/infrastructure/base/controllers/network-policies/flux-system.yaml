@@ -1,5 +1,5 @@
 # Keep all rules in this one object. Flux applies objects one by one, and a policy with only some of the rules would cut it off
-# before it applies the next one (ADR 0027).
+# before it applies the next one (docs/architecture-decisions/platform.md).
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy
 metadata:

@@ -1,5 +1,6 @@
-# Keep all rules for CoreDNS in this one object: without DNS, Flux cannot download the fix (ADR 0027). Cilium and the cloud
-# controller manager use the host network, to which policies do not apply.
+# Keep all rules for CoreDNS in this one object: without DNS, Flux cannot download the fix
+# (docs/architecture-decisions/platform.md). Cilium and the cloud controller manager use the host network, to which policies do not
+# apply.
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy
 metadata:

@@ -1,4 +1,5 @@
-# What a node can get from the cluster's CA (ADR 0030). It is a List, so that both policies can share their decoder.
+# What a node can get from the cluster's CA (docs/architecture-decisions/security.md). It is a List, so that both policies can share
+# their decoder.
 apiVersion: v1
 kind: List
 items:

@@ -1,5 +1,6 @@
 # Whoever can create and read Secrets in a namespace can have Kubernetes fill one with the token of any service account there.
-# Tailscale's proxies and a hook of Envoy Gateway can, on workers and beside a privileged controller (ADR 0030).
+# Tailscale's proxies and a hook of Envoy Gateway can, on workers and beside a privileged controller
+# (docs/architecture-decisions/security.md).
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,4 +1,5 @@
-# Root on a node has the tokens of its pods. These controllers can make themselves admins, so they stay off the workers (ADR 0030).
+# Root on a node has the tokens of its pods. These controllers can make themselves admins, so they stay off the workers
+# (docs/architecture-decisions/security.md).
 # Those that only staging and production have say so in their own files.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

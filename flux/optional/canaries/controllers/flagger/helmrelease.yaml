@@ -29,7 +29,7 @@ spec:
     noCrossNamespaceRefs: true
     selectorLabels: app.kubernetes.io/name,app
     podPriorityClassName: infrastructure
-    # Its role can read every Secret (ADR 0030).
+    # Its role can read every Secret (docs/architecture-decisions/security.md).
     nodeSelector:
       node-role.kubernetes.io/control-plane: ""
     tolerations:

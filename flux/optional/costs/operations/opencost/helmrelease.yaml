@@ -29,7 +29,7 @@ spec:
   values:
     priorityClassName: background
     opencost:
-      # Its role reaches the API of every kubelet (ADR 0030).
+      # Its role reaches the API of every kubelet (docs/architecture-decisions/security.md).
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       tolerations:

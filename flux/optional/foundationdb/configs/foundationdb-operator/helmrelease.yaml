@@ -43,7 +43,7 @@ spec:
     serviceAccount:
       name: fdb-operator
     priorityClassName: infrastructure
-    # Its role can change every pod and read every Secret in the namespace `inferadb` (ADR 0030).
+    # Its role can change every pod and read every Secret in the namespace `inferadb` (docs/architecture-decisions/security.md).
     nodeSelector:
       node-role.kubernetes.io/control-plane: ""
     tolerations:

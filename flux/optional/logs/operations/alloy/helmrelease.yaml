@@ -1,4 +1,4 @@
-# Collects the logs of its node. It needs no access to the Kubernetes API (ADR 0032).
+# Collects the logs of its node. It needs no access to the Kubernetes API (docs/architecture-decisions/platform.md).
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,4 +1,4 @@
-# They can read every Secret, so they stay off the workers (ADR 0030).
+# They can read every Secret, so they stay off the workers (docs/architecture-decisions/security.md).
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,4 +1,4 @@
-# It can register webhooks that change every object, so it stays off the workers (ADR 0030).
+# It can register webhooks that change every object, so it stays off the workers (docs/architecture-decisions/security.md).
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

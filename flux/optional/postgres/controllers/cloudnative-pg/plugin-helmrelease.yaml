@@ -26,7 +26,7 @@ spec:
     mode: enabled
   values:
     priorityClassName: infrastructure
-    # Its role can read every Secret (ADR 0030).
+    # Its role can read every Secret (docs/architecture-decisions/security.md).
     nodeSelector:
       node-role.kubernetes.io/control-plane: ""
     tolerations:

@@ -28,7 +28,7 @@ spec:
     mode: enabled
   values:
     priorityClassName: background
-    # It can create Jobs in every namespace (ADR 0030).
+    # It can create Jobs in every namespace (docs/architecture-decisions/security.md).
     nodeSelector:
       node-role.kubernetes.io/control-plane: ""
     tolerations:

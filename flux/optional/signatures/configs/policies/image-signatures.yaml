@@ -15,7 +15,8 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [pods, pods/ephemeralcontainers]
   # The API server evaluates this itself, so other pods, such as the database's, never wait for Kyverno.
-  # Nor do the images that a standby has verified in advance, with image-volume-signatures (ADR 0029).
+  # Nor do the images that a standby has verified in advance, with image-volume-signatures
+  # (docs/architecture-decisions/security.md).
   matchConditions:
     - name: starts-an-inferadb-image
       expression: >-

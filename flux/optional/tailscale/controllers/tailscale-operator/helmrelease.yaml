@@ -43,7 +43,7 @@ spec:
       podLabels:
         app.kubernetes.io/name: tailscale-operator
       priorityClassName: infrastructure
-      # It can create privileged pods (ADR 0030).
+      # It can create privileged pods (docs/architecture-decisions/security.md).
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       tolerations:

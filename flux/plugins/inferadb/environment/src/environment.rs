@@ -182,7 +182,7 @@ impl Environment {
     }
 
     /// Returns the Terraform root with the state buckets and the DNS zone. Docker has none, and on
-    /// DigitalOcean the plugin creates them (ADR 0020).
+    /// DigitalOcean the plugin creates them (docs/architecture-decisions/environments.md).
     pub fn account_folder(&self) -> Option<String> {
         self.home()?
             .facts()

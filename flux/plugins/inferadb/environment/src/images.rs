@@ -51,7 +51,8 @@ impl Environment {
     }
 
     /// Returns the images that a region verifies while it is a standby. It starts them without
-    /// another check, or a failover would need the registry and Sigstore (ADR 0029).
+    /// another check, or a failover would need the registry and Sigstore
+    /// (docs/architecture-decisions/security.md).
     pub(crate) fn verified_images(&self) -> Vec<String> {
         if !self.settings().requires_signatures() {
             return Vec::new();

@@ -1,6 +1,7 @@
 //! The public records of an environment whose home has no health checks. They point to the ingress
-//! of the active region, and only `failover` moves them (ADR 0020). The records of an app that the
-//! active region lacks point to the app's own region.
+//! of the active region, and only `failover` moves them
+//! (docs/architecture-decisions/environments.md). The records of an app that the active region
+//! lacks point to the app's own region.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;

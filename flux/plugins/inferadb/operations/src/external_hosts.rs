@@ -1,5 +1,5 @@
 //! The hosts whose DNS records the user keeps. The certificate of each waits until its record
-//! points to the cluster (ADR 0048).
+//! points to the cluster (docs/architecture-decisions/apps.md).
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

@@ -1,4 +1,5 @@
-//! The releases that the installer has put on this machine (ADR 0025). Nothing here downloads one.
+//! The releases that the installer has put on this machine
+//! (docs/architecture-decisions/releases.md). Nothing here downloads one.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};

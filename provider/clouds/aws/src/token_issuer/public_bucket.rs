@@ -1,7 +1,8 @@
 //! The bucket of an issuer. Everybody can read its documents, and it grants nothing else.
 //!
 //! Its policy denies writes to everybody. The provider lifts that while it writes, so a writer must
-//! be able to change the policy, and CloudTrail records that (docs/architecture-decisions/0014).
+//! be able to change the policy, and CloudTrail records that
+//! (docs/architecture-decisions/clouds.md).
 
 use aws_sdk_s3::types::{ObjectOwnership, OwnershipControlsRule, PublicAccessBlockConfiguration};
 use clouds::policy::is_same;

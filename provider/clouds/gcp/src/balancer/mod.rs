@@ -1,5 +1,5 @@
 //! Proxy load balancers. Talos cannot be behind passthrough ones
-//! (docs/architecture-decisions/0018).
+//! (docs/architecture-decisions/clouds.md).
 //!
 //! A load balancer has one address, and an instance group in each zone. Each of its ports has a
 //! forwarding rule, a proxy, a backend service and a health check. [`parts`] defines them, and

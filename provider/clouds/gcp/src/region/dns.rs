@@ -2,7 +2,7 @@
 //! before it is created.
 //!
 //! Regions with `failover` share one record set. Each changes only its own target in it, and Cloud
-//! DNS refuses a change if another region's came first (ADR 0018).
+//! DNS refuses a change if another region's came first (docs/architecture-decisions/clouds.md).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,6 @@
 //! Tells the admission policy `node-certificates` which names a join token can get a kubelet
-//! certificate for (docs/architecture-decisions/0030). Without the policy, the labels do nothing.
+//! certificate for (docs/architecture-decisions/security.md). Without the policy, the labels do
+//! nothing.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Checks of Talos' disk encryption (docs/architecture-decisions/0011).
+//! Checks of Talos' disk encryption (docs/architecture-decisions/clusters.md).
 
 use clouds::ProviderType;
 use tf_provider::{Diagnostic, Diagnostics, path};

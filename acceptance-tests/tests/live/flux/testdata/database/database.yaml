@@ -1,4 +1,4 @@
-# Nine servers must fit on two cores: ADR 0043
+# Nine servers must fit on two cores: docs/architecture-decisions/tests.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -16,7 +16,7 @@ spec:
     spec:
       serviceAccountName: pod-identity-webhook
       priorityClassName: system-cluster-critical
-      # It can change new pods (ADR 0030).
+      # It can change new pods (docs/architecture-decisions/security.md).
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       tolerations:

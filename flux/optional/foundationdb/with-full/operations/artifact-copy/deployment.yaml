@@ -18,7 +18,7 @@ spec:
     spec:
       serviceAccountName: artifact-copy
       priorityClassName: service
-      # Flux applies what it saves (ADR 0030).
+      # Flux applies what it saves (docs/architecture-decisions/security.md).
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       tolerations:

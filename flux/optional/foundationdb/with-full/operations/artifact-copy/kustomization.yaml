@@ -1,5 +1,5 @@
 # Keeps Flux' artifact in a ConfigMap. A new pod of source-controller starts from it, so Flux works without the Git host
-# (ADR 0034).
+# (docs/architecture-decisions/database.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

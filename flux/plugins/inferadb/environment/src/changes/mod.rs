@@ -1,4 +1,5 @@
-//! The way from what is deployed to what an environment's file says (ADR 0044).
+//! The way from what is deployed to what an environment's file says
+//! (docs/architecture-decisions/environments.md).
 //!
 //! Each region has `deployed_values`, from which its cluster's folder is generated. `keys`
 //! compares these values with the file, and `refusals` judges the differences. `region_change` sums

@@ -148,7 +148,7 @@ fn bucket_token(layers: &Layers<'_>) -> Option<Json> {
 }
 
 /// Holds back a certificate until the plugin has seen the host's record. cert-manager's resolver
-/// would keep an earlier answer (ADR 0048).
+/// would keep an earlier answer (docs/architecture-decisions/apps.md).
 fn wait_for_record(host: &str) -> [(&'static [&'static str], Json); 2] {
     let is_checked = format!("'{DNS_CHECKED}' in self.metadata.annotations");
     let dependencies = json!([

@@ -1,4 +1,5 @@
-//! The clouds that can have an environment's states, secrets, DNS zone and buckets (ADR 0020).
+//! The clouds that can have an environment's states, secrets, DNS zone and buckets
+//! (docs/architecture-decisions/environments.md).
 //!
 //! Start with the trait in `api`. Each home implements it in one file.
 

@@ -2,7 +2,8 @@
 //!
 //! Each takes its type, its description and its default from `attributes.json`, which `make docs`
 //! derives from the provider. The lists here say which attributes are keys, and how each may
-//! change. An attribute that is not listed is an unknown key (ADR 0019).
+//! change. An attribute that is not listed is an unknown key
+//! (docs/architecture-decisions/environments.md).
 
 use std::sync::LazyLock;
 

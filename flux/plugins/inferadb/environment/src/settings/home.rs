@@ -1,4 +1,5 @@
-//! The cloud that has an environment's states, secrets, DNS zone and buckets (ADR 0020).
+//! The cloud that has an environment's states, secrets, DNS zone and buckets
+//! (docs/architecture-decisions/environments.md).
 
 use std::fmt;
 

@@ -1,7 +1,7 @@
 //! Generates the Terraform roots of an environment: one for its account, and one for each region.
 //!
-//! No root reads the state of another, so each works while the others' AWS regions are down (ADR
-//! 0021). Start with `region`.
+//! No root reads the state of another, so each works while the others' AWS regions are down
+//! (docs/architecture-decisions/environments.md). Start with `region`.
 
 mod account;
 mod backend;

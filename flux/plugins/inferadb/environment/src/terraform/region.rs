@@ -124,7 +124,7 @@ fn patches(environment: &Environment, region: &Region) -> Body {
 }
 
 /// Two routers in different zones. They also relay the replication, for which they need public
-/// addresses (ADR 0034).
+/// addresses (docs/architecture-decisions/database.md).
 fn routers(environment: &Environment, region: &Region, network: PrivateNetwork) -> Body {
     let subnets = network.router_subnets;
     let mut subnet_ids = Body::new();

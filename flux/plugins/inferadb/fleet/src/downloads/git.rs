@@ -1,4 +1,4 @@
-//! Fetches one commit over Git's HTTP protocol (ADR 0040):
+//! Fetches one commit over Git's HTTP protocol (docs/architecture-decisions/plugin.md):
 //! <https://git-scm.com/docs/http-protocol#_smart_clients>
 //!
 //! The plugin sends both requests itself. The program git only unpacks the answer, without a

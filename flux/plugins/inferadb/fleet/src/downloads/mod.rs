@@ -1,4 +1,5 @@
-//! Downloads what a repository refers to: Git and OCI sources, charts, and single files (ADR 0040).
+//! Downloads what a repository refers to: Git and OCI sources, charts, and single files
+//! (docs/architecture-decisions/plugin.md).
 //!
 //! Every request goes through `RepositoryClient`, and no other program gets the network. Within one
 //! command, each name is looked up once, so that both revisions of a `diff` see the same branch, tag

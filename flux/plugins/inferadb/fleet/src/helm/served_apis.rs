@@ -201,7 +201,8 @@ const PRELUDE: &str = r#"
 "#;
 
 /// Returns a chart that sees only the `count` APIs of `--api-versions`. Helm puts them after every
-/// version that Kubernetes ever had, and has no option to remove those (ADR 0038).
+/// version that Kubernetes ever had, and has no option to remove those
+/// (docs/architecture-decisions/plugin.md).
 pub(super) fn hide_defaults(chart: &Tree, count: usize) -> Tree {
     // The replacement for `KubeVersion` has its fields, but prints differently.
     let prints_version = |text: &str| {

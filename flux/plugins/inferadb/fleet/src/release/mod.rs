@@ -2,7 +2,7 @@
 //!
 //! A commit or a digest identifies the content, so it is downloaded once and cached for good. The
 //! repository names the URL, so `downloads` has the rules for it, unless the user has named it too
-//! (`trusted`, ADR 0040).
+//! (`trusted`, docs/architecture-decisions/plugin.md).
 
 mod trusted;
 

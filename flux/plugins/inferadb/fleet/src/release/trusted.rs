@@ -17,7 +17,8 @@ pub fn description_file() -> std::io::Result<PathBuf> {
     Ok(program.with_file_name(DESCRIPTION))
 }
 
-/// Returns the folders in which the installer keeps releases (ADR 0025).
+/// Returns the folders in which the installer keeps releases
+/// (docs/architecture-decisions/releases.md).
 pub fn installed_folders() -> Vec<PathBuf> {
     let home = path_from_env("INFERADB_HOME")
         .or_else(|| Some(std::env::home_dir()?.join(".local/share/inferadb")));

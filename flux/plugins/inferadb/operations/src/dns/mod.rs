@@ -1,5 +1,5 @@
 //! What the internet's DNS says right now. A resolver would keep the answer from before a change
-//! for hours, so it is only asked where the servers are (ADR 0048).
+//! for hours, so it is only asked where the servers are (docs/architecture-decisions/apps.md).
 //!
 //! `authority` follows the referrals to the servers of a zone, and `query` asks one server.
 

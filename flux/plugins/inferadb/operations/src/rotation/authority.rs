@@ -1,5 +1,5 @@
 //! The versions through which the database's CA goes, so that old and new pods always trust each
-//! other (docs/architecture-decisions/0033).
+//! other (docs/architecture-decisions/database.md).
 //!
 //! cert-manager gives each pod one root to trust, so the two CAs cannot overlap in a bundle. They
 //! certify each other instead:

@@ -15,7 +15,7 @@ use crate::process::blocking;
 /// configuration.
 const MIRROR: &str = "terraform.d/plugins";
 /// The script that Terraform runs as the provider. The installer uses the same one, so that both
-/// have the same checksum (ADR 0025).
+/// have the same checksum (docs/architecture-decisions/releases.md).
 const LAUNCHER: &str = include_str!("../../../../../../provider/package/launcher.sh");
 
 const MODULES: &str = ".terraform/modules";

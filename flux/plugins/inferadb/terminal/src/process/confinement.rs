@@ -1,5 +1,5 @@
 //! Confines a program with [Landlock](https://landlock.io): it can read one folder, write nothing,
-//! start no other program, and open no TCP connection (ADR 0040).
+//! start no other program, and open no TCP connection (docs/architecture-decisions/plugin.md).
 
 use std::path::Path;
 use std::process::{Child, Command};

@@ -61,7 +61,7 @@ fn each_key_that_passes_through_has_an_attribute_and_a_rule_for_changes() {
     assert!(count > 30, "{count}");
 }
 
-/// ADR 0019 has the reasons.
+/// docs/architecture-decisions/environments.md has the reasons.
 #[test]
 fn refuses_the_attributes_that_it_withholds() {
     let at_the_top = [

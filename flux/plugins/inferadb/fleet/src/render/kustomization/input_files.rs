@@ -3,7 +3,7 @@
 //!
 //! A confined kustomize cannot read other files, whatever is missed here. One that is not confined
 //! only runs if every reference is resolved, and gets each file with references as the plugin has
-//! parsed it (ADR 0040).
+//! parsed it (docs/architecture-decisions/plugin.md).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! Lets the data leave the nodes that a smaller pool `database` loses.
 //!
 //! Terraform chooses the nodes. FoundationDB's operator would choose other processes by their IDs,
-//! so the preparation names the processes on Terraform's nodes (ADR 0033).
+//! so the preparation names the processes on Terraform's nodes
+//! (docs/architecture-decisions/database.md).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

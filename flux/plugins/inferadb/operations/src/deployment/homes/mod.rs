@@ -1,5 +1,6 @@
-//! What the plugin does for a home besides running Terraform (ADR 0020). Each function here decides
-//! for every home, and the other files have one each.
+//! What the plugin does for a home besides running Terraform
+//! (docs/architecture-decisions/environments.md). Each function here decides for every home, and
+//! the other files have one each.
 
 mod aws;
 mod digitalocean;

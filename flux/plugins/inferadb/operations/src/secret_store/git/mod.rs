@@ -1,5 +1,6 @@
 //! The store of a home that has none: a SOPS file for each key, on the branch that the clusters
-//! sync (ADR 0020). The user's checkout is never read, so an old one cannot bring back a secret.
+//! sync (docs/architecture-decisions/environments.md). The user's checkout is never read, so an old
+//! one cannot bring back a secret.
 
 mod files;
 

@@ -16,7 +16,7 @@ use crate::workspace::Workspace;
 
 const DOMAIN: &str = "inferadb.svc.cluster.local";
 /// Without a delay between the regions, the DR agents would commit as fast as the CPU allows. See
-/// ADR 0043.
+/// docs/architecture-decisions/tests.md.
 const SERVER_KNOBS: &str = "--knob-commit-transaction-batch-interval-min=0.1 \
                             --knob-commit-transaction-batch-interval-max=0.1 \
                             --knob-metric-update-rate=0.5 --knob-run-loop-profiling-interval=0";
