@@ -23,14 +23,14 @@ pub(super) fn find(text: &str, path: &str) -> Result<Vec<Range<usize>>> {
     for event in Parser::new_from_str(text) {
         let (event, span) = event?;
         match event {
-            Event::MappingStart(..) => parents.push(Parent::Mapping { key: None }),
-            Event::SequenceStart(..) => parents.push(Parent::Sequence),
-            Event::MappingEnd | Event::SequenceEnd => {
+            Event::MappingStart { .. } => parents.push(Parent::Mapping { key: None }),
+            Event::SequenceStart { .. } => parents.push(Parent::Sequence),
+            Event::MappingEnd { .. } | Event::SequenceEnd { .. } => {
                 parents.pop();
                 end_value(&mut parents);
             }
-            Event::Alias(_) => end_value(&mut parents),
-            Event::Scalar(value, style, ..) => {
+            Event::Alias { .. } => end_value(&mut parents),
+            Event::Scalar { value, style, .. } => {
                 if let Some(Parent::Mapping { key: key @ None }) = parents.last_mut() {
                     *key = Some(value.into_owned());
                     continue;
@@ -42,7 +42,7 @@ pub(super) fn find(text: &str, path: &str) -> Result<Vec<Range<usize>>> {
                     let start = range.start
                         + usize::from(matches!(
                             style,
-                            ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted
+                            ScalarStyle::SingleQuoted { .. } | ScalarStyle::DoubleQuoted { .. }
                         ));
                     let range = start..start + value.len();
                     let is_literal = text.get(range.clone()) == Some(&*value);

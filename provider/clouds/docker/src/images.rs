@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use backon::{ExponentialBuilder, Retryable};
-use bollard::query_parameters::CreateImageOptions;
+use bollard::query_parameters::{CreateImageOptions, InspectImageOptions};
 use clouds::docker::images::TALOS;
 use clouds::{Error, Image, Result};
 use futures_util::StreamExt;
@@ -66,7 +66,11 @@ async fn exists(docker: &Docker, image: &str) -> Result<bool> {
             &format!("image `{image}`"),
             |client| {
                 let image = image.to_owned();
-                async move { client.inspect_image(&image).await }
+                async move {
+                    client
+                        .inspect_image(&image, None::<InspectImageOptions>)
+                        .await
+                }
             },
         )
         .await;

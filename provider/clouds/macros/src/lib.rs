@@ -63,7 +63,7 @@ struct ElidedLifetimes;
 
 impl VisitMut for ElidedLifetimes {
     fn visit_receiver_mut(&mut self, receiver: &mut syn::Receiver) {
-        if let Some((_, lifetime)) = &mut receiver.reference {
+        if let syn::ReceiverKind::Reference(_, lifetime, _) = &mut receiver.kind {
             lifetime.get_or_insert(parse_quote!('call));
         }
         visit_mut::visit_receiver_mut(self, receiver);

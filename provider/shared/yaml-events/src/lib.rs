@@ -191,13 +191,19 @@ impl<'t> Events<'t> {
             };
             let line = span.start.line();
             return Ok(match event {
-                Parsed::StreamEnd => (line, Event::End, 0),
-                Parsed::DocumentStart(..) => {
+                Parsed::StreamEnd { .. } => (line, Event::End, 0),
+                Parsed::DocumentStart { .. } => {
                     self.anchors.clear();
                     self.recorded.clear();
                     (line, Event::Document, 0)
                 }
-                Parsed::Scalar(text, style, anchor, tag) => {
+                Parsed::Scalar {
+                    value: text,
+                    style,
+                    anchor_id: anchor,
+                    tag,
+                    ..
+                } => {
                     // `!!merge <<` is a merge key too.
                     let is_merge_key =
                         text == "<<" && tag.as_ref().is_some_and(|tag| is_core_type(tag, "merge"));
@@ -210,24 +216,24 @@ impl<'t> Events<'t> {
                         line,
                         Event::Scalar(Scalar {
                             text,
-                            plain: style == ScalarStyle::Plain,
+                            plain: matches!(style, ScalarStyle::Plain { .. }),
                             tag,
                         }),
                         anchor,
                     )
                 }
-                Parsed::SequenceStart(_, anchor, tag) => {
+                Parsed::SequenceStart { anchor_id, tag, .. } => {
                     core_tag(tag.as_deref(), line)?;
-                    (line, Event::List, anchor)
+                    (line, Event::List, anchor_id)
                 }
-                Parsed::MappingStart(_, anchor, tag) => {
+                Parsed::MappingStart { anchor_id, tag, .. } => {
                     core_tag(tag.as_deref(), line)?;
-                    (line, Event::Map, anchor)
+                    (line, Event::Map, anchor_id)
                 }
-                Parsed::SequenceEnd => (line, Event::ListEnd, 0),
-                Parsed::MappingEnd => (line, Event::MapEnd, 0),
-                Parsed::Alias(anchor) => {
-                    let event = self.start_alias(anchor, line)?;
+                Parsed::SequenceEnd { .. } => (line, Event::ListEnd, 0),
+                Parsed::MappingEnd { .. } => (line, Event::MapEnd, 0),
+                Parsed::Alias { anchor_id, .. } => {
+                    let event = self.start_alias(anchor_id, line)?;
                     (line, event, 0)
                 }
                 _ => continue,

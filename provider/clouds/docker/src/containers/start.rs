@@ -33,7 +33,7 @@ pub(crate) async fn start(docker: &Docker, object: &str, id: &str) -> Result<Sta
         })
         .await;
     match started {
-        Ok(()) => Ok(Start::Ok),
+        Ok(_) => Ok(Start::Ok),
         // It was deleted, which the next read shows.
         Err(failure) if failure.is_not_found() => Ok(Start::Ok),
         Err(failure) if is_port_in_use(&failure) => Ok(Start::PortInUse(failure.message)),
