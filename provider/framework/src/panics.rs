@@ -50,9 +50,7 @@ pub(crate) fn catch_panic_sync<T>(
 
 fn diagnostic(description: &str, payload: &(dyn Any + Send)) -> Diagnostic {
     let location = LAST_LOCATION.with(|last| last.borrow_mut().take());
-    let location = location
-        .map(|location| format!(" at {location}"))
-        .unwrap_or_default();
+    let location = location.map_or_default(|location| format!(" at {location}"));
     Diagnostic::error("The provider crashed")
         .detail(format!(
             "{description} panicked{location}: {}.",

@@ -98,7 +98,7 @@ fn answer(message: &Message) -> Result<Reply> {
                 name,
                 address,
             } = it;
-            let address = address.map(|it| it.to_string()).unwrap_or_default();
+            let address = address.map_or_default(|it| it.to_string());
             fs::write("record", format!("{location} {zone} {name} {address}\n"))?;
             it.reply(())
         }

@@ -168,8 +168,7 @@ impl Sandbox {
             .aws
             .credentials()
             .get(account)
-            .map(|known| known.access_key_id.clone())
-            .unwrap_or_default();
+            .map_or_default(|known| known.access_key_id.clone());
         [
             ("AWS_ENDPOINT_URL", self.aws.endpoint()),
             ("AWS_ACCESS_KEY_ID", key),
@@ -272,8 +271,7 @@ impl Sandbox {
             .aws
             .credentials()
             .first()
-            .map(|known| known.account.clone())
-            .unwrap_or_default();
+            .map_or_default(|known| known.account.clone());
         let (code, message) = aws::denial(service, &format!("{service}:{action}"), &account);
         let fault = Fault::Refuse {
             code: code.to_owned(),

@@ -109,7 +109,7 @@ fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
 }
 
 fn describe(text: Option<&clap::builder::StyledStr>) -> String {
-    text.map(ToString::to_string).unwrap_or_default()
+    text.map_or_default(ToString::to_string)
 }
 
 fn with_prefix(candidates: impl IntoIterator<Item = (String, String)>, prefix: &str) -> Candidates {

@@ -78,7 +78,7 @@ impl Imports {
     }
 
     async fn write(&self, import: &Import) -> Result<()> {
-        let id = import.id.map(|id| id.to_string()).unwrap_or_default();
+        let id = import.id.map_or_default(|id| id.to_string());
         self.bucket
             .put(&self.key(import), id.as_bytes(), None)
             .await

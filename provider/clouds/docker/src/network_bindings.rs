@@ -138,8 +138,7 @@ pub(crate) fn published_ports(container: &Container) -> Vec<(u16, u16)> {
     let text = container
         .labels
         .get(PUBLISHED)
-        .map(String::as_str)
-        .unwrap_or_default();
+        .map_or_default(String::as_str);
     text.split(',')
         .filter_map(|pair| pair.split_once('='))
         .filter_map(|(a, b)| Some((a.parse().ok()?, b.parse().ok()?)))

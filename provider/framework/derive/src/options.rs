@@ -51,11 +51,7 @@ impl Options {
     }
 
     fn parse_option(&mut self, meta: &ParseNestedMeta<'_>, kind: Kind) -> syn::Result<()> {
-        let name = meta
-            .path
-            .get_ident()
-            .map(ToString::to_string)
-            .unwrap_or_default();
+        let name = meta.path.get_ident().map_or_default(ToString::to_string);
         match (kind, name.as_str()) {
             (Kind::Attribute, "required") => self.required = true,
             (Kind::Attribute, "optional") => self.optional = true,

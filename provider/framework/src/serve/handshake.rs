@@ -91,9 +91,7 @@ pub(super) fn reattach_config(address: &str, socket: &Path, pid: u32) -> String 
 /// Returns the instructions for users who start the program themselves. `provider_usage` is
 /// [`Provider::USAGE`](crate::Provider::USAGE).
 pub(super) fn usage(provider_name: &str, provider_usage: Option<&str>) -> String {
-    let provider_usage = provider_usage
-        .map(|text| format!("{text}\n\n"))
-        .unwrap_or_default();
+    let provider_usage = provider_usage.map_or_default(|text| format!("{text}\n\n"));
     format!(
         "This program is the Terraform provider `{provider_name}`. Terraform or OpenTofu starts it.\n\n\
          {provider_usage}To use your own build, add its directory to `dev_overrides` in the CLI configuration:\n\

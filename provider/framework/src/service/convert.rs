@@ -98,9 +98,7 @@ pub(super) fn encode_diagnostics<P: Provider>(
 }
 
 fn bug_detail(detail: &str, issues_url: Option<&str>) -> String {
-    let location = issues_url
-        .map(|url| format!(" at {url}"))
-        .unwrap_or_default();
+    let location = issues_url.map_or_default(|url| format!(" at {url}"));
     format!("{detail}\n\nThis is a bug in the provider. Please report it{location}.")
         .trim_start()
         .to_owned()

@@ -97,9 +97,7 @@ impl S3Bucket {
             .request("s3:GetBucketLifecycleConfiguration", Method::GET)
             .query("lifecycle", "");
         let lifecycle: Option<Lifecycle> = if_exists(request.read("LifecycleConfiguration").await)?;
-        Ok(lifecycle
-            .map(|lifecycle| lifecycle.rules)
-            .unwrap_or_default())
+        Ok(lifecycle.map_or_default(|lifecycle| lifecycle.rules))
     }
 
     pub(crate) async fn delete_lifecycle_rules(&self) -> Result<()> {
@@ -143,8 +141,7 @@ impl S3Bucket {
             let entry = |(key, version): &(String, Option<String>)| {
                 let version = version
                     .as_ref()
-                    .map(|id| format!("<VersionId>{}</VersionId>", escape(id)))
-                    .unwrap_or_default();
+                    .map_or_default(|id| format!("<VersionId>{}</VersionId>", escape(id)));
                 format!("<Object><Key>{}</Key>{version}</Object>", escape(key))
             };
             let content = format!(

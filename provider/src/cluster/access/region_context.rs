@@ -117,8 +117,7 @@ pub(crate) async fn usable_zones(
             .machine_type(name)
             .await
             .map_err(failed)?
-            .map(|it| it.zones)
-            .unwrap_or_default();
+            .map_or_default(|it| it.zones);
         offered.retain(|zone| {
             of_region.contains(zone) && (node.zones.is_empty() || node.zones.contains(zone))
         });

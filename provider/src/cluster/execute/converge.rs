@@ -264,9 +264,7 @@ async fn observe(
         .then_some(&operation.kubernetes),
         booting,
         saved_nodes,
-        zones: previous
-            .map(|facts| facts.zones.clone())
-            .unwrap_or_default(),
+        zones: previous.map_or_default(|facts| facts.zones.clone()),
     };
     let (mut facts, _) = survey.read().await;
     // Once a node was ready, the cluster has a CNI. If an outage made the apply forget that, it

@@ -19,7 +19,7 @@ pub(crate) struct DiskWrite {
 
 /// Returns the claims that a node does not have yet.
 pub(crate) fn new_claims(running: Option<&MachineConfig>, next: &MachineConfig) -> Vec<DiskClaim> {
-    let existing = running.map(MachineConfig::disk_claims).unwrap_or_default();
+    let existing = running.map_or_default(MachineConfig::disk_claims);
     let mut claims = next.disk_claims();
     claims.retain(|claim| !existing.contains(claim));
     claims

@@ -398,9 +398,7 @@ impl Comparison<'_> {
     fn group(&self, facts: &GroupFacts) -> Result<planner::Group, Diagnostics> {
         let desired = self.spec.groups.get(&facts.pool);
         let revisions = revisions(self.spec, self.keyring, &facts.pool)?;
-        let types = desired
-            .map(|desired| desired.machine_types(self.spec.cloud()))
-            .unwrap_or_default();
+        let types = desired.map_or_default(|desired| desired.machine_types(self.spec.cloud()));
         let trust = |(revision, machine_type): &(String, String)| {
             revisions
                 .get(revision)

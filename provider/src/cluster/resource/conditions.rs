@@ -263,7 +263,7 @@ fn api_url(cluster: &ExistingCluster) -> String {
         .iter()
         .find(|machine| machine.role == MachineRole::ControlPlane);
     let ip = node.and_then(|machine| machine.public_ip.or(machine.private_ip));
-    endpoint(&ip.map(|ip| ip.to_string()).unwrap_or_default())
+    endpoint(&ip.map_or_default(|ip| ip.to_string()))
 }
 
 /// The nodes of groups come and go, so only a group with fewer ready nodes than its minimum is a

@@ -108,9 +108,7 @@ impl Resource for ClusterResource {
             prior,
             plan,
         );
-        let known = private
-            .map(|private| private.machines.clone())
-            .unwrap_or_default();
+        let known = private.map_or_default(|private| private.machines.clone());
         plan::listed::prepare(cx, Some((prior, &known)), plan).await?;
         let mut approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
         let planned = Box::pin(plan::erasures::plan(cx, Some((prior, private)), plan)).await?;

@@ -185,9 +185,7 @@ pub(super) async fn read(
     let serving = region.filter(|_| cluster.allows_ingress);
     let listed = Listed {
         cloud,
-        targets: &serving
-            .map(|region| region.ingress_targets)
-            .unwrap_or_default(),
+        targets: &serving.map_or_default(|region| region.ingress_targets),
         machines: &existing,
         groups: &groups,
     };

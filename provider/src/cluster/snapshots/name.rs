@@ -47,13 +47,11 @@ impl SnapshotVersions {
         let talos = self
             .talos
             .as_ref()
-            .map(|version| format!("-{version}"))
-            .unwrap_or_default();
+            .map_or_default(|version| format!("-{version}"));
         let kubernetes = self
             .kubernetes
             .as_ref()
-            .map(|version| format!("{KUBERNETES}{version}"))
-            .unwrap_or_default();
+            .map_or_default(|version| format!("{KUBERNETES}{version}"));
         format!(
             "{year:04}{month:02}{day:02}T{hour:02}{minute:02}{second:02}Z{talos}{kubernetes}{EXTENSION}"
         )

@@ -294,8 +294,7 @@ impl<'a> ConfigGenerator<'a> {
                 .cluster
                 .pod_cidrs
                 .first()
-                .map(ToString::to_string)
-                .unwrap_or_default(),
+                .map_or_default(ToString::to_string),
         };
         let of_cloud = self
             .input

@@ -45,8 +45,7 @@ impl SnapshotSettings {
             prefix: block
                 .prefix
                 .as_str()
-                .map(|prefix| format!("{}/", prefix.trim_end_matches('/')))
-                .unwrap_or_default(),
+                .map_or_default(|prefix| format!("{}/", prefix.trim_end_matches('/'))),
             keep: block
                 .keep
                 .known()

@@ -149,11 +149,7 @@ impl<'a> StateRecorder<'a> {
 
     fn change_nodes(&self, change: impl FnOnce(&mut BTreeMap<String, Value<Node>>)) {
         self.update(|model, _| {
-            let mut nodes = model
-                .nodes
-                .known_mut()
-                .map(std::mem::take)
-                .unwrap_or_default();
+            let mut nodes = model.nodes.known_mut().map_or_default(std::mem::take);
             change(&mut nodes);
             model.nodes = nodes.into();
         });

@@ -95,7 +95,7 @@ impl Client {
     ) -> Result<Self, Error> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let verifier = PinnedKey {
-            fingerprint: fingerprint.map(OnceLock::from).unwrap_or_default(),
+            fingerprint: fingerprint.map_or_default(OnceLock::from),
             algorithms: provider.signature_verification_algorithms,
         };
         let mut config = ClientConfig::builder_with_provider(provider)

@@ -431,10 +431,7 @@ impl From<corev1::Node> for Node {
                 .flatten()
                 .any(|taint| taint.key == UNINITIALIZED_TAINT),
             internal_ips,
-            kubelet_version: status
-                .node_info
-                .map(|info| info.kubelet_version)
-                .unwrap_or_default(),
+            kubelet_version: status.node_info.map_or_default(|info| info.kubelet_version),
             labels: node.metadata.labels.unwrap_or_default(),
             name: node.metadata.name.unwrap_or_default(),
             uid: node.metadata.uid.unwrap_or_default(),

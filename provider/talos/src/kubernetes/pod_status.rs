@@ -77,7 +77,7 @@ impl KubernetesClient {
             .await?;
         let static_pod = |pod: corev1::Pod| StaticPod {
             versions: PodVersions::from_annotations(pod.metadata.annotations.unwrap_or_default()),
-            status: pod.status.map(PodStatus::from).unwrap_or_default(),
+            status: pod.status.map_or_default(PodStatus::from),
         };
         let pods = pods.into_iter().filter(is_static);
         Ok(pods

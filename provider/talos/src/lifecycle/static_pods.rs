@@ -37,7 +37,7 @@ impl Operation<'_> {
     pub async fn wait_for_static_pods(&self, node: &str) -> Result<(), Error> {
         let started = Instant::now();
         let names = self.node_names(&[node.to_owned()]).await?;
-        let name = names.get(node).map(String::as_str).unwrap_or_default();
+        let name = names.get(node).map_or_default(String::as_str);
         let client = &self.talos.node(node);
         let operation = &self.with_deadline(self.deadline.min(started + TIMEOUT));
         let wait = operation.wait_until(STEP, || async move {

@@ -127,8 +127,7 @@ impl Schema {
         TABLE
             .types
             .get(type_name)
-            .map(Vec::as_slice)
-            .unwrap_or_default()
+            .map_or_default(Vec::as_slice)
             .iter()
             .filter(move |field| self.has(field))
             .map(|field| (field.name.as_str(), field.expression.as_str()))

@@ -222,7 +222,7 @@ impl Element {
 
     /// Returns the text of a child, or an empty string if it does not exist.
     pub fn text_of(&self, name: &str) -> &str {
-        self.child(name).map(Self::text).unwrap_or_default()
+        self.child(name).map_or_default(Self::text)
     }
 
     /// Sets the text of a child. Adds the child if it does not exist.

@@ -65,10 +65,7 @@ impl Deployed {
         let mut applied = read_applied(tree, name, values)?;
         let is_new = applied.is_empty() && !settings.regions.iter().any(has_cluster);
         let roles = read(tree, &roles_file(name), is_new)?.unwrap_or_else(|| Roles {
-            active_region: permanent()
-                .next()
-                .map(|it| it.name.clone())
-                .unwrap_or_default(),
+            active_region: permanent().next().map_or_default(|it| it.name.clone()),
             held_images: Vec::new(),
         });
         let Some(active) = permanent().find(|region| region.name == roles.active_region) else {

@@ -92,7 +92,7 @@ impl Environment {
     /// Returns the values that a region still uses, or already does, beside its deployed values.
     pub fn overlap(&self, region: &str) -> Overlap {
         let current = self.deployed.applied.get(region);
-        current.map(|it| it.overlap.clone()).unwrap_or_default()
+        current.map_or_default(|it| it.overlap.clone())
     }
 
     /// Returns the time before which a shorter retention may have deleted a region's backups, in

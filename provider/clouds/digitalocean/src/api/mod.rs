@@ -123,7 +123,7 @@ impl Api {
         path: &str,
         body: Option<&Json>,
     ) -> Called<Json> {
-        let body = Bytes::from(body.map(Json::to_string).unwrap_or_default());
+        let body = Bytes::from(body.map_or_default(Json::to_string));
         let mut poll = Poll::new(CHANGE_TIMEOUT, LONGEST_PAUSE);
         loop {
             match self

@@ -129,9 +129,7 @@ async fn describe(
         anchor_id: anchor.id.clone(),
         api_firewall_id: String::new(),
         public_api: None,
-        api_load_balancer_id: api
-            .map(|container| container.name.clone())
-            .unwrap_or_default(),
+        api_load_balancer_id: api.map_or_default(|container| container.name.clone()),
         api_address: api
             .and_then(|container| host_port(container, KUBERNETES_API_PORT))
             .unwrap_or_default(),

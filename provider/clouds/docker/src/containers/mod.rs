@@ -111,8 +111,7 @@ pub(crate) async fn ensure(docker: &Docker, spec: &ContainerSpec) -> Result<Cont
             }
             Start::AddressInUse if existing.state == State::Stopped || spec.binding.is_some() => {
                 let address = network_bindings::address(&existing)
-                    .map(|address| address.to_string())
-                    .unwrap_or_default();
+                    .map_or_default(|address| address.to_string());
                 return Err(Error::Failed {
                     operation: START,
                     object: spec.object.clone(),

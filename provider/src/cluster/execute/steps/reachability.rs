@@ -128,7 +128,7 @@ async fn suspect_allow_list(run: &Run<'_>, operation: &Operation<'_>, machines: 
 fn unreachable(run: &Run<'_>, machine: &Machine, address: &str) -> Diagnostic {
     let region = &run.region_context.region;
     let host = address.split('/').next().unwrap_or_default();
-    let network = region.cidr.map(|cidr| cidr.to_string()).unwrap_or_default();
+    let network = region.cidr.map_or_default(|cidr| cidr.to_string());
     let next_step = if run.cluster.public_api == Some(true) {
         "Add the address that Terraform connects from to `talos_api_allowed_cidrs` and \
          `kubernetes_api_allowed_cidrs`."

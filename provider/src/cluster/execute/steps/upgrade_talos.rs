@@ -260,9 +260,7 @@ pub(crate) fn check_running_configs(cx: &Context<'_>) -> Result<(), Diagnostics>
             .as_ref()
             .filter(|talos| talos.version < *version)
             .and_then(|_| node.facts.config());
-        let refused = config
-            .map(|config| reserved_arguments(&config, version))
-            .unwrap_or_default();
+        let refused = config.map_or_default(|config| reserved_arguments(&config, version));
         if let Some(refused) = refused.first() {
             let summary = format!(
                 "The machine config of node `{}` has a command-line argument that Talos \

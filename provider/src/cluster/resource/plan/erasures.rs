@@ -46,7 +46,7 @@ pub(in crate::cluster::resource) async fn plan(
         }
     }
     let private = prior.and_then(|(_, private)| private);
-    let recorded = private.map(|it| it.machines.listed()).unwrap_or_default();
+    let recorded = private.map_or_default(|it| it.machines.listed());
     let inventory: Vec<InventoryEntry> = recorded.iter().map(|(entry, _)| entry.clone()).collect();
     let mut blocks = plan.machine_blocks();
     let names: BTreeSet<String> = blocks.iter().filter_map(|it| it.node.clone()).collect();
@@ -143,9 +143,7 @@ pub(in crate::cluster::resource) fn plan_destroy(
     private: Option<&ClusterPrivate>,
     prior: &ClusterModel,
 ) -> Erasures {
-    let recorded = private
-        .map(|private| private.machines.listed())
-        .unwrap_or_default();
+    let recorded = private.map_or_default(|private| private.machines.listed());
     if recorded.is_empty() {
         return Erasures::default();
     }
@@ -176,12 +174,8 @@ fn describe_resets(
     let describe = |(entry, tags): &(InventoryEntry, &Tags)| {
         let disk = tags
             .get(SYSTEM_DISK_TAG)
-            .map(|disk| format!(" ({disk})"))
-            .unwrap_or_default();
-        let address = tags
-            .get(ADDRESS)
-            .map(|it| format!(" at {it}"))
-            .unwrap_or_default();
+            .map_or_default(|disk| format!(" ({disk})"));
+        let address = tags.get(ADDRESS).map_or_default(|it| format!(" at {it}"));
         let others = tag(tags, RESET_LOSS_TAG).map(|it| format!(". It also destroys {it}"));
         let others = others.unwrap_or_default();
         let text = format!(

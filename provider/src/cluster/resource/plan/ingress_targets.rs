@@ -22,7 +22,7 @@ pub(super) fn check_ingress_targets(context: Context<'_>) {
     }
     let cloud = region_id.cloud_region.provider_type;
     let nodes = with_groups(None, plan, nodes);
-    let existing: BTreeSet<&String> = prior.map(workers).unwrap_or_default();
+    let existing: BTreeSet<&String> = prior.map_or_default(workers);
     let planned: BTreeSet<&String> = nodes
         .iter()
         .filter(|(_, node)| !node.is_control_plane())

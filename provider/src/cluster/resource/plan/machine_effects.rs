@@ -59,7 +59,7 @@ impl MachineEffects<'_> {
             .and_then(|it| it.keyring.as_ref());
         let talos = keyring.map(|it| it.connect(&self.spec.input.cluster.endpoint));
         let talos = &talos.transpose()?.map(|(talos, _)| talos);
-        let entries = private.map(|it| it.machines.listed()).unwrap_or_default();
+        let entries = private.map_or_default(|it| it.machines.listed());
         let mut checks = Vec::new();
         for (name, node) in &self.spec.nodes {
             let Some(listed) = &node.listed else { continue };

@@ -202,9 +202,7 @@ pub(super) async fn update(
     let nodes = desired_nodes(plan);
     let region_id = parse_region_id(&plan.region_id)?;
     let cloud = region_id.cloud_region.provider_type;
-    let expiring = private
-        .map(|private| private.expiring.clone())
-        .unwrap_or_default();
+    let expiring = private.map_or_default(|private| private.expiring.clone());
     plan_credentials(cloud, prior, &expiring, plan, nodes.as_ref());
     check_update(prior, plan, cloud)?;
     plan_extensions(cx, Some(cloud), Some(prior), config, plan).await?;

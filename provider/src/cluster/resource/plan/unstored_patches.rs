@@ -46,7 +46,7 @@ fn after_moves(
     }
     let before = prior.unstored();
     let mut after = before.clone();
-    for (entry, _) in private.map(|it| it.machines.listed()).unwrap_or_default() {
+    for (entry, _) in private.map_or_default(|it| it.machines.listed()) {
         let former = prior
             .name_of(&entry.id.0)
             .filter(|name| **name != entry.node);

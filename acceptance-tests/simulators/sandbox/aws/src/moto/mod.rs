@@ -234,8 +234,7 @@ fn into_result(response: &Response) -> Result<Element, AwsError> {
     let message = tree
         .all("Message")
         .first()
-        .map(|message| message.text().to_owned())
-        .unwrap_or_default();
+        .map_or_default(|message| message.text().to_owned());
     Err(AwsError {
         status: response.status,
         code: response.code(),

@@ -216,8 +216,7 @@ async fn trusts(
     let document = tree
         .all("AssumeRolePolicyDocument")
         .first()
-        .map(|document| decode_path(document.text()))
-        .unwrap_or_default();
+        .map_or_default(|document| decode_path(document.text()));
     let policy: Json = serde_json::from_str(&document).unwrap_or_default();
     let texts = |value: &Json| -> Vec<String> {
         let list = value

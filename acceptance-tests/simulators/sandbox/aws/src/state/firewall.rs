@@ -77,8 +77,7 @@ impl Firewall {
         {
             let rules = |name: &str| {
                 item.child(name)
-                    .map(|set| set.elements().filter_map(rule).collect())
-                    .unwrap_or_default()
+                    .map_or_default(|set| set.elements().filter_map(rule).collect())
             };
             let group = Group {
                 ingress: rules("ipPermissions"),

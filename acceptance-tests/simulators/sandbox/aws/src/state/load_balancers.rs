@@ -39,8 +39,7 @@ impl LoadBalancer {
         let arn = to_aws_arn(arn);
         let description = arn
             .split_once(":loadbalancer/")
-            .map(|(_, tail)| format!("ELB {tail}"))
-            .unwrap_or_default();
+            .map_or_default(|(_, tail)| format!("ELB {tail}"));
         Interfaces {
             vpc: self.vpc.clone(),
             subnets: self.subnets.clone(),

@@ -79,9 +79,7 @@ impl Response {
         } else {
             tree.all("Error").first().copied()
         };
-        let code = error
-            .map(|error| error.text_of("Code").to_owned())
-            .unwrap_or_default();
+        let code = error.map_or_default(|error| error.text_of("Code").to_owned());
         if code.is_empty() {
             format!("HTTP {}", self.status.as_u16())
         } else {

@@ -180,11 +180,7 @@ fn gitlab(
     ci: &Ci,
     placeholders: Placeholders,
 ) -> BTreeMap<String, String> {
-    let tags = |runner: Option<&str>| {
-        runner
-            .map(|tag| format!("tags: [\"{tag}\"]"))
-            .unwrap_or_default()
-    };
+    let tags = |runner: Option<&str>| runner.map_or_default(|tag| format!("tags: [\"{tag}\"]"));
     let placeholders = placeholders
         .with("TAGS", &tags(ci.runner.as_deref()))
         .with("OFFLINE_TAGS", &tags(offline_runner(environment, ci)));

@@ -90,7 +90,7 @@ pub(crate) fn of_chart(tree: &Tree, path: &str) -> Files {
 
 /// Returns the documents of a YAML file, or none if it is invalid.
 pub(crate) fn documents(tree: &Tree, file: &str) -> Vec<Value> {
-    tree.text(file).map(|text| parse(&text)).unwrap_or_default()
+    tree.text(file).map_or_default(|text| parse(&text))
 }
 
 fn parse(text: &str) -> Vec<Value> {

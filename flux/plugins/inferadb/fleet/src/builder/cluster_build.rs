@@ -113,8 +113,7 @@ impl ClusterBuild {
             for (index, render) in &mut pending {
                 self.parts[*index].gaps = render
                     .as_mut()
-                    .map(|render| std::mem::take(&mut render.gaps))
-                    .unwrap_or_default();
+                    .map_or_default(|render| std::mem::take(&mut render.gaps));
             }
             progress.add_total(pending.len());
             let render = |(index, pending): (usize, Result<PendingRender>)| {

@@ -273,9 +273,8 @@ impl Applier {
             .location
             .as_ref()
             .filter(|_| error.location().is_none());
-        let location = location
-            .map(|location| format!(" ({}:{})", location.file, location.line))
-            .unwrap_or_default();
+        let location =
+            location.map_or_default(|location| format!(" ({}:{})", location.file, location.line));
         Some(format!("{}{location}: {error}", self.title()))
     }
 

@@ -85,9 +85,7 @@ impl FleetChecks<'_> {
                     missing.insert(pin.title());
                 }
             }
-            let locations = folder
-                .map(|folder| folder.locations(Some(cluster), &pins))
-                .unwrap_or_default();
+            let locations = folder.map_or_default(|folder| folder.locations(Some(cluster), &pins));
             if !read.contains_key(&locations) {
                 let json = JsonSchemas::new(self.schema_locations, &locations.json_schemas)?;
                 let crds = Definitions::read(&[self.crd_locations, &locations.crds].concat())?;

@@ -69,8 +69,7 @@ impl ConfigStore {
             let value = if is_secret {
                 STANDARD
                     .decode(text)
-                    .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-                    .unwrap_or_default()
+                    .map_or_default(|bytes| String::from_utf8_lossy(&bytes).into_owned())
             } else {
                 text.to_owned()
             };

@@ -324,7 +324,7 @@ impl<'s> Evaluator<'s> {
         cost <= cost::RULE_LIMIT
             && self
                 .budget
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, subtract)
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, subtract)
                 .is_ok()
     }
 

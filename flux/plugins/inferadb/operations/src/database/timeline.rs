@@ -44,11 +44,7 @@ impl Timestamp {
 
 impl fmt::Display for Timestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(
-            &OffsetDateTime::from_unix_timestamp(self.0 / 1000)
-                .map(format_time)
-                .unwrap_or_default(),
-        )
+        f.write_str(&OffsetDateTime::from_unix_timestamp(self.0 / 1000).map_or_default(format_time))
     }
 }
 

@@ -26,9 +26,7 @@ impl Kind {
         } else {
             "api"
         };
-        let namespace = namespace
-            .map(|namespace| format!("/namespaces/{namespace}"))
-            .unwrap_or_default();
+        let namespace = namespace.map_or_default(|namespace| format!("/namespaces/{namespace}"));
         format!("/{root}/{}{namespace}/{}", self.api_version, self.plural)
     }
 }

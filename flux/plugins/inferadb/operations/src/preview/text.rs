@@ -147,7 +147,7 @@ fn nodes(change: &NodeChange) -> String {
 
 fn root_lines(changes: &RootChanges) -> Vec<String> {
     // The provider also lists its steps in a warning, for those who run Terraform themselves.
-    let steps = changes.rollout().map(Rollout::lines).unwrap_or_default();
+    let steps = changes.rollout().map_or_default(Rollout::lines);
     let repeats_steps = |warning: &str| {
         warning.split_once('\n').is_some_and(|(_, detail)| {
             detail

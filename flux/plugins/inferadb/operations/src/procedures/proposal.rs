@@ -282,9 +282,7 @@ fn loss_warning(snapshot: &Snapshot, plan: &rules::Plan) -> Option<String> {
         Stake::Promotes(name, _) => snapshot.state(*name).ok()?.last_write,
         _ => None,
     });
-    let since = last_write
-        .map(|time| format!(": all commits after {time}"))
-        .unwrap_or_default();
+    let since = last_write.map_or_default(|time| format!(": all commits after {time}"));
     match plan.loss.into() {
         LossReport::None => None,
         LossReport::Bounded { seconds } => Some(format!(

@@ -197,7 +197,7 @@ impl Wording<'_> {
 
     fn command(&self, request: &Request) -> String {
         let environment = &self.regions.environment;
-        let region = |name: &Option<Name>| name.map(|it| format!(" {it}")).unwrap_or_default();
+        let region = |name: &Option<Name>| name.map_or_default(|it| format!(" {it}"));
         let arguments = match request {
             Request::Failover { to, discard, .. } => {
                 let discard: String = discard

@@ -38,9 +38,7 @@ pub(super) fn spellings(
 ) -> Vec<Zeroizing<String>> {
     let mut spellings = Vec::new();
     for value in values {
-        let parts = std::str::from_utf8(value)
-            .map(|text| parts(text, patterns))
-            .unwrap_or_default();
+        let parts = std::str::from_utf8(value).map_or_default(|text| parts(text, patterns));
         let values = parts
             .iter()
             .map(|part| part.as_bytes())

@@ -33,7 +33,7 @@ pub(crate) async fn edit(
     edit: impl Fn(&mut Properties),
 ) -> Result<Properties> {
     let stored = api.get(kinds::SECRET, Some(app), APP_SECRET).await?;
-    let mut values = stored.as_ref().map(values_of).unwrap_or_default();
+    let mut values = stored.as_ref().map_or_default(values_of);
     edit(&mut values);
     api.create_namespace(app).await?;
     let secret = Object(manifest(&app_metadata(app, APP_SECRET), &values));
@@ -62,7 +62,7 @@ impl Site<'_> {
         ));
         wait_until(&step, timeout, async || {
             let secret = self.api.get(kinds::SECRET, Some(app), APP_SECRET).await?;
-            if secret.as_ref().map(values_of).unwrap_or_default() == *values {
+            if secret.as_ref().map_or_default(values_of) == *values {
                 return Ok(Poll::Done(()));
             }
             self.request_secret(app).await.map(Poll::Pending)

@@ -199,8 +199,7 @@ pub(super) fn has_issued(version: &Properties, secret: &Object) -> bool {
     let chain = certificates::from_pem(
         version
             .get("certificate")
-            .map(Secret::expose)
-            .unwrap_or_default()
+            .map_or_default(Secret::expose)
             .as_bytes(),
     );
     let [leaf, trusted] = ["tls.crt", "ca.crt"]

@@ -205,7 +205,7 @@ impl Endpoint {
         } else {
             let public = tokio::task::spawn_blocking(rustls_native_certs::load_native_certs).await;
             (
-                public.map(|public| public.certs).unwrap_or_default(),
+                public.map_or_default(|public| public.certs),
                 "this machine's CAs".to_owned(),
             )
         };
@@ -258,12 +258,8 @@ impl Gateway {
                     cluster.environment
                 ))
             })?;
-        let parts = ["ca.crt", "tls.crt"].map(|key| {
-            secret
-                .secret_value(key)
-                .map(|pem| pem.to_vec())
-                .unwrap_or_default()
-        });
+        let parts = ["ca.crt", "tls.crt"]
+            .map(|key| secret.secret_value(key).map_or_default(|pem| pem.to_vec()));
         Ok(Self {
             chain: parts.join(&b'\n'),
             address: api

@@ -34,8 +34,7 @@ impl Event {
         let text = |key: &str| diagnostic[key].as_str().unwrap_or_default();
         let address = self
             .address()
-            .map(|address| format!(" (`{address}`)"))
-            .unwrap_or_default();
+            .map_or_default(|address| format!(" (`{address}`)"));
         Some(
             format!("{}{address}\n{}", text("summary"), text("detail"))
                 .trim_end()

@@ -230,7 +230,7 @@ fn output_within(
         return Ok(output);
     }
     let message = match String::from_utf8_lossy(&error).trim() {
-        "" => status.map(|status| status.to_string()).unwrap_or_default(),
+        "" => status.map_or_default(|status| status.to_string()),
         message => message.to_owned(),
     };
     Err(ProcessError::Failed {

@@ -83,8 +83,7 @@ impl<'a> PoolGroups<'a> {
                     .then(|| node_template(&configs, node))
                     .transpose()?,
                 target_group_ids: ingress
-                    .map(|ingress| ingress.target_group_ids.clone())
-                    .unwrap_or_default(),
+                    .map_or_default(|ingress| ingress.target_group_ids.clone()),
                 role: spec.group_role.clone(),
             });
         }

@@ -133,8 +133,7 @@ async fn set(
         let tree = tree.map_err(|_| invalid(format!("The subnet ID '{subnet}' does not exist")))?;
         group.zone = tree
             .at(&["subnetSet", "item", "availabilityZone"])
-            .map(|zone| zone.text().to_owned())
-            .unwrap_or_default();
+            .map_or_default(|zone| zone.text().to_owned());
         subnet.clone_into(&mut group.subnet);
     }
     if let Some(rebalance) = parameters.get("CapacityRebalance") {

@@ -39,8 +39,7 @@ async fn nat_gateways(
     let response = cloud.moto.ec2(caller, "DescribeNatGateways", &[]).await?;
     let items = response
         .child("natGatewaySet")
-        .map(|set| set.elements().cloned().collect::<Vec<_>>())
-        .unwrap_or_default();
+        .map_or_default(|set| set.elements().cloned().collect::<Vec<_>>());
     Ok(items
         .iter()
         .filter(|item| item.text_of("state") != "deleted")
@@ -103,8 +102,7 @@ pub(crate) async fn check_security_group(
         .await?;
     let groups: Vec<&Element> = response
         .child("securityGroupInfo")
-        .map(|set| set.elements().collect())
-        .unwrap_or_default();
+        .map_or_default(|set| set.elements().collect());
     let Some(own) = groups.iter().find(|item| item.text_of("groupId") == group) else {
         return Err(visibility::not_found(group));
     };
@@ -332,8 +330,7 @@ pub(crate) async fn check_route(
     let tables = tables.map_err(|_| visibility::not_found(table))?;
     let vpc = tables
         .at(&["routeTableSet", "item", "vpcId"])
-        .map(Element::text)
-        .unwrap_or_default();
+        .map_or_default(Element::text);
     let is_usable = cloud
         .state()
         .gateways_usable_from

@@ -172,9 +172,7 @@ pub(crate) fn update_item(item: &mut Element, instance: &Instance) {
             .public_from
             .is_some_and(|from| from <= Instant::now());
     let public = instance.public_ip.filter(|_| shows);
-    let name = public
-        .map(|ip| public_dns_name(ip, &instance.region))
-        .unwrap_or_default();
+    let name = public.map_or_default(|ip| public_dns_name(ip, &instance.region));
     item.set("dnsName", &name);
     match public {
         Some(ip) => item.set("ipAddress", &ip.to_string()),
@@ -385,8 +383,7 @@ pub(crate) async fn describe_by_id(
     let state = cloud.state();
     let mut reservation = tree
         .at_mut(&["reservationSet", "item"])
-        .map(std::mem::take)
-        .unwrap_or_default();
+        .map_or_default(std::mem::take);
     if let Some(set) = reservation.child_mut("instancesSet") {
         for item in set.elements_mut() {
             if let Some(instance) = state.instances.get(item.text_of("instanceId")) {

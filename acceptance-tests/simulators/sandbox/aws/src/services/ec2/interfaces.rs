@@ -27,15 +27,13 @@ pub(crate) async fn describe(
             for item in set.elements_mut() {
                 let id = item
                     .at(&["attachment", "instanceId"])
-                    .map(Element::text)
-                    .unwrap_or_default();
+                    .map_or_default(Element::text);
                 let Some(instance) = state.instances.get(id) else {
                     continue;
                 };
                 let name = instance
                     .public_ip
-                    .map(|ip| public_dns_name(ip, &instance.region))
-                    .unwrap_or_default();
+                    .map_or_default(|ip| public_dns_name(ip, &instance.region));
                 associate(item, instance.public_ip, &name);
             }
         }
@@ -112,8 +110,7 @@ pub(crate) async fn tag(cloud: &Cloud, request: &Request, account: &str, id: &st
         .state()
         .instances
         .get(id)
-        .map(|instance| instance.interfaces.clone())
-        .unwrap_or_default();
+        .map_or_default(|instance| instance.interfaces.clone());
     if tags.is_empty() {
         return;
     }

@@ -166,8 +166,7 @@ async fn create(cloud: &Cloud, request: &Request, account: &str) -> Result<Eleme
         .await?;
     let id = created
         .at(&["launchTemplate", "launchTemplateId"])
-        .map(Element::text)
-        .unwrap_or_default()
+        .map_or_default(Element::text)
         .to_owned();
     {
         let mut state = cloud.state();

@@ -168,14 +168,11 @@ pub(crate) async fn describe(
 fn matches(item: &Element, filter: &Parameters) -> bool {
     let values = filter.list("Value");
     let has = |value: &str| values.iter().any(|requested| glob(requested, value));
-    let tags: Vec<(&str, &str)> = item
-        .child("tagSet")
-        .map(|set| {
-            set.elements()
-                .map(|tag| (tag.text_of("key"), tag.text_of("value")))
-                .collect()
-        })
-        .unwrap_or_default();
+    let tags: Vec<(&str, &str)> = item.child("tagSet").map_or_default(|set| {
+        set.elements()
+            .map(|tag| (tag.text_of("key"), tag.text_of("value")))
+            .collect()
+    });
     match filter.get("Name").unwrap_or_default() {
         "nat-gateway-id" => has(item.text_of("natGatewayId")),
         "state" => has(item.text_of("state")),
@@ -266,8 +263,7 @@ async fn remove(cloud: &Cloud, caller: Caller<'_>, id: &str) -> Result<(), AwsEr
     {
         let association = addresses
             .at(&["addressesSet", "item", "associationId"])
-            .map(Element::text)
-            .unwrap_or_default();
+            .map_or_default(Element::text);
         if !association.is_empty() {
             cloud
                 .moto

@@ -138,8 +138,7 @@ pub(crate) async fn of(cloud: &Cloud, caller: Caller<'_>, id: &str) -> Result<Ta
     };
     Ok(tree
         .child("tagSet")
-        .map(|set| set.elements().map(pair).collect())
-        .unwrap_or_default())
+        .map_or_default(|set| set.elements().map(pair).collect()))
 }
 
 /// Returns the `tagSet` of a resource.

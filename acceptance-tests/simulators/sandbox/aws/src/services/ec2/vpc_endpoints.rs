@@ -15,8 +15,7 @@ pub(crate) async fn existing(cloud: &Cloud, caller: Caller<'_>) -> Result<Vec<El
     let response = cloud.moto.ec2(caller, "DescribeVpcEndpoints", &[]).await?;
     let items = response
         .child("vpcEndpointSet")
-        .map(|set| set.elements().cloned().collect::<Vec<_>>())
-        .unwrap_or_default();
+        .map_or_default(|set| set.elements().cloned().collect::<Vec<_>>());
     Ok(items
         .into_iter()
         .filter(|item| item.text_of("state") != "deleted")
@@ -34,8 +33,7 @@ pub(crate) async fn check(cloud: &Cloud, request: &Request, account: &str) -> Re
     {
         let own = other
             .child("routeTableIdSet")
-            .map(|set| set.elements().map(Element::text).collect::<Vec<_>>())
-            .unwrap_or_default();
+            .map_or_default(|set| set.elements().map(Element::text).collect::<Vec<_>>());
         if let Some(table) = tables.iter().find(|table| own.contains(*table)) {
             return Err(AwsError::new(
                 "RouteAlreadyExists",
@@ -140,8 +138,7 @@ pub(crate) async fn add_routes(
         .await?;
     let lists = lists
         .child("prefixListSet")
-        .map(|set| set.elements().cloned().collect::<Vec<_>>())
-        .unwrap_or_default();
+        .map_or_default(|set| set.elements().cloned().collect::<Vec<_>>());
     let Some(list) = lists
         .iter()
         .find(|list| Some(list.text_of("prefixListName")) == service)

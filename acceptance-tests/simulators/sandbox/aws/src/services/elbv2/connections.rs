@@ -79,8 +79,7 @@ impl Routes for ListenerRoutes {
         let groups = state
             .instances
             .get(instance)
-            .map(|instance| instance.groups.as_slice())
-            .unwrap_or_default();
+            .map_or_default(|instance| instance.groups.as_slice());
         if !state.firewall.allows_load_balancer(
             load_balancer,
             address,

@@ -115,8 +115,7 @@ fn due_checks(cloud: &Cloud) -> Vec<Check> {
                 let groups = state
                     .instances
                     .get(&key.0)
-                    .map(|instance| instance.groups.as_slice())
-                    .unwrap_or_default();
+                    .map_or_default(|instance| instance.groups.as_slice());
                 let allowed = state.firewall.allows_load_balancer(
                     load_balancer,
                     *target.address.ip(),

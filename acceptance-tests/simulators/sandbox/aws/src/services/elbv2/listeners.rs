@@ -69,8 +69,7 @@ pub(crate) async fn create(
         .tree()
         .all("ListenerArn")
         .first()
-        .map(|arn| arn.text().to_owned())
-        .unwrap_or_default();
+        .map_or_default(|arn| arn.text().to_owned());
     {
         let mut state = cloud.state();
         state.record_created("CreateListener", &arn, std::time::Instant::now());

@@ -157,8 +157,7 @@ pub(crate) async fn create(
         .tree()
         .all("TargetGroupArn")
         .first()
-        .map(|arn| arn.text().to_owned())
-        .unwrap_or_default();
+        .map_or_default(|arn| arn.text().to_owned());
     let mut state = cloud.state();
     state.target_groups.insert(
         arn.clone(),

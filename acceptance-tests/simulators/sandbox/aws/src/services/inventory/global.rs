@@ -37,8 +37,7 @@ pub(super) async fn add_roles(
         let tags = tags
             .all("Tags")
             .first()
-            .map(|list| pairs(list.elements(), "Key", "Value"))
-            .unwrap_or_default();
+            .map_or_default(|list| pairs(list.elements(), "Key", "Value"));
         objects.push(object("role", global, role.text_of("Arn"), name, tags));
     }
     let query = Parameters::of("ListInstanceProfiles", IAM_VERSION, &[]);
@@ -54,8 +53,7 @@ pub(super) async fn add_roles(
     {
         let tags = profile
             .child("Tags")
-            .map(|list| pairs(list.elements(), "Key", "Value"))
-            .unwrap_or_default();
+            .map_or_default(|list| pairs(list.elements(), "Key", "Value"));
         objects.push(object(
             "instance-profile",
             global,
@@ -160,8 +158,7 @@ pub(super) async fn add_buckets(
             .state()
             .buckets
             .get(name)
-            .map(|bucket| bucket.region.clone())
-            .unwrap_or_default();
+            .map_or_default(|bucket| bucket.region.clone());
         let tags = s3::tags::of(cloud, caller, name).await;
         objects.push(object(
             "bucket",

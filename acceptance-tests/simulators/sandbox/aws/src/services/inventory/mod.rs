@@ -196,8 +196,7 @@ fn object(
 
 fn ec2_tags(item: &Element) -> BTreeMap<String, String> {
     item.child("tagSet")
-        .map(|set| pairs(set.elements(), "key", "value"))
-        .unwrap_or_default()
+        .map_or_default(|set| pairs(set.elements(), "key", "value"))
 }
 
 async fn add_network(
@@ -375,8 +374,7 @@ async fn add_load_balancers(
         let tags = tree
             .all("Tags")
             .first()
-            .map(|list| pairs(list.elements(), "Key", "Value"))
-            .unwrap_or_default();
+            .map_or_default(|list| pairs(list.elements(), "Key", "Value"));
         objects.push(object(kind, caller, &to_aws_arn(&arn), &name, tags));
     }
     Ok(())

@@ -224,7 +224,7 @@ async fn of_load_balancers(
             all.push(on(
                 permission,
                 arn.to_owned(),
-                &response.as_ref().map(tags_in).unwrap_or_default(),
+                &response.as_ref().map_or_default(tags_in),
             ));
         }
     }
@@ -382,7 +382,7 @@ async fn in_iam(
     let resolved = on(
         &permission,
         permission.resource.clone(),
-        &existing.as_ref().map(tags_in).unwrap_or_default(),
+        &existing.as_ref().map_or_default(tags_in),
     );
     let attached = existing.as_ref().and_then(|role| {
         role.all("PermissionsBoundaryArn")

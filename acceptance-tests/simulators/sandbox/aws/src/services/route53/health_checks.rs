@@ -59,8 +59,7 @@ pub(super) async fn create_health_check(
         let id = response
             .tree()
             .at(&["HealthCheck", "Id"])
-            .map(|id| id.text().to_owned())
-            .unwrap_or_default();
+            .map_or_default(|id| id.text().to_owned());
         let mut state = cloud.state();
         state.health_checks.insert(
             key,

@@ -115,12 +115,10 @@ async fn check_tags(cloud: &Cloud, request: &Request, account: &str) -> Result<(
     };
     let added = body
         .child("AddTags")
-        .map(|added| texts(added, "Key"))
-        .unwrap_or_default();
+        .map_or_default(|added| texts(added, "Key"));
     let removed = body
         .child("RemoveTagKeys")
-        .map(|removed| texts(removed, "Key"))
-        .unwrap_or_default();
+        .map_or_default(|removed| texts(removed, "Key"));
     if added.len() > MAX_TAGS || removed.len() > MAX_TAGS {
         return Err(invalid_input(format!(
             "Invalid parameter : at most {MAX_TAGS} tags may be given at once"
@@ -229,8 +227,7 @@ async fn records(
         .await?;
     Ok(tree
         .child("ResourceRecordSets")
-        .map(|set| set.elements().cloned().collect())
-        .unwrap_or_default())
+        .map_or_default(|set| set.elements().cloned().collect()))
 }
 
 async fn change(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
@@ -269,8 +266,7 @@ async fn change(cloud: &Cloud, request: &Request, account: &str) -> Result<Respo
     let id = response
         .tree()
         .at(&["ChangeInfo", "Id"])
-        .map(|id| id.text().to_owned())
-        .unwrap_or_default();
+        .map_or_default(|id| id.text().to_owned());
     cloud
         .state()
         .changes_in_sync_from

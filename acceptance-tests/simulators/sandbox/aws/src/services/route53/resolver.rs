@@ -63,8 +63,7 @@ async fn get(cloud: &Cloud, target: &str, call: &str) -> Result<Element, Error> 
         .config
         .credentials
         .first()
-        .map(|own| own.account.clone())
-        .unwrap_or_default();
+        .map_or_default(|own| own.account.clone());
     let caller = Caller {
         account: &account,
         region: "us-east-1",

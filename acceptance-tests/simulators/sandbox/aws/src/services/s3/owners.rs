@@ -115,8 +115,7 @@ pub(super) async fn check_acls(
             let acl = read("acl").await?;
             let owner = acl
                 .at(&["Owner", "ID"])
-                .map(|id| id.text().to_owned())
-                .unwrap_or_default();
+                .map_or_default(|id| id.text().to_owned());
             if acl
                 .all("Grantee")
                 .iter()

@@ -32,7 +32,7 @@ pub(crate) async fn of(
         )
         .await;
     // A bucket without tags has no tag set.
-    tree.map(|tree| read(&tree)).unwrap_or_default()
+    tree.map_or_default(|tree| read(&tree))
 }
 
 /// Returns the tags in a document.

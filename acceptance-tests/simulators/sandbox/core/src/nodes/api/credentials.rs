@@ -58,11 +58,7 @@ pub(super) fn kubeconfig(call: &Call) -> Result<Reply, Status> {
          - name: admin@{name}\n  user:\n    client-certificate-data: {}\n    client-key-data: {}\ncontexts:\n- context:\n    cluster: \
          {name}\n    namespace: default\n    user: admin@{name}\n  name: admin@{name}\ncurrent-context: admin@{name}\n",
         config.endpoint().unwrap_or_default(),
-        STANDARD.encode(
-            authority
-                .map(|authority| authority.certificate)
-                .unwrap_or_default()
-        ),
+        STANDARD.encode(authority.map_or_default(|authority| authority.certificate)),
         STANDARD.encode(admin.certificate_pem()),
         STANDARD.encode(admin.key_pem()),
     );
@@ -124,9 +120,7 @@ pub(super) fn talosconfig(call: &Call) -> Result<Reply, Status> {
         &request.roles,
         time::Duration::seconds(lifetime.seconds),
     )?;
-    let ca = authority
-        .map(|authority| authority.certificate)
-        .unwrap_or_default();
+    let ca = authority.map_or_default(|authority| authority.certificate);
     let cluster = config.cluster_name();
     let context = match request.roles.as_slice() {
         [role] if role.trim_start_matches("os:") != "admin" => {

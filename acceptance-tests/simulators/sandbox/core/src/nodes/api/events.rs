@@ -27,8 +27,7 @@ pub(super) fn stream(call: &Call) -> Result<Reply, Status> {
         let events = state
             .nodes
             .get(&call.id)
-            .map(|node| node.events.as_slice())
-            .unwrap_or_default();
+            .map_or_default(|node| node.events.as_slice());
         let tail = if request.tail_events < 0 {
             events.len()
         } else {

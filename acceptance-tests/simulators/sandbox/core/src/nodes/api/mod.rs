@@ -120,8 +120,7 @@ impl Call {
         state
             .nodes
             .get(&self.id)
-            .map(|node| node.system.talos.clone())
-            .unwrap_or_default()
+            .map_or_default(|node| node.system.talos.clone())
     }
 
     /// Shuts the node down in the background.

@@ -50,8 +50,7 @@ async fn serve(runtime: Arc<Runtime>, id: String, stream: TcpStream) {
     let certificates = tls.get_ref().1.peer_certificates();
     let organizations = certificates
         .and_then(|chain| chain.first())
-        .map(pki::organizations)
-        .unwrap_or_default();
+        .map_or_default(pki::organizations);
     let (close, drain) = (CancellationToken::new(), CancellationToken::new());
     let _closed = close.clone().drop_guard();
     let client = Client {

@@ -98,8 +98,7 @@ impl MachineConfig {
     /// Host in the URL of the Kubernetes API.
     pub(crate) fn endpoint_host(&self) -> String {
         self.endpoint()
-            .map(|url| host_of(&url).to_owned())
-            .unwrap_or_default()
+            .map_or_default(|url| host_of(&url).to_owned())
     }
 
     /// Whether nodes discover each other before the Kubernetes API is ready.

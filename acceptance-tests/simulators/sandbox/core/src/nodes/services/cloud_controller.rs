@@ -34,10 +34,7 @@ pub(super) async fn run(runtime: &Runtime, id: &str) {
         let mut is_waiting = false;
         {
             let state = state.read();
-            for object in connect(&state)
-                .map(|kubernetes| kubernetes.cloud_nodes())
-                .unwrap_or_default()
-            {
+            for object in connect(&state).map_or_default(|kubernetes| kubernetes.cloud_nodes()) {
                 match state
                     .nodes
                     .values()

@@ -56,10 +56,7 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64, cluster: us
                 .flat_map(Node::addresses)
                 .collect();
             let config = state.nodes.get(id).and_then(|node| node.config.as_ref());
-            let manifests = config
-                .map(MachineConfig::manifests)
-                .unwrap_or_default()
-                .to_vec();
+            let manifests = config.map_or_default(MachineConfig::manifests).to_vec();
             (
                 identity,
                 addresses,
@@ -130,8 +127,7 @@ fn identity(node: &Node, config: &MachineConfig) -> Option<ServingIdentity> {
     let version = node
         .static_pods
         .get("kube-apiserver")
-        .map(|pod| pod.version.clone())
-        .unwrap_or_default();
+        .map_or_default(|pod| pod.version.clone());
     Some(ServingIdentity {
         ca_certificate_pem: authority.certificate,
         ca_key_pem: authority.key?,

@@ -53,8 +53,7 @@ async fn start(runtime: &Runtime, id: &str, boot: u64) {
             node.kubelet_version = node
                 .config
                 .as_ref()
-                .map(MachineConfig::kubelet_version)
-                .unwrap_or_default();
+                .map_or_default(MachineConfig::kubelet_version);
             node.set_service("kubelet", "Preparing", "Creating service runner");
             node.set_service(
                 "kubelet",
@@ -124,13 +123,11 @@ fn check_talos(runtime: &Runtime, id: &str) {
         let kubelet = node
             .config
             .as_ref()
-            .map(MachineConfig::kubelet_version)
-            .unwrap_or_default();
+            .map_or_default(MachineConfig::kubelet_version);
         let providers = node
             .config
             .as_ref()
-            .map(MachineConfig::credential_providers)
-            .unwrap_or_default();
+            .map_or_default(MachineConfig::credential_providers);
         if let Some(missing) = providers
             .iter()
             .find(|name| !node.system.extensions.contains(name))
@@ -299,8 +296,7 @@ async fn pull_image(runtime: &Runtime, id: &str, boot: u64) {
                 let image = node
                     .config
                     .as_ref()
-                    .map(MachineConfig::kubelet_image)
-                    .unwrap_or_default();
+                    .map_or_default(MachineConfig::kubelet_image);
                 let error = format!(
                     "failed to pull image {image:?}: failed to resolve reference {image:?}: \
                      {image}: not found"

@@ -46,7 +46,7 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64) {
         tokio::select! {
             () = state.wait_for_node(id, |node| node.has_outdated_static_pods().then_some(())) => {
                 sleep(timing.static_pod).await;
-                let images = state.read().nodes.get(id).map(Node::new_static_pod_images).unwrap_or_default();
+                let images = state.read().nodes.get(id).map_or_default(Node::new_static_pod_images);
                 let mut missing = Vec::new();
                 for image in images {
                     if !registry::pull(runtime, id, &image).await {

@@ -85,8 +85,7 @@ impl Node {
             message: service
                 .events
                 .last()
-                .map(|(_, message, _)| message.clone())
-                .unwrap_or_default(),
+                .map_or_default(|(_, message, _)| message.clone()),
             health: Some(service_health(service)),
         };
         self.events.push(event("ServiceStateEvent", &payload));

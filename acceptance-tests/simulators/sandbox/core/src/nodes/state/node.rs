@@ -349,8 +349,7 @@ impl Node {
             &self
                 .config
                 .as_ref()
-                .map(MachineConfig::etcd_subnets)
-                .unwrap_or_default(),
+                .map_or_default(MachineConfig::etcd_subnets),
         )
     }
 
@@ -358,8 +357,7 @@ impl Node {
     pub(crate) fn domain(&self) -> String {
         self.full_hostname()
             .split_once('.')
-            .map(|(_, domain)| domain.to_owned())
-            .unwrap_or_default()
+            .map_or_default(|(_, domain)| domain.to_owned())
     }
 
     fn full_hostname(&self) -> String {

@@ -112,9 +112,7 @@ impl Node {
                     .or_else(|| config.config_file_error(component))
             });
             let crash = crash.filter(|_| missing_image.is_none());
-            let version = config
-                .map(|config| config.component_version(component))
-                .unwrap_or_default();
+            let version = config.map_or_default(|config| config.component_version(component));
             if let (Some(config), "kube-apiserver") = (config, component) {
                 self.api_server_config = Some(config.clone());
                 self.token_settings = TokenSettings {

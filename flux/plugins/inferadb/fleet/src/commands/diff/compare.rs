@@ -245,17 +245,12 @@ impl Comparison<'_> {
                 is_changed,
                 unified,
                 fields,
-            } = new
-                .map(|new| object_diff::compare(old, new, &self.rules.ignored))
-                .unwrap_or_default();
+            } = new.map_or_default(|new| object_diff::compare(old, new, &self.rules.ignored));
             if kind == ChangeKind::Updated && !is_changed {
                 ignored += 1;
                 continue;
             }
-            let applier = new
-                .or(old)
-                .map(|applied| applied.applier.id())
-                .unwrap_or_default();
+            let applier = new.or(old).map_or_default(|applied| applied.applier.id());
             changes.objects.push(Change {
                 key,
                 kind,

@@ -150,7 +150,7 @@ fn compare(
     let new = build(&new_tree, &new_clusters)?;
     warn_about_unused_options(old.as_ref(), new.as_ref());
     let clusters = |fleet: Option<BuiltFleet<()>>| {
-        let mut clusters = fleet.map(|fleet| fleet.clusters).unwrap_or_default();
+        let mut clusters = fleet.map_or_default(|fleet| fleet.clusters);
         clusters
             .iter_mut()
             .for_each(Cluster::remove_meaningless_namespaces);

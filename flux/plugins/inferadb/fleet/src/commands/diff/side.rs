@@ -129,9 +129,7 @@ impl<'c> Side<'c> {
             objects: BTreeMap::new(),
             duplicates: Vec::new(),
             appliers: appliers().map(|applier| (applier.id(), applier)).collect(),
-            conflicts: cluster
-                .map(Cluster::conflicting_objects)
-                .unwrap_or_default(),
+            conflicts: cluster.map_or_default(Cluster::conflicting_objects),
         };
         for applier in appliers() {
             let Ok(built) = &applier.outcome else {
@@ -251,8 +249,7 @@ impl<'c> Side<'c> {
             let lacks_too = other
                 .appliers
                 .get(id)
-                .map(|other| other.remote_files())
-                .unwrap_or_default();
+                .map_or_default(|other| other.remote_files());
             !applier.remote_files().is_subset(&lacks_too)
         };
         let failed = self

@@ -170,7 +170,7 @@ fn documents(template: &Template, inputs: &template::Value, path: &str) -> Resul
             .nth(error.line.saturating_sub(1))
             .and_then(|line| line.split_once(':'))
             .map(|(key, _)| key.trim());
-        let near = line.map(|key| format!(" near `{key}`")).unwrap_or_default();
+        let near = line.map_or_default(|key| format!(" near `{key}`"));
         Error::ResourceSet(format!(
             "`{path}` gives invalid YAML{near}. Quote its values with `| quote`."
         ))

@@ -142,8 +142,7 @@ impl Sources {
         };
         let includes = self
             .spec(source)
-            .map(|spec| checkout::selection(source, spec).includes)
-            .unwrap_or_default();
+            .map_or_default(|spec| checkout::selection(source, spec).includes);
         (is_known(source) || self.is_generated(source))
             && includes.iter().all(|include| is_known(&include.source))
     }
@@ -216,8 +215,7 @@ impl Sources {
     pub(crate) fn included(&self, source: &str) -> Vec<String> {
         let includes = self
             .spec(source)
-            .map(|spec| checkout::selection(source, spec).includes)
-            .unwrap_or_default();
+            .map_or_default(|spec| checkout::selection(source, spec).includes);
         includes.into_iter().map(|include| include.source).collect()
     }
 

@@ -109,9 +109,7 @@ impl Summary {
                 })
                 .collect(),
             monthly_total: estimate.as_ref().and_then(Estimate::total),
-            unpriced_machine_types: estimate
-                .map(|estimate| estimate.unpriced)
-                .unwrap_or_default(),
+            unpriced_machine_types: estimate.map_or_default(|estimate| estimate.unpriced),
             monthly_limit: deployment.monthly_limit(),
         })
     }

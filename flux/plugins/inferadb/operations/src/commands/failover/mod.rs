@@ -281,8 +281,7 @@ async fn release_warning(
         target.name(),
         standby::images(&target.api)
             .await
-            .map(|it| format!(" ({it})"))
-            .unwrap_or_default()
+            .map_or_default(|it| format!(" ({it})"))
     ))
 }
 

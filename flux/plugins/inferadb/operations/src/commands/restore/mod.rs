@@ -224,8 +224,7 @@ impl Report for Outcome {
         let smoke = self
             .smoke
             .as_ref()
-            .map(|smoke| format!("\n{}", smoke.text()))
-            .unwrap_or_default();
+            .map_or_default(|smoke| format!("\n{}", smoke.text()));
         format!("{smoke}\n{}\n", self.next_steps.join("\n"))
     }
 }

@@ -147,8 +147,7 @@ impl<'a> Collector<'a> {
             let time = time
                 .into_iter()
                 .find_map(|pointer| event.time(pointer))
-                .map(format_time)
-                .unwrap_or_default();
+                .map_or_default(format_time);
             let [level, kind, name, reason, message] = [
                 "/type",
                 "/involvedObject/kind",

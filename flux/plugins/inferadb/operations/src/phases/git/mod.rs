@@ -30,7 +30,7 @@ pub(crate) struct Git {
 pub(super) fn unset_variables(run: &Run<'_>) -> Vec<String> {
     let url = run.deployment.git_url();
     let url = url.filter(|_| run.includes(Phase::Flux));
-    url.map(credentials::unset_variables).unwrap_or_default()
+    url.map_or_default(credentials::unset_variables)
 }
 
 pub(crate) async fn check(run: &Run<'_>, needs_credentials: bool) -> Result<Git> {

@@ -283,7 +283,7 @@ impl Context<'_> {
         let pin = Pin {
             role,
             active_dns: self.regions.dns(active)?,
-            stamp: stamp.map(|it| it.to_string()).unwrap_or_default(),
+            stamp: stamp.map_or_default(|it| it.to_string()),
         };
         self.region().await?.pin(&pin).await
     }

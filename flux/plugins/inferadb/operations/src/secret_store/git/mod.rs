@@ -143,11 +143,7 @@ impl GitStore {
             Ok(())
         };
         self.change(&message, true, set).await?;
-        Ok(self
-            .get_for_update(key)
-            .await?
-            .map(|(it, _)| it)
-            .unwrap_or_default())
+        Ok(self.get_for_update(key).await?.map_or_default(|(it, _)| it))
     }
 
     /// Creates or replaces keys in one commit, each with a note that is not encrypted.

@@ -57,8 +57,7 @@ pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus)
     {
         let message = canary
             .condition("Promoted")
-            .map(|promoted| promoted.message)
-            .unwrap_or_default();
+            .map_or_default(|promoted| promoted.message);
         status.error(
             subject(kinds::CANARY, canary),
             format!("rolled back: {message}"),

@@ -406,18 +406,14 @@ fn record_instance(
             fourth,
         )
     });
-    let interfaces: Vec<String> = item
-        .child("networkInterfaceSet")
-        .map(|set| {
-            set.elements()
-                .map(|interface| interface.text_of("networkInterfaceId").to_owned())
-                .collect()
-        })
-        .unwrap_or_default();
+    let interfaces: Vec<String> = item.child("networkInterfaceSet").map_or_default(|set| {
+        set.elements()
+            .map(|interface| interface.text_of("networkInterfaceId").to_owned())
+            .collect()
+    });
     let zone = item
         .at(&["placement", "availabilityZone"])
-        .map(Element::text)
-        .unwrap_or_default()
+        .map_or_default(Element::text)
         .to_owned();
     let instance = Instance {
         account: account.to_owned(),

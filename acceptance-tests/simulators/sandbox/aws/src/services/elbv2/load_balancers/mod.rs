@@ -80,8 +80,7 @@ pub(crate) async fn create(
     let arn = tree
         .all("LoadBalancerArn")
         .first()
-        .map(|arn| arn.text().to_owned())
-        .unwrap_or_default();
+        .map_or_default(|arn| arn.text().to_owned());
     let groups: Vec<String> = parameters
         .list("SecurityGroups")
         .into_iter()
@@ -216,8 +215,7 @@ fn update_item(cloud: &Cloud, tree: &mut Element) {
     let name = tree
         .elements()
         .next()
-        .map(|result| result.name.clone())
-        .unwrap_or_default();
+        .map_or_default(|result| result.name.clone());
     let Some(list) = tree.at_mut(&[&name, "LoadBalancers"]) else {
         return;
     };

@@ -122,8 +122,7 @@ fn depends_on(id: &str, dependency: &str, side: &Side<'_>) -> bool {
         let direct = side
             .appliers
             .get(&id)
-            .map(|applier| applier.depends_on())
-            .unwrap_or_default();
+            .map_or_default(|applier| applier.depends_on());
         if direct.iter().any(|id| id == dependency) {
             return true;
         }
