@@ -374,5 +374,5 @@ kwok:
   source: acceptance-tests/tests/live/flux/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
 
 moto:
-  preferred: 5.2.5
+  preferred: 5.2.7
   source: acceptance-tests/simulators/sandbox/aws/moto/requirements.txt installs it

@@ -7,7 +7,6 @@ when its standard input closes, so nothing survives the sandbox, even if that is
 import copy
 import functools
 import gc
-import json
 import logging
 import os
 import select
@@ -86,7 +85,7 @@ def stop_replication_to_replica(response):
     replica.source.replicas.remove(replica)
     dict.pop(backend.secrets, replica.arn)
     backend.secrets[secret.name] = secret
-    return json.dumps({"ARN": secret.arn})
+    return responses.ActionResult({"ARN": secret.arn})
 
 
 def change_resource_record_sets(backend, zoneid, change_list, original=Route53Backend.change_resource_record_sets):

@@ -29,7 +29,7 @@ pub enum Error {
         source: std::io::Error,
     },
     /// `python3` cannot be started.
-    #[error("cannot run `python3` ({0}): install Python 3.10 or later with its `venv` module")]
+    #[error("cannot run `python3` ({0}): install Python 3.15 or later with its `venv` module")]
     NoPython(std::io::Error),
     /// `python3 -m venv` or `pip install` failed.
     #[error("cannot create the Python environment: `{command}` failed: {output}")]
