@@ -1,5 +1,5 @@
-FROM docker.io/library/python:3.13-slim
-RUN pip install --no-cache-dir 'django~=5.2' dj-database-url gunicorn psycopg2-binary
+FROM docker.io/library/python:3.15-slim
+RUN pip install --no-cache-dir 'django~=6.1' dj-database-url gunicorn psycopg2-binary
 COPY . /app
 WORKDIR /app
 ENV DJANGO_SETTINGS_MODULE=shop.settings PYTHONPATH=/app

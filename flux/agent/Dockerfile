@@ -1,7 +1,7 @@
 # Build it in the root of the repository: README.md
 FROM docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79 AS foundationdb
 
-FROM docker.io/library/rust:1-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends libclang-dev
 COPY --from=foundationdb /usr/lib/libfdb_c.so /usr/lib/
 WORKDIR /source

@@ -1,5 +1,5 @@
 # Build it in the root of the repository: README.md
-FROM docker.io/library/rust:1-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN cargo build --locked --package stand-in --bin stand-in

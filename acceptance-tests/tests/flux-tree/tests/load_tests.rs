@@ -25,7 +25,7 @@ fn run(test: &str, fault: Option<Fault>) -> (Json, Services) {
         .stdout(Stdio::piped());
     node.env("BASE_URL", format!("https://127.0.0.1:{}", services.port()))
         .env("NODE_EXTRA_CA_CERTS", ca.path());
-    let mut node = node.spawn().expect("install Node.js 20 or later");
+    let mut node = node.spawn().expect("install Node.js 26 or later");
     let mut lines = BufReader::new(node.stdout.take().unwrap())
         .lines()
         .map(Result::unwrap);
@@ -52,7 +52,7 @@ fn scripts_have_the_types_of_k6() {
             command("npm")
                 .args(arguments)
                 .status()
-                .expect("install Node.js 20 or later")
+                .expect("install Node.js 26 or later")
                 .success()
         );
     }
