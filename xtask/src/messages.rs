@@ -77,6 +77,7 @@ fn messages(text: &str) -> impl Iterator<Item = &str> {
     text.lines()
         .take_while(|line| *line != "mod tests {")
         .filter_map(|line| line.split("# ").next()?.split("// ").next())
+        .filter(|line| !line.trim_start().starts_with("//!"))
 }
 
 #[cfg(test)]
@@ -86,6 +87,7 @@ mod tests {
     #[test]
     fn a_message_names_a_page_by_its_url() {
         let text = r#"
+            //! See docs/comment.md.
             // See docs/comment.md.
             key: value # docs/comment.md
             "Follow {PAGES}/docs/a.md#b, or https://github.com/inferadb/deploy/blob/main/flux/c.md."
