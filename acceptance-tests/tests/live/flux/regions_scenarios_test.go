@@ -159,7 +159,7 @@ func (r *regionsScenario) testLostRegion() {
 	}
 }
 
-// testRates measures what docs/reference/what-has-run.md reports.
+// testRates measures what docs/develop/benchmarks.md reports.
 func (r *regionsScenario) testRates() {
 	measure := func(what string, work func()) {
 		start := time.Now()
