@@ -83,8 +83,9 @@ pub struct Health {
     pub certificates_valid: Condition,
     /// How many members of etcd are healthy, and how many there should be, if etcd answers.
     pub etcd_members: Option<(usize, usize)>,
-    /// Whether `nodes_ready` has a cause that no Node object shows.
-    pub has_missing_nodes: bool,
+    /// The causes of `nodes_ready` that no Node object shows: the name of each machine that is
+    /// stopped or not registered, and the name of a pool for each node that it lacks.
+    pub missing_nodes: Vec<String>,
 }
 
 /// One aspect of a cluster's health.

@@ -4,6 +4,7 @@
 //! Nothing here fails. What cannot be found out is `Unknown`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::repeat_n;
 use std::time::Duration;
 
 use clouds::{Group, GroupMachine, Machine, MachineRole, MachineStatus};
@@ -66,8 +67,8 @@ pub(super) struct Health {
     pub(super) kubernetes_version: Option<String>,
     /// How many members of etcd are healthy, and how many there should be.
     etcd_members: Option<(usize, usize)>,
-    /// Whether `NodesReady` has a cause that no Node object shows.
-    has_missing_nodes: bool,
+    /// The causes of `NodesReady` that no Node object shows.
+    missing_nodes: Vec<String>,
 }
 
 impl Health {
@@ -167,9 +168,9 @@ impl Health {
             )),
         };
         let groups = groups.unwrap_or_default().groups;
-        let has_missing_nodes = nodes
+        let missing_nodes = nodes
             .as_ref()
-            .is_ok_and(|nodes| has_missing_nodes(&cluster.machines, &groups, nodes));
+            .map_or_default(|nodes| missing_nodes(&cluster.machines, &groups, nodes));
         let etcd_members = etcd
             .as_ref()
             .ok()
@@ -204,7 +205,7 @@ impl Health {
                 .map(|(name, condition)| (name.to_owned(), condition.into()))
                 .collect(),
             etcd_members,
-            has_missing_nodes,
+            missing_nodes,
             talos_versions,
             kubernetes_version: api
                 .ok()
@@ -229,20 +230,24 @@ pub(crate) async fn check_health(cluster: &ExistingCluster) -> Result<answer::He
         etcd_healthy: condition("EtcdHealthy"),
         certificates_valid: condition("CertificatesValid"),
         etcd_members: health.etcd_members,
-        has_missing_nodes: health.has_missing_nodes,
+        missing_nodes: health.missing_nodes,
     })
 }
 
-fn has_missing_nodes(
+fn missing_nodes(
     machines: &[Machine],
     groups: &[Group],
     nodes: &BTreeMap<String, Node>,
-) -> bool {
-    let is_missing = |machine: &Machine| {
+) -> Vec<String> {
+    let is_missing = |machine: &&Machine| {
         machine.status == MachineStatus::Stopped || kubernetes_node(machine, nodes).is_none()
     };
-    let is_short = |group: &Group| ready_nodes(group, nodes) < group.size.min as usize;
-    machines.iter().any(is_missing) || groups.iter().any(is_short)
+    let lacking = |group: &Group| {
+        let count = (group.size.min as usize).saturating_sub(ready_nodes(group, nodes));
+        repeat_n(group.pool.clone(), count)
+    };
+    let names = machines.iter().filter(is_missing).map(Machine::name);
+    names.chain(groups.iter().flat_map(lacking)).collect()
 }
 
 fn ready_nodes(group: &Group, nodes: &BTreeMap<String, Node>) -> usize {

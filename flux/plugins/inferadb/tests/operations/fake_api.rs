@@ -36,6 +36,11 @@ pub(crate) trait FakeApi: Send + Sync + 'static {
         None
     }
 
+    /// Returns the text of `/readyz?verbose` while a check fails.
+    fn failing_checks(&self) -> Option<String> {
+        None
+    }
+
     /// Runs a program, and returns its `code`, `stdout` and `stderr`.
     fn exec(&self, pod: &str, _container: &str, command: &[String]) -> Value {
         panic!("{pod} cannot run {command:?}");
@@ -90,6 +95,11 @@ fn answer(api: &Arc<dyn FakeApi>, request: &Request) -> Option<Response> {
     }
     if path.ends_with("/log") {
         return Some(Response::new(200, api.log()?));
+    }
+    if path == "/readyz"
+        && let Some(checks) = api.failing_checks()
+    {
+        return Some(Response::new(500, checks));
     }
     // The plugin reads every list in pages.
     let body = if values("limit").is_empty() {

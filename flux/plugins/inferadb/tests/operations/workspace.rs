@@ -160,7 +160,7 @@ impl Workspace {
             },
             certificates_valid: fine(),
             etcd_members: Some((healthy, 3)),
-            has_missing_nodes: false,
+            missing_nodes: Vec::new(),
         };
         self.write(
             &format!("provider/{cluster}.health"),

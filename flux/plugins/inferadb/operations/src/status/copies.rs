@@ -1,7 +1,7 @@
 //! Compares the databases of an environment. A region cannot know that it is outdated while it is
 //! cut off from the others.
 
-use super::model::{ClusterStatus, Problem, Severity};
+use super::model::{ClusterStatus, Problem, ProblemKind};
 use crate::inventory::Role;
 
 /// Reports the regions that are fenced, or whose data is not that of the others.
@@ -11,7 +11,9 @@ pub(crate) fn compare_copies(clusters: &mut [ClusterStatus]) {
         .map(|cluster| finding(cluster, clusters))
         .collect();
     for (cluster, finding) in clusters.iter_mut().zip(findings) {
-        let Some(finding) = finding else { continue };
+        let Some((kind, finding)) = finding else {
+            continue;
+        };
         // `status` cannot tell which copy may be deleted, so it only advises a dry run.
         let cause = format!(
             "{finding}. Do not unlock or delete a database. `flux inferadb replicate {} {} \
@@ -19,22 +21,17 @@ pub(crate) fn compare_copies(clusters: &mut [ClusterStatus]) {
             cluster.environment, cluster.region
         );
         // First, because it explains unready pods and a stopped replication.
-        cluster.problems.insert(
-            0,
-            Problem {
-                severity: Severity::Error,
-                subject: "Data".to_owned(),
-                cause,
-            },
-        );
+        let problem = Problem::error(kind, "Data".to_owned(), cause);
+        cluster.problems.insert(0, problem);
         cluster.conclude();
     }
 }
 
-fn finding(cluster: &ClusterStatus, clusters: &[ClusterStatus]) -> Option<String> {
+fn finding(cluster: &ClusterStatus, clusters: &[ClusterStatus]) -> Option<(ProblemKind, String)> {
     let own = cluster.database.as_ref()?;
     if own.fenced == Some(true) {
-        return Some("fenced: it knows of newer data, and stays locked".to_owned());
+        let finding = "fenced: it knows of newer data, and stays locked";
+        return Some((ProblemKind::Locked, finding.to_owned()));
     }
     let identity = own.identity.as_ref()?;
     let epoch = own.epoch?;
@@ -48,15 +45,13 @@ fn finding(cluster: &ClusterStatus, clusters: &[ClusterStatus]) -> Option<String
         let is_same = database.identity.as_ref()? == identity;
         let is_active = database.role == Some(Role::Active);
         if is_same && other_epoch > epoch {
-            Some(format!(
-                "outdated: it has epoch {epoch}, and {name} has {other_epoch}"
-            ))
+            let finding = format!("outdated: it has epoch {epoch}, and {name} has {other_epoch}");
+            Some((ProblemKind::Behind, finding))
         } else if !is_same && is_active {
-            Some(format!(
-                "it is no copy of {name}, and may be the only one of its data"
-            ))
+            let finding = format!("it is no copy of {name}, and may be the only one of its data");
+            Some((ProblemKind::Invalid, finding))
         } else if other_epoch == epoch && is_active && own.role == Some(Role::Active) {
-            Some(format!("{name} is active too"))
+            Some((ProblemKind::Failing, format!("{name} is active too")))
         } else {
             None
         }
@@ -87,7 +82,7 @@ mod tests {
         let clusters: Vec<_> = ('a'..).zip(clusters).map(cluster).collect();
         clusters
             .iter()
-            .map(|it| finding(it, &clusters).unwrap_or_default())
+            .map(|cluster| finding(cluster, &clusters).map_or_default(|(_, text)| text))
             .collect()
     }
 

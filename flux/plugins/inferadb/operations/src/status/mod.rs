@@ -29,7 +29,7 @@ use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
 pub(crate) use copies::compare_copies;
 pub(crate) use credentials::EXPIRES;
-pub(crate) use model::{ClusterStatus, DatabaseHealth, FleetStatus, Problem, Severity, State};
+pub(crate) use model::{ClusterStatus, DatabaseHealth, FleetStatus, Problem, ProblemKind, State};
 pub(crate) use pod_watch::PodWatch;
 pub(crate) use recovery::recovery_gaps;
 use snapshot::Snapshot;
@@ -99,11 +99,17 @@ impl<'a> Monitor<'a> {
             Err(Unobserved::Credentials(error)) if error.kind() == ErrorKind::MissingCluster => {
                 status.state = State::NotFound;
             }
-            Err(Unobserved::Credentials(error)) => status.error("Credentials", error.to_string()),
+            Err(Unobserved::Credentials(error)) => {
+                status.error(ProblemKind::Unknown, "Credentials", error.to_string())
+            }
             Err(Unobserved::Api(error)) => {
                 let advice =
                     unreachable_advice(cluster.docker_network().as_deref(), error.problem());
-                status.error("Kubernetes API", error.next(advice).to_string());
+                status.error(
+                    ProblemKind::Down,
+                    "Kubernetes API",
+                    error.next(advice).to_string(),
+                );
                 if let Ok(health) = &health {
                     diagnosis::report_machines(health, &mut status);
                 }

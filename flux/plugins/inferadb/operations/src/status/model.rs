@@ -157,6 +157,33 @@ pub(crate) struct Problem {
     /// What has the problem, such as `Kustomization flux-system/apps`.
     pub(crate) subject: String,
     pub(crate) cause: String,
+    /// `None` for a warning, which stops nothing.
+    #[serde(skip)]
+    pub(crate) kind: Option<ProblemKind>,
+    /// The things that have the error, by names that no rollout changes. Things without such a name
+    /// share one, which is repeated: two failing pods are twice the name of their Deployment.
+    #[serde(skip)]
+    pub(crate) affected: Vec<String>,
+}
+
+/// What is wrong with a thing. It stays the same while the figures in a problem's cause change.
+/// The baseline of `apply` stores these names.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ProblemKind {
+    /// It could not be checked.
+    Unknown,
+    Missing,
+    Invalid,
+    /// It does not run, or does not answer.
+    Down,
+    /// It runs, but fails or has lost a part.
+    Failing,
+    Behind,
+    Full,
+    Locked,
+    Expired,
+    /// Kubernetes or a controller reports a condition of this type, or with this reason.
+    Condition(String),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -164,6 +191,19 @@ pub(crate) struct Problem {
 pub(crate) enum Severity {
     Error,
     Warning,
+}
+
+impl Problem {
+    /// Returns an error that affects only its subject.
+    pub(crate) fn error(kind: ProblemKind, subject: String, cause: String) -> Self {
+        Self {
+            severity: Severity::Error,
+            affected: vec![subject.clone()],
+            subject,
+            cause,
+            kind: Some(kind),
+        }
+    }
 }
 
 impl ClusterStatus {
@@ -177,17 +217,44 @@ impl ClusterStatus {
         };
     }
 
-    pub(super) fn error(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
+    pub(super) fn error(
+        &mut self,
+        kind: ProblemKind,
+        subject: impl Into<String>,
+        cause: impl Into<String>,
+    ) {
+        self.problems
+            .push(Problem::error(kind, subject.into(), cause.into()));
+    }
+
+    /// Reports an error that lists several things, or whose subject has a name that can change.
+    pub(super) fn error_of(
+        &mut self,
+        kind: ProblemKind,
+        affected: impl IntoIterator<Item = impl Into<String>>,
+        subject: impl Into<String>,
+        cause: impl Into<String>,
+    ) {
         self.problems.push(Problem {
-            severity: Severity::Error,
-            subject: subject.into(),
-            cause: cause.into(),
+            affected: affected.into_iter().map(Into::into).collect(),
+            ..Problem::error(kind, subject.into(), cause.into())
         });
     }
 
     /// Reports where requests fail on their way from a client to a service.
-    pub(super) fn broken_hop(&mut self, hop: &str, cause: impl Into<String>) {
-        self.error(format!("Hop `{hop}`"), cause);
+    pub(super) fn broken_hop<'a>(
+        &mut self,
+        hop: &str,
+        affected: impl IntoIterator<Item = &'a str>,
+        cause: String,
+    ) {
+        let affected = affected.into_iter().map(|name| format!("{name} at {hop}"));
+        self.error_of(
+            ProblemKind::Failing,
+            affected,
+            format!("Hop `{hop}`"),
+            cause,
+        );
     }
 
     pub(super) fn warning(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
@@ -195,6 +262,8 @@ impl ClusterStatus {
             severity: Severity::Warning,
             subject: subject.into(),
             cause: cause.into(),
+            kind: None,
+            affected: Vec::new(),
         });
     }
 }

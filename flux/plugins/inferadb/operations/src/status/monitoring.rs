@@ -6,13 +6,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use inferadb_terminal::error::{Error, Result};
 use serde_json::Value;
 
-use super::model::{ClusterStatus, ReplicationPath};
+use super::model::{ClusterStatus, ProblemKind, ReplicationPath};
 use crate::kubernetes::Kubernetes;
 
 const API: &str = "/api/v1/namespaces/monitoring/services/prometheus-operated:9090/proxy/api/v1";
 /// `topk(1, sum(rate(tailscaled_inbound_bytes_total[5m])) by (path) > 0)`
 const BUSIEST_PATH: &str =
     "query?query=topk(1,sum(rate(tailscaled_inbound_bytes_total%5B5m%5D))by(path)%3E0)";
+
+/// The labels that say what an alert is about, and that no rollout changes. Alerts that only differ
+/// in others, such as `pod` or `instance`, are counted.
+const STABLE_LABELS: [&str; 6] = [
+    "alertname",
+    "namespace",
+    "service",
+    "name",
+    "persistentvolumeclaim",
+    "zone",
+];
 
 /// The answers of Prometheus' API.
 pub(super) struct Monitoring {
@@ -61,11 +72,12 @@ impl Monitoring {
                 .insert(label("service"));
         }
         for (hop, services) in services_by_hop {
-            let services = Vec::from_iter(services).join(" and ");
+            let names = Vec::from_iter(services.clone()).join(" and ");
             status.broken_hop(
                 hop,
+                services,
                 format!(
-                    "the probe's requests to {services} fail here. Run `kubectl -n inferadb logs \
+                    "the probe's requests to {names} fail here. Run `kubectl -n inferadb logs \
                      deployment/probe`"
                 ),
             );
@@ -74,7 +86,7 @@ impl Monitoring {
 
     pub(super) fn report(&self, status: &mut ClusterStatus) {
         self.report_probe(status);
-        let mut firing = BTreeSet::new();
+        let mut firing: BTreeMap<[&str; 4], Vec<String>> = BTreeMap::new();
         for alert in
             items(&self.alerts["data"]["alerts"]).filter(|alert| alert["state"] == "firing")
         {
@@ -84,21 +96,31 @@ impl Monitoring {
                 &alert["annotations"]["summary"],
                 &alert["labels"]["hop"],
             ];
-            firing.insert(fields.map(|field| field.as_str().unwrap_or_default()));
+            let fields = fields.map(|field| field.as_str().unwrap_or_default());
+            let labels = STABLE_LABELS.map(|key| alert["labels"][key].as_str().unwrap_or_default());
+            firing.entry(fields).or_default().push(labels.join("/"));
         }
-        if !firing.iter().any(|[name, ..]| *name == "Watchdog") {
+        if !firing.keys().any(|[name, ..]| *name == "Watchdog") {
             status.warning(
                 "Alerts",
                 "unknown: `Watchdog` does not fire, so Prometheus lacks its rules or its targets",
             );
         }
-        for [name, severity, summary, hop] in firing {
+        for ([name, severity, summary, hop], affected) in firing {
             match severity {
                 "none" | "info" => {}
                 "critical" if !hop.is_empty() => {
-                    status.broken_hop(hop, format!("{name}: {summary}"));
+                    let affected = affected.iter().map(String::as_str);
+                    status.broken_hop(hop, affected, format!("{name}: {summary}"));
                 }
-                "critical" => status.error(format!("Alert {name}"), summary),
+                "critical" => {
+                    status.error_of(
+                        ProblemKind::Failing,
+                        affected,
+                        format!("Alert {name}"),
+                        summary,
+                    );
+                }
                 _ => status.warning(format!("Alert {name}"), summary),
             }
         }
@@ -218,6 +240,10 @@ prod-nyc1
             ["Hop `certificate`", "Alerts", "Hop `allow list`"]
         );
         assert!(status.problems[0].cause.contains("control and engine"));
+        assert_eq!(
+            status.problems[0].affected,
+            ["control at certificate", "engine at certificate"]
+        );
     }
 
     #[test]

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use time::OffsetDateTime;
 use tokio::time::Instant;
 
-use super::model::{ClusterStatus, Postgres, Ratio};
+use super::model::{ClusterStatus, Postgres, ProblemKind, Ratio};
 use super::snapshot::Snapshot;
 use crate::duration::{before, format_time, parse_time};
 use crate::kubernetes::{Kubernetes, Object, kinds};
@@ -54,7 +54,11 @@ fn report_problems(cluster: &Object, instances: Ratio, status: &mut ClusterStatu
         None => phase.to_owned(),
     };
     if instances.ready == 0 {
-        status.error(&subject, format!("no instance is ready. {state}"));
+        status.error(
+            ProblemKind::Down,
+            &subject,
+            format!("no instance is ready. {state}"),
+        );
     } else if phase != HEALTHY {
         status.warning(&subject, state);
     }
@@ -66,7 +70,8 @@ fn report_problems(cluster: &Object, instances: Ratio, status: &mut ClusterStatu
         if let Some(failure) =
             condition.filter(|it| it.status == Some(false) && it.reason.contains("Fail"))
         {
-            status.error(&subject, format!("{problem}: {}", failure.message));
+            let kind = ProblemKind::Condition(name.to_owned());
+            status.error(kind, &subject, format!("{problem}: {}", failure.message));
         }
     }
 }

@@ -4,6 +4,7 @@
 mod done;
 mod keys;
 mod production;
+mod regressions;
 mod releases;
 
 use serde_json::json;

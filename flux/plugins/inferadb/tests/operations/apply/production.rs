@@ -207,6 +207,7 @@ impl Production {
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
 /// and a place for the baseline and the store's key. `REGION.database` replaces the FoundationDBCluster,
 /// `REGION.sample` adds to the log, and `REGION.servers` lists the addresses of the servers' nodes.
+/// `REGION.readyz` has the checks that fail, and `REGION.nodes` and `REGION.pods` replace those lists.
 struct Api {
     /// The path of the region's files, without an extension.
     files: PathBuf,
@@ -253,7 +254,13 @@ impl FakeApi for Api {
     }
 
     fn items(&self, path: &str, selector: Option<&str>) -> Option<Vec<Value>> {
-        let (name, status) = match path.rsplit('/').next()? {
+        let resource = path.rsplit('/').next()?;
+        if selector.is_none()
+            && let Ok(list) = fs::read(self.file(resource))
+        {
+            return serde_json::from_slice(&list).ok();
+        }
+        let (name, status) = match resource {
             "nodes" => {
                 let is_broken = self.file("broken").exists();
                 let status = if is_broken { "False" } else { "True" };
@@ -299,6 +306,10 @@ impl FakeApi for Api {
         };
         let item = json!({ "metadata": { "name": name }, "status": status });
         Some(vec![item])
+    }
+
+    fn failing_checks(&self) -> Option<String> {
+        fs::read_to_string(self.file("readyz")).ok()
     }
 
     fn log(&self) -> Option<String> {

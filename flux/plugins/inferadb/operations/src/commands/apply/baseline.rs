@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::rollout::Database;
 use crate::kubernetes::Object;
-use crate::status::{ClusterStatus, DatabaseHealth, Problem, Severity, State};
+use crate::status::{ClusterStatus, DatabaseHealth, Problem, State};
 
 /// The subjects about which `status` only knows something while the database answers.
 const OF_DATABASE: [&str; 3] = ["Backup", "Database", "Replication"];
@@ -14,7 +14,7 @@ const OF_DATABASE: [&str; 3] = ["Backup", "Database", "Replication"];
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Baseline {
-    /// The kinds of errors, for each cluster that answered.
+    /// The [`entries`] of each cluster that answered.
     errors: BTreeMap<String, BTreeSet<String>>,
     /// The clusters whose database did not answer.
     without_database: BTreeSet<String>,
@@ -31,7 +31,10 @@ pub(super) struct Baseline {
 impl Baseline {
     pub(super) fn new(clusters: &[ClusterStatus], failed_checks: Option<BTreeSet<String>>) -> Self {
         let answering = clusters.iter().filter(|cluster| answers(cluster));
-        let kinds = |it: &ClusterStatus| (it.name.clone(), errors(it).map(kind_of).collect());
+        let errors = |cluster: &ClusterStatus| {
+            let entries = entries(cluster).into_iter().map(|(entry, _)| entry);
+            (cluster.name.clone(), entries.collect())
+        };
         let without_database = answering.clone().filter(|cluster| {
             let health = cluster.database.as_ref().map(|it| it.health);
             !matches!(
@@ -40,7 +43,7 @@ impl Baseline {
             )
         });
         Self {
-            errors: answering.map(kinds).collect(),
+            errors: answering.map(errors).collect(),
             without_database: without_database.map(|it| it.name.clone()).collect(),
             failed_checks,
             ..Self::default()
@@ -58,9 +61,10 @@ impl Baseline {
                     .then(|| format!("{name} does not answer"));
             }
             let known = known?;
-            errors(cluster)
-                .find(|it| !known.contains(&kind_of(it)) && !self.was_hidden(name, &it.subject))
-                .map(|problem| describe(cluster, problem))
+            let (_, problem) = entries(cluster).into_iter().find(|(entry, problem)| {
+                !known.contains(entry) && !self.was_hidden(name, &problem.subject)
+            })?;
+            Some(describe(cluster, problem))
         })
     }
 
@@ -83,13 +87,20 @@ fn describe(cluster: &ClusterStatus, problem: &Problem) -> String {
     format!("{} in {}: {}", problem.subject, cluster.name, problem.cause)
 }
 
-/// Returns the subject and the first words of the cause. Figures and details change while an error
-/// lasts.
-fn kind_of(problem: &Problem) -> String {
-    let mut parts = problem
-        .cause
-        .split(|it: char| it.is_ascii_digit() || ":.".contains(it));
-    format!("{}: {}", problem.subject, parts.next().unwrap_or_default())
+/// Returns one entry for each thing that an error affects, with that error. Things that share a name
+/// are numbered, so that one more of them is a new entry, and a replacement is not.
+fn entries(cluster: &ClusterStatus) -> Vec<(String, &Problem)> {
+    let mut counts: BTreeMap<_, usize> = BTreeMap::new();
+    let mut entries = Vec::new();
+    for problem in &cluster.problems {
+        let Some(kind) = &problem.kind else { continue };
+        for name in &problem.affected {
+            let count = counts.entry((kind, name)).or_default();
+            *count += 1;
+            entries.push((format!("{kind:?}: {name} #{count}"), problem));
+        }
+    }
+    entries
 }
 
 fn answers(cluster: &ClusterStatus) -> bool {
@@ -98,7 +109,7 @@ fn answers(cluster: &ClusterStatus) -> bool {
 
 fn errors(cluster: &ClusterStatus) -> impl Iterator<Item = &Problem> {
     let problems = cluster.problems.iter();
-    problems.filter(|problem| problem.severity == Severity::Error)
+    problems.filter(|problem| problem.kind.is_some())
 }
 
 /// Returns the Kustomizations that have never been ready, such as those without their images.
@@ -130,18 +141,16 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::status::ProblemKind::{Down, Failing, Full};
 
     /// Describes the clusters `a` and `b` by their problems. Upper case is an error, lower case a
     /// warning, and `-` no answer.
     fn clusters(text: &str) -> Vec<ClusterStatus> {
-        let problem = |letter: char| Problem {
-            severity: if letter.is_lowercase() {
-                Severity::Warning
-            } else {
-                Severity::Error
-            },
-            subject: letter.to_uppercase().to_string(),
-            cause: String::new(),
+        let problem = |letter: char| {
+            let mut problem =
+                Problem::error(Failing, letter.to_uppercase().to_string(), String::new());
+            problem.kind.take_if(|_| letter.is_lowercase());
+            problem
         };
         let cluster = |(name, problems): (char, &str)| ClusterStatus {
             name: name.to_string(),
@@ -163,6 +172,8 @@ mod tests {
             ("XY|", "X|", false),
             ("-|", "X|", false),
             ("|-", "|-", false),
+            ("XX|", "X|", false),
+            ("X|", "XX|", true),
             ("x|", "X|", true),
             ("X|", "Y|", true),
             ("X|", "|X", true),
@@ -179,28 +190,22 @@ mod tests {
     fn another_kind_of_error_is_worse_unless_an_earlier_error_hid_it() {
         use DatabaseHealth::{Degraded, Unavailable};
 
-        let cluster = |health, cause: &str| {
-            let mut clusters = clusters("X");
+        let cluster = |health, kind| {
+            let mut clusters = clusters("");
             clusters[0].database.get_or_insert_default().health = health;
-            clusters[0].problems[0].subject = "Database".to_owned();
-            clusters[0].problems[0].cause = cause.to_owned();
+            clusters[0].problems = vec![Problem::error(kind, "Database".to_owned(), String::new())];
             clusters
         };
-        let (replicas, down) = ("some data has fewer replicas", "unavailable: no answer");
         for (health, before, after, is_worse) in [
-            (Degraded, replicas, down, true),
-            (
-                Degraded,
-                "a volume is 81% full",
-                "a volume is 82% full",
-                false,
-            ),
-            (Degraded, "a volume is 81% full", replicas, true),
-            (Unavailable, down, replicas, false),
+            (Degraded, Failing, Down, true),
+            (Degraded, Full, Full, false),
+            (Degraded, Full, Failing, true),
+            (Unavailable, Down, Failing, false),
         ] {
+            let case = format!("{before:?}, {after:?}");
             let baseline = Baseline::new(&cluster(health, before), None);
             let regression = baseline.regression("", &cluster(Degraded, after));
-            assert_eq!(regression.is_some(), is_worse, "{before}, {after}");
+            assert_eq!(regression.is_some(), is_worse, "{case}");
         }
     }
 

@@ -6,7 +6,7 @@ use super::subject;
 use crate::certificates;
 use crate::duration::{format_time, short, since, until};
 use crate::kubernetes::kinds;
-use crate::status::model::{Certificate, ClusterStatus};
+use crate::status::model::{Certificate, ClusterStatus, ProblemKind};
 use crate::status::snapshot::Snapshot;
 
 /// How long cert-manager may try a renewal before it is a problem.
@@ -76,6 +76,7 @@ pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
     {
         if *time <= now {
             status.error(
+                ProblemKind::Expired,
                 subject,
                 format!("expired {} ago. {advice}", short(since(*time))),
             );

@@ -5,7 +5,7 @@ use super::subject;
 use crate::external_hosts::awaited_by;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object, kinds};
-use crate::status::model::ClusterStatus;
+use crate::status::model::{ClusterStatus, ProblemKind};
 use crate::status::snapshot::Snapshot;
 
 /// The kinds that provide the manifests and secrets of workloads.
@@ -44,7 +44,8 @@ pub(super) fn diagnose_inputs(cluster: &Cluster, snapshot: &Snapshot, status: &m
         } else {
             format!("Run `flux inferadb bootstrap {}`", status.environment)
         };
-        status.error("Flux", format!("it applies nothing. {next_step}"));
+        let cause = format!("it applies nothing. {next_step}");
+        status.error(ProblemKind::Missing, "Flux", cause);
     }
 }
 
@@ -59,6 +60,7 @@ pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus)
             .condition("Promoted")
             .map_or_default(|promoted| promoted.message);
         status.error(
+            ProblemKind::Failing,
             subject(kinds::CANARY, canary),
             format!("rolled back: {message}"),
         );
@@ -108,7 +110,10 @@ fn diagnose(kind: Kind, object: &Object, status: &mut ClusterStatus) {
     let subject = subject(kind, object);
     match object.condition("Ready") {
         _ if object.is("/spec/suspend") => status.warning(subject, "suspended"),
-        Some(ready) if ready.status == Some(false) => status.error(subject, ready.message),
+        Some(ready) if ready.status == Some(false) => {
+            let kind = ProblemKind::Condition(ready.reason.to_owned());
+            status.error(kind, subject, ready.message);
+        }
         Some(ready) if ready.status.is_none() => status.warning(subject, ready.message),
         Some(_) if object.is_observed() => {}
         _ => status.warning(subject, "its controller has not processed it yet"),

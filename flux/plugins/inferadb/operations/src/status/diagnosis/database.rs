@@ -8,7 +8,10 @@ use crate::duration::{short, since};
 use crate::inventory::{Cluster, Role};
 use crate::kubernetes::kinds;
 use crate::procedures::is_pinned;
-use crate::standby;
+use crate::standby::{self, Gap, GapState, Need};
+use crate::status::model::ProblemKind::{
+    Behind, Down, Failing, Full, Invalid, Locked, Missing, Unknown,
+};
 use crate::status::model::{ClusterStatus, Database, DatabaseHealth};
 use crate::status::snapshot::{Snapshot, role};
 
@@ -19,7 +22,7 @@ const MIN_FREE_DISK: f64 = 0.2;
 pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
     let role = snapshot.settings.iter().flatten().find_map(|settings| {
         role(settings)
-            .inspect_err(|error| status.error("Database", error.to_string()))
+            .inspect_err(|error| status.error(Invalid, "Database", error.to_string()))
             .ok()
     });
     let wanted = cluster.role;
@@ -45,6 +48,7 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
         }
         Ok(sample) => {
             status.error(
+                Unknown,
                 "Database",
                 format!(
                     "its state is unknown: the last status is {} old",
@@ -57,9 +61,10 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
                 .list(kinds::FOUNDATIONDB_CLUSTER)
                 .is_some_and(<[_]>::is_empty) =>
         {
-            return status.error("Database", "Flux has not created it yet");
+            return status.error(Missing, "Database", "Flux has not created it yet");
         }
         Err(error) => status.error(
+            Unknown,
             "Database",
             format!("its state is unknown: {}", error.problem()),
         ),
@@ -67,20 +72,35 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
     match &snapshot.standby {
         Some(Ok(readiness)) => {
             for gap in &readiness.gaps {
-                status.error("Standby", format!("{gap}. {}", standby::advice()));
+                report_gap(gap, status);
             }
             database.standby_gaps = Some(readiness.gaps.clone());
         }
-        Some(Err(error)) => status.error("Standby", format!("not checked: {}", error.problem())),
+        Some(Err(error)) => status.error(
+            Unknown,
+            "Standby",
+            format!("not checked: {}", error.problem()),
+        ),
         None => {}
     }
     status.database = Some(database);
 }
 
+fn report_gap(gap: &Gap, status: &mut ClusterStatus) {
+    let (kind, name) = match (gap.state, gap.need) {
+        (GapState::Unknown, need) => (Unknown, format!("{need:?} of the standby")),
+        // Only this cause has figures. Each other one is a fixed sentence that names an object.
+        (GapState::Missing, Need::Images) => (Missing, "Images of the standby".to_owned()),
+        (GapState::Missing, _) => (Missing, gap.cause.clone()),
+    };
+    let cause = format!("{gap}. {}", standby::advice());
+    status.error_of(kind, [name], "Standby", cause);
+}
+
 fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mut ClusterStatus) {
     if !sample.is("fdb_database_available") {
         database.health = DatabaseHealth::Unavailable;
-        return status.error("Database", "unavailable: it does not answer `fdbcli`");
+        return status.error(Down, "Database", "unavailable: it does not answer `fdbcli`");
     }
     database.health = if sample.is_healthy() {
         DatabaseHealth::Healthy
@@ -88,13 +108,18 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         DatabaseHealth::Degraded
     };
     if !sample.is_healthy() {
-        status.error("Database", "some data has fewer replicas than configured");
+        status.error(
+            Failing,
+            "Database",
+            "some data has fewer replicas than configured",
+        );
     }
     if let Some(free) = sample
         .number("fdb_least_free_disk_ratio")
         .filter(|free| *free < MIN_FREE_DISK)
     {
         status.error(
+            Full,
             "Database",
             format!(
                 "a volume is {:.0}% full. Raise database.volume_size",
@@ -117,6 +142,7 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
     let is_standby = database.role == Some(Role::Standby);
     if !is_standby && sample.is("fdb_database_locked") {
         status.error(
+            Locked,
             "Database",
             "locked: a failover or a restore is not finished",
         );
@@ -128,10 +154,11 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
     database.backup_age_seconds = age.map(|age| age.as_secs());
     match age {
         _ if cluster.backup_bucket().is_none() => {}
-        _ if !sample.is("fdb_backup_workers") => status.error("Backup", "no agent runs"),
+        _ if !sample.is("fdb_backup_workers") => status.error(Missing, "Backup", "no agent runs"),
         _ if is_standby => {}
-        _ if !sample.is("fdb_backup_running") => status.error("Backup", "stopped"),
+        _ if !sample.is("fdb_backup_running") => status.error(Down, "Backup", "stopped"),
         Some(age) if age > MAX_BACKUP_LAG => status.error(
+            Behind,
             "Backup",
             format!("the latest restorable point is {} old", short(age)),
         ),
@@ -151,18 +178,21 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
     database.replication_lag_seconds = lag.map(|lag| lag.as_secs());
     if let Some(lag) = lag.filter(|lag| *lag > MAX_REPLICATION_LAG) {
         status.error(
+            Behind,
             "Replication",
             format!("the standby is {} behind", short(lag)),
         );
     }
     if is_standby && !has_copy {
         status.error(
+            Missing,
             "Replication",
             "this standby has no complete copy, or its agents have stopped, as they do without the \
              active region. `flux inferadb failover` with `--dry-run` shows whether it can take over",
         );
     } else if is_standby && lag.is_none() {
         status.error(
+            Unknown,
             "Replication",
             "the copy has no heartbeat, so its age is unknown",
         );

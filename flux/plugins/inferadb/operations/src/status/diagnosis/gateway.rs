@@ -1,7 +1,8 @@
 //! Listeners, routes and policies that the gateway has rejected. Flux calls them healthy, and the
 //! gateway answers their requests with an error.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::iter::repeat_n;
 
 use super::subject;
 use crate::inventory::Cluster;
@@ -31,31 +32,37 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
             if snapshot.standby.is_some() && health_checks.contains(&object.qualified_name()) {
                 continue;
             }
-            for (hop, message) in rejections(object, hop, list) {
-                status.broken_hop(hop, format!("{}: {message}", subject(*kind, object)));
+            let name = subject(*kind, object);
+            for ((hop, message), count) in rejections(object, hop, list) {
+                let affected = repeat_n(name.as_str(), count);
+                status.broken_hop(hop, affected, format!("{name}: {message}"));
             }
         }
     }
 }
 
-fn rejections<'a>(object: &'a Object, hop: &'a str, list: &str) -> BTreeSet<(&'a str, &'a str)> {
-    object
+/// Returns how many listeners, parents or ancestors reject an object, by hop and message.
+fn rejections<'a>(
+    object: &'a Object,
+    hop: &'a str,
+    list: &str,
+) -> BTreeMap<(&'a str, &'a str), usize> {
+    let conditions = object
         .items(list)
         .iter()
         .filter_map(|item| item["conditions"].as_array())
         .flatten()
         .filter(|condition| condition["status"] == "False")
         // Not `BackendsAvailable`: a canary has no pods between releases.
-        .filter(|condition| condition["type"] == "Accepted" || condition["type"] == "ResolvedRefs")
-        .map(|condition| {
-            let message = condition["message"].as_str().unwrap_or("rejected");
-            if condition["reason"] == "InvalidCertificateRef" {
-                ("certificate", message)
-            } else {
-                (hop, message)
-            }
-        })
-        .collect()
+        .filter(|condition| condition["type"] == "Accepted" || condition["type"] == "ResolvedRefs");
+    let mut counts = BTreeMap::new();
+    for condition in conditions {
+        let message = condition["message"].as_str().unwrap_or("rejected");
+        let is_certificate = condition["reason"] == "InvalidCertificateRef";
+        let hop = if is_certificate { "certificate" } else { hop };
+        *counts.entry((hop, message)).or_default() += 1;
+    }
+    counts
 }
 
 #[cfg(test)]
@@ -84,7 +91,7 @@ mod tests {
             let object = Object(json!({ "parents": [parent, parent] }));
             assert_eq!(
                 rejections(&object, "route", "/parents"),
-                expected.map(|hop| (hop, "Why.")).into_iter().collect(),
+                BTreeMap::from_iter(expected.map(|hop| ((hop, "Why."), 2))),
                 "{reason}"
             );
         }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::cluster::Health;
 
-use super::model::ClusterStatus;
+use super::model::{ClusterStatus, ProblemKind};
 use super::snapshot::Snapshot;
 use crate::inventory::Cluster;
 use crate::kubernetes::{Kind, Object};
@@ -64,10 +64,8 @@ fn report_gaps(snapshot: &Snapshot, status: &mut ClusterStatus) {
             .push(kind);
     }
     for (cause, kinds) in kinds_by_cause {
-        status.error(
-            "Kubernetes API",
-            format!("{cause}. Not checked: {}", kinds.join(", ")),
-        );
+        let cause = format!("{cause}. Not checked: {}", kinds.join(", "));
+        status.error_of(ProblemKind::Unknown, kinds, "Kubernetes API", cause);
     }
 }
 

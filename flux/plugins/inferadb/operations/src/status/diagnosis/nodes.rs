@@ -1,12 +1,13 @@
 //! The control plane and the nodes.
 
 use std::collections::BTreeSet;
+use std::iter::repeat_n;
 
 use inferadb_terminal::error::Result;
 use provider_requests::cluster::Health;
 
 use crate::kubernetes::{Object, kinds};
-use crate::status::model::{ClusterStatus, Etcd, Ratio};
+use crate::status::model::{ClusterStatus, Etcd, ProblemKind, Ratio};
 use crate::status::snapshot::Snapshot;
 
 /// The node's name in Terraform.
@@ -21,7 +22,10 @@ const PRESSURES: &[&str] = &[
 pub(super) fn diagnose(snapshot: &Snapshot, health: &Result<Health>, status: &mut ClusterStatus) {
     match &snapshot.readiness {
         Ok(checks) => diagnose_api(checks, health, status),
-        Err(error) => status.error("Kubernetes API", format!("/readyz: {}", error.problem())),
+        Err(error) => {
+            let cause = format!("/readyz: {}", error.problem());
+            status.error(ProblemKind::Unknown, "Kubernetes API", cause);
+        }
     }
     match health {
         Ok(health) => report_machines(health, status),
@@ -74,10 +78,8 @@ fn diagnose_api(checks: &str, health: &Result<Health>, status: &mut ClusterStatu
         .filter_map(|line| line.strip_prefix("[-]")?.split(' ').next())
         .collect();
     if !failed.is_empty() {
-        status.error(
-            "Kubernetes API",
-            format!("these checks of /readyz fail: {}", failed.join(", ")),
-        );
+        let cause = format!("these checks of /readyz fail: {}", failed.join(", "));
+        status.error_of(ProblemKind::Failing, failed, "Kubernetes API", cause);
     }
     let members = health
         .as_ref()
@@ -98,19 +100,39 @@ pub(in crate::status) fn report_machines(health: &Health, status: &mut ClusterSt
         if health.etcd_members.is_none() && status.etcd.as_ref().is_some_and(|etcd| etcd.has_quorum)
         {
             status.warning("etcd", cause);
+        } else if let Some((healthy, total)) = health
+            .etcd_members
+            .filter(|(healthy, total)| healthy < total)
+        {
+            let members = repeat_n("member of etcd", total - healthy);
+            status.error_of(ProblemKind::Down, members, "etcd", cause);
+        } else if health.etcd_members.is_some() {
+            // All members are healthy, but etcd has more than the control plane has nodes.
+            status.error(ProblemKind::Invalid, "etcd", cause);
         } else {
-            status.error("etcd", cause);
+            status.error(ProblemKind::Down, "etcd", cause);
         }
     }
     // Nodes that Kubernetes knows are reported one by one.
-    if health.has_missing_nodes
+    if !health.missing_nodes.is_empty()
         && let Some(cause) = health.nodes_ready.problem()
     {
-        status.error("Instances", cause);
+        status.error_of(
+            ProblemKind::Missing,
+            &health.missing_nodes,
+            "Instances",
+            cause,
+        );
     }
     if let Some(cause) = health.certificates_valid.problem() {
         status.warning("Control plane", cause);
     }
+}
+
+/// Returns a name that a node's replacement has too. The nodes of spot and autoscaling pools have no
+/// name in Terraform, so they share one.
+pub(super) fn stable_name(node: &Object) -> String {
+    format!("Node {}", node.label(NAME_LABEL).unwrap_or("of a pool"))
 }
 
 fn diagnose_node(node: &Object, status: &mut ClusterStatus) {
@@ -122,14 +144,17 @@ fn diagnose_node(node: &Object, status: &mut ClusterStatus) {
         let message = node
             .condition("Ready")
             .map_or("it has not reported yet", |ready| ready.message);
-        status.error(&subject, format!("not ready: {message}"));
+        let cause = format!("not ready: {message}");
+        status.error_of(ProblemKind::Down, [stable_name(node)], &subject, cause);
     }
     for pressure in PRESSURES {
         if let Some(condition) = node
             .condition(pressure)
             .filter(|condition| condition.status == Some(true))
         {
-            status.error(&subject, format!("{pressure}: {}", condition.message));
+            let kind = ProblemKind::Condition((*pressure).to_owned());
+            let cause = format!("{pressure}: {}", condition.message);
+            status.error_of(kind, [stable_name(node)], &subject, cause);
         }
     }
     if node.is("/spec/unschedulable") {

@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// The pods of one owner that are not ready. Replicas fail alike, so the first pod stands for all.
 pub(in crate::status) struct PodProblem<'a> {
     pub(in crate::status) pod: &'a Object,
-    others: usize,
+    pub(super) others: usize,
     pub(in crate::status) cause: Cause,
 }
 

@@ -1,18 +1,19 @@
 //! Pods, and the objects that create them.
 
-use super::pods::{cause, pod_problems};
+use std::collections::BTreeSet;
+
+use super::nodes::stable_name;
+use super::pods::{Failure, cause, owner, pod_problems};
 use super::subject;
 use crate::duration::{short, since};
 use crate::inventory::Cluster;
-use crate::kubernetes::kinds;
-use crate::status::model::ClusterStatus;
+use crate::kubernetes::{Object, kinds};
+use crate::status::model::{ClusterStatus, ProblemKind};
 use crate::status::snapshot::Snapshot;
 
 pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
     let pods = snapshot.objects(kinds::POD);
-    for problem in pod_problems(cluster, pods) {
-        status.error(problem.subject(), problem.text());
-    }
+    report_pods(cluster, snapshot, status);
     let failing: Vec<_> = (pods.iter())
         .filter(|pod| cause(cluster, pod).is_some())
         .collect();
@@ -38,9 +39,10 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
                 .condition("ReplicaFailure")
                 .filter(|failure| failure.status == Some(true))
             {
-                status.error(subject(kind, workload), failure.message);
+                let reason = ProblemKind::Condition(failure.reason.to_owned());
+                status.error(reason, subject(kind, workload), failure.message);
             } else if ready == 0 && desired > 0 && !is_explained {
-                status.error(subject(kind, workload), counts);
+                status.error(ProblemKind::Down, subject(kind, workload), counts);
             } else if ready < desired && !is_explained {
                 status.warning(subject(kind, workload), counts);
             }
@@ -56,9 +58,49 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
             .filter(|time| job.time("/status/lastSuccessfulTime") < Some(*time))
         {
             status.error(
+                ProblemKind::Failing,
                 subject(kinds::CRON_JOB, job),
                 format!("its last run failed, {} ago", short(since(started))),
             );
         }
     }
+}
+
+/// A workload has as many failing pods as its worst revision has. The rollout of a Deployment whose
+/// only pod crashes adds a second pod that crashes alike, and then stalls. That is not worse.
+fn report_pods(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
+    let mut counted = BTreeSet::new();
+    for problem in pod_problems(cluster, snapshot.objects(kinds::POD)) {
+        let kind = match problem.cause.failure {
+            Some(Failure::Pull) => ProblemKind::Missing,
+            Some(Failure::Config) => ProblemKind::Invalid,
+            Some(Failure::Crash) => ProblemKind::Failing,
+            Some(Failure::Unschedulable) => ProblemKind::Full,
+            None => ProblemKind::Down,
+        };
+        let name = workload_of(problem.pod, snapshot.objects(kinds::NODE));
+        let is_new = |index: &usize| counted.insert((kind.clone(), name.clone(), *index));
+        let affected = vec![name.as_str(); (0..=problem.others).filter(is_new).count()];
+        status.error_of(kind, affected, problem.subject(), problem.text());
+    }
+}
+
+/// Returns a name that a pod's replacement has too.
+fn workload_of(pod: &Object, nodes: &[Object]) -> String {
+    let owner = owner(pod);
+    let name = match pod.text("/metadata/ownerReferences/0/kind") {
+        // A Deployment appends a hash to the names of its ReplicaSets, and a CronJob appends the time
+        // to the names of its Jobs.
+        Some("ReplicaSet") => {
+            let hash = pod.label("pod-template-hash").unwrap_or_default();
+            owner.strip_suffix(hash).unwrap_or(owner).to_owned()
+        }
+        Some("Job") => owner.trim_end_matches(char::is_numeric).to_owned(),
+        Some("Node") => nodes
+            .iter()
+            .find(|node| node.name() == owner)
+            .map_or_default(stable_name),
+        _ => owner.to_owned(),
+    };
+    format!("Pod of {}/{name}", pod.namespace().unwrap_or_default())
 }
