@@ -3,47 +3,12 @@
 
 use std::str::FromStr;
 
+use provider_requests::{Disruption, MAX_DISRUPTION};
 use tf_provider::{Diagnostic, Value};
 
-pub(crate) const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 pub(crate) const STRICT_REFRESH: &str = "INFERADB_STRICT_REFRESH";
 pub(crate) const SKIP_GLOBAL_SERVICES: &str = "INFERADB_SKIP_GLOBAL_SERVICES";
 pub(crate) const REBUILD_INVENTORY: &str = "INFERADB_REBUILD_INVENTORY";
-
-/// The most that an apply does to running nodes. Each level includes those before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Disruption {
-    None,
-    /// Nodes reboot, or the only API server restarts.
-    Reboot,
-    /// Nodes are deleted with their disks.
-    Replace,
-}
-
-impl Disruption {
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Reboot => "reboot",
-            Self::Replace => "replace",
-        }
-    }
-
-    pub(crate) fn validate(text: &str) -> Result<(), String> {
-        text.parse::<Self>().map(drop)
-    }
-}
-
-impl FromStr for Disruption {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        [Self::None, Self::Reboot, Self::Replace]
-            .into_iter()
-            .find(|level| level.as_str() == text)
-            .ok_or_else(|| format!("Use `none`, `reboot` or `replace`, not `{text}`."))
-    }
-}
 
 /// What applies to all clusters of a run.
 #[derive(Default)]

@@ -9,6 +9,7 @@
 
 pub mod account;
 pub mod cluster;
+mod disruption;
 pub mod general;
 pub mod home;
 pub mod project;
@@ -23,6 +24,7 @@ use clouds::CloudRegion;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
+pub use disruption::{Disruption, MAX_DISRUPTION};
 pub use reply::{Outcome, Problem, ProblemKind, Reply};
 pub use request::Request;
 pub use secret_text::{NewKey, SecretText};

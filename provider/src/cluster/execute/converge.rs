@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clouds::{Groups, Machine, Topology};
 use planner::{Action, Approval, Observation, Phase, Plan, Step, Warning};
+use provider_requests::MAX_DISRUPTION;
 use talos::lifecycle::Operation;
 use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::sleep;
@@ -23,7 +24,6 @@ use crate::cluster::observe::facts::Facts;
 use crate::cluster::observe::survey::{Survey, ingress_targets};
 use crate::cluster::spec::endpoints::endpoint;
 use crate::diagnostics;
-use crate::safeguards::MAX_DISRUPTION;
 
 /// How often the planner may choose the same step. An observation can lag behind a change.
 const MAX_ATTEMPTS: u32 = 8;

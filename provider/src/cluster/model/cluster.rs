@@ -182,7 +182,7 @@ pub(crate) struct ClusterModel {
     /// deleting them. An update that needs more fails before it changes the cluster, except that it
     /// still replaces a lost member of etcd. The environment variable `INFERADB_MAX_DISRUPTION` can
     /// lower it. Defaults to `replace`.
-    #[attr(optional, validate = crate::safeguards::Disruption::validate)]
+    #[attr(optional, validate = provider_requests::Disruption::validate)]
     pub(crate) max_disruption: Value<String>,
     /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Each defaults to 0. Increase
     /// the number of a node to replace it. Decreasing or removing one has no effect.

@@ -1,8 +1,7 @@
 //! The attribute `rollout`: the steps of an update, for reviewers and policies.
 
+use provider_requests::Disruption;
 use tf_provider::{Object, Value};
-
-use crate::safeguards::Disruption;
 
 /// What an update does to the nodes.
 #[derive(Object, Clone, Default, PartialEq)]

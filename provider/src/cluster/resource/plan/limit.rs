@@ -1,11 +1,11 @@
 //! Enforces `max_disruption`, without blocking the repair of etcd.
 
 use planner::{Action, Approval, Observation, Plan, Step};
+use provider_requests::{Disruption, MAX_DISRUPTION};
 use tf_provider::{Diagnostic, PlanContext, path};
 
 use crate::cluster::model::ClusterModel;
 use crate::provider_data::ProviderData;
-use crate::safeguards::{Disruption, MAX_DISRUPTION};
 
 /// The steps that an apply runs.
 pub(super) enum Allowed {

@@ -51,6 +51,7 @@ use std::collections::BTreeMap;
 
 use clouds::{ProviderType, ResourceKind};
 use planner::Approval;
+use provider_requests::Disruption;
 use tf_provider::{Diagnostics, PlanContext, Value};
 
 use self::config::check_update;
@@ -71,7 +72,6 @@ use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
 use crate::cluster::state::private::ClusterPrivate;
 use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
-use crate::safeguards::Disruption;
 
 /// Plans a new cluster.
 pub(super) async fn create(

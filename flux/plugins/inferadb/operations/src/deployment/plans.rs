@@ -7,12 +7,13 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::Disruption;
 
 use super::{Deployment, HomePlan};
 use crate::inventory::Cluster;
 use crate::output::count;
 use crate::progress::Step;
-use crate::terraform::{Adoption, Disruption, Plan, Terraform};
+use crate::terraform::{Adoption, Plan, Terraform};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {

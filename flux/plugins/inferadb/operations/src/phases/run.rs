@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ValueEnum;
+use provider_requests::Disruption;
 
 use crate::deployment::Deployment;
 use crate::dns::DnsArgs;
 use crate::inventory::Cluster;
-use crate::terraform::Disruption;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(crate) enum Phase {

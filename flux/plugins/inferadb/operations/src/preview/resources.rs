@@ -1,11 +1,12 @@
 //! Terraform's part of a report.
 
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::Disruption;
 use serde::{Deserialize, Serialize};
 
 use crate::deployment::{HomePlan, Plans};
 use crate::output::{count, one_line};
-use crate::terraform::{AttributeChange, Disruption, Plan, Rollout};
+use crate::terraform::{AttributeChange, Plan, Rollout};
 
 const VALUE_LENGTH: usize = 80;
 /// More new resources than this are only counted.

@@ -22,9 +22,9 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use clap::ValueEnum;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
+use provider_requests::MAX_DISRUPTION;
 use serde_json::Value as Json;
 
 use crate::process::Program;
@@ -35,7 +35,7 @@ pub(crate) use attributes::AttributeChange;
 use events::{Event, Progress};
 use journal::Journal;
 pub(crate) use plan::{Change, Plan, PoolChange};
-pub(crate) use rollout::{Disruption, Rollout};
+pub(crate) use rollout::Rollout;
 use state::State;
 pub(crate) use tool::{PinnedProvider, Tool};
 
@@ -43,8 +43,6 @@ pub(crate) use tool::{PinnedProvider, Tool};
 const READ_TIMEOUT: Duration = Duration::from_mins(20);
 /// Longer than the timeouts of the resources.
 const APPLY_TIMEOUT: Duration = Duration::from_hours(6);
-
-const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 
 /// A root module.
 pub(crate) struct Terraform {
@@ -220,7 +218,7 @@ impl Terraform {
         if let Some(limit) = plan.max_disruption {
             let inherited = std::env::var(MAX_DISRUPTION)
                 .ok()
-                .and_then(|text| Disruption::from_str(&text, false).ok());
+                .and_then(|text| text.parse().ok());
             command.env(
                 MAX_DISRUPTION,
                 limit.min(inherited.unwrap_or(limit)).as_str(),

@@ -5,13 +5,14 @@ use std::path::PathBuf;
 
 use inferadb_environment::terraform::{CLUSTER_ADDRESS, REPAIR_OVERRIDE};
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::Disruption;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Terraform;
 use super::attributes::{AttributeChange, Values};
 use super::events::Event;
-use super::rollout::{Disruption, Rollout};
+use super::rollout::Rollout;
 use crate::process::Line;
 use crate::progress::Step;
 

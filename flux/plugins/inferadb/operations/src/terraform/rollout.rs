@@ -1,30 +1,8 @@
 //! What a plan does to the nodes of a cluster, from its attribute `rollout`.
 
-use clap::ValueEnum;
+use provider_requests::Disruption;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
-
-/// The values of the provider's `max_disruption`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Disruption {
-    /// No node goes down
-    None,
-    /// Nodes may reboot
-    Reboot,
-    /// Nodes may also be deleted or replaced
-    Replace,
-}
-
-impl Disruption {
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Reboot => "reboot",
-            Self::Replace => "replace",
-        }
-    }
-}
 
 /// Reports use camel case. The aliases are the provider's names.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use provider_requests::Disruption;
 
 use crate::dns::DnsArgs;
 use crate::duration;
@@ -11,7 +12,7 @@ use crate::inventory::RepositoryArgs;
 use crate::output::OutputArgs;
 use crate::preview::RootChanges;
 use crate::smoke::TargetArgs;
-use crate::terraform::{Disruption, Rollout};
+use crate::terraform::Rollout;
 
 /// Apply the merged changes of an environment, one region at a time, with standbys first.
 ///

@@ -18,6 +18,7 @@ use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message, print_note};
+use provider_requests::Disruption;
 
 use crate::deployment::{Deployment, Plans};
 use crate::dns::DnsArgs;
@@ -31,7 +32,6 @@ use crate::phases::{
 use crate::procedures::{check_creation, resumable};
 use crate::secret_store::export_marker;
 use crate::smoke::{self, Target, TargetArgs};
-use crate::terraform::Disruption;
 use crate::{duration, prompt, readiness};
 use summary::{Outcome, Summary};
 

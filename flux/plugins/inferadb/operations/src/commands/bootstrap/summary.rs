@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use inferadb_environment::{Environment, Estimate};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
+use provider_requests::Disruption;
 use serde::Serialize;
 
 use crate::deployment::Plans;
@@ -13,7 +14,6 @@ use crate::phases::Checked;
 use crate::phases::{Phase, Run};
 use crate::preview::{RootChanges, budget_warning, check_rollouts};
 use crate::smoke;
-use crate::terraform::Disruption;
 
 /// What the phases will do.
 #[derive(Serialize)]
