@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 /// The only field that node selectors can match. It is treated like a label.
 pub(super) const NAME_FIELD: &str = "metadata.name";
 
-/// A condition on one label.
+/// A condition on one label of a node. `kube` cannot evaluate it, because it lacks `Gt` and `Lt`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Requirement {
     /// The key of the label.
     pub key: String,
-    pub(super) operator: String,
+    operator: String,
     /// The operands.
     pub values: Vec<String>,
 }
@@ -37,7 +37,7 @@ pub struct Constraints {
 }
 
 impl Requirement {
-    pub(super) fn equals((key, value): (String, String)) -> Self {
+    fn equals((key, value): (String, String)) -> Self {
         Self {
             key,
             operator: "In".to_owned(),
@@ -45,7 +45,7 @@ impl Requirement {
         }
     }
 
-    pub(super) fn is_met_by(&self, value: Option<&String>) -> bool {
+    fn is_met_by(&self, value: Option<&String>) -> bool {
         let is_listed = value.is_some_and(|value| self.values.contains(value));
         let number = |text: Option<&String>| text?.parse::<i64>().ok();
         let numbers = || number(value).zip(number(self.values.first()));

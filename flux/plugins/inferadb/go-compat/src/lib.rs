@@ -8,6 +8,7 @@ pub mod built_in;
 pub mod crd;
 pub mod envsubst;
 pub mod field_path;
+pub mod labels;
 pub mod re2;
 pub mod template;
 pub mod yaml;

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use inferadb_go_compat::labels::selects;
 use inferadb_go_compat::re2;
 use serde_json::{Value, json};
 
@@ -63,18 +64,29 @@ impl CreatedObjects {
                 };
                 let named = items(&spec["namespaces"])
                     .map(|name| json!({"matchLabels": {NAME_LABEL: name}}));
-                let selectors = items(&spec["namespaceSelectors"])
-                    .chain([&spec["namespaceSelector"]])
-                    .filter(|one| one.is_object());
-                let selectors = selectors.cloned().chain(named);
+                let selectors =
+                    items(&spec["namespaceSelectors"]).chain([&spec["namespaceSelector"]]);
+                let selectors: Vec<Value> = selectors.cloned().chain(named).collect();
+                // One invalid selector stops the controller before it creates anything.
+                if selectors
+                    .iter()
+                    .any(|selector| selects(selector, &Value::Null).is_none())
+                {
+                    return;
+                }
                 self.distributed.extend(
-                    selectors.map(|selector| {
+                    selectors.into_iter().map(|selector| {
                         ("Secret", secret.to_owned(), Namespaces::Selected(selector))
                     }),
                 );
             }
             ("trust.cert-manager.io", "Bundle") => {
                 let target = &spec["target"];
+                // Unlike Kubernetes, trust-manager takes an absent selector for an empty one.
+                let selector = target["namespaceSelector"]
+                    .as_object()
+                    .cloned()
+                    .unwrap_or_default();
                 for (kind, _) in [("Secret", "secret"), ("ConfigMap", "configMap")]
                     .into_iter()
                     .filter(|(_, key)| target[key].is_object())
@@ -82,7 +94,7 @@ impl CreatedObjects {
                     self.distributed.push((
                         kind,
                         object.name().to_owned(),
-                        Namespaces::Selected(target["namespaceSelector"].clone()),
+                        Namespaces::Selected(selector.clone().into()),
                     ));
                 }
             }
@@ -123,13 +135,12 @@ impl CreatedObjects {
 
     fn is_among(&self, namespace: &str, namespaces: &Namespaces) -> bool {
         match namespaces {
-            Namespaces::Selected(selector) => selects(selector, |key| {
-                if key == NAME_LABEL {
-                    Some(namespace)
-                } else {
-                    self.labels.get(namespace)?[key].as_str()
-                }
-            }),
+            Namespaces::Selected(selector) => {
+                let labels = self.labels.get(namespace).and_then(Value::as_object);
+                let mut labels = labels.cloned().unwrap_or_default();
+                labels.insert(NAME_LABEL.to_owned(), namespace.into());
+                selects(selector, &labels.into()) == Some(true)
+            }
             Namespaces::Matching(lists) => {
                 let matches = |pattern: &str| {
                     re2::matches(&format!("^(?:{})$", pattern.trim()), namespace) == Some(true)
@@ -190,25 +201,6 @@ fn external_secret_target<'s>(spec: &'s Value, name: &'s str) -> Option<&'s str>
     let target = &spec["target"];
     let creates = !matches!(target["creationPolicy"].as_str(), Some("Merge" | "None"));
     creates.then(|| text(&target["name"]).unwrap_or(name))
-}
-
-/// Evaluates a label selector. An empty one selects everything.
-fn selects<'l>(selector: &Value, label: impl Fn(&str) -> Option<&'l str>) -> bool {
-    let holds = |expression: &Value| {
-        let value = label(expression["key"].as_str().unwrap_or_default());
-        let is_listed =
-            value.is_some_and(|value| items(&expression["values"]).any(|listed| listed == value));
-        match expression["operator"].as_str() {
-            Some("In") => is_listed,
-            Some("NotIn") => !is_listed,
-            Some("Exists") => value.is_some(),
-            Some("DoesNotExist") => value.is_none(),
-            _ => false,
-        }
-    };
-    let mut labels = selector["matchLabels"].as_object().into_iter().flatten();
-    labels.all(|(key, value)| label(key).is_some_and(|label| value == label))
-        && items(&selector["matchExpressions"]).all(holds)
 }
 
 fn text(value: &Value) -> Option<&str> {

@@ -2,6 +2,7 @@
 
 use super::field::Field;
 use super::formats::Format;
+use crate::labels::selects;
 
 const MAX_ANNOTATION_BYTES: usize = 256 * 1024;
 
@@ -100,32 +101,8 @@ pub(super) fn key_and_operator(requirement: &Field<'_>) {
 pub(super) fn selects_template(spec: &Field<'_>) {
     let selector = spec.get("selector");
     let labels = spec.get("template.metadata.labels");
-    let label = |key: &str| {
-        labels
-            .value
-            .get(key)
-            .map(|value| value.as_str().unwrap_or_default())
-    };
-    let holds = |requirement: &Field<'_>| {
-        let value = label(requirement.get("key").text());
-        let is_listed = requirement
-            .each("values")
-            .iter()
-            .any(|one| Some(one.text()) == value);
-        match requirement.get("operator").text() {
-            "In" => is_listed,
-            "NotIn" => !is_listed,
-            "Exists" => value.is_some(),
-            "DoesNotExist" => value.is_none(),
-            _ => true,
-        }
-    };
-    let required = selector.get("matchLabels").entries();
-    if !required
-        .iter()
-        .all(|(key, value)| label(key) == Some(value.text()))
-        || !selector.each("matchExpressions").iter().all(holds)
-    {
+    // The server does not match an invalid selector, which has a refusal of its own.
+    if selects(selector.value, labels.value) == Some(false) {
         selector.refuse_with(
             &labels,
             "must select the labels in `template.metadata.labels`",

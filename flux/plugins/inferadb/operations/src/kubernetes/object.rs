@@ -3,6 +3,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_go_compat::labels::selects;
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -128,18 +129,10 @@ impl Object {
             .is_none_or(|seen| seen.as_u64() >= self.number("/metadata/generation"))
     }
 
-    /// Whether this workload's `matchLabels` select a pod.
+    /// Whether this workload selects a pod.
     pub fn selects(&self, pod: &Object) -> bool {
-        let labels = self
-            .0
-            .pointer("/spec/selector/matchLabels")
-            .and_then(Value::as_object);
         self.namespace() == pod.namespace()
-            && labels.is_some_and(|labels| {
-                labels
-                    .iter()
-                    .all(|(key, value)| pod.label(key) == value.as_str())
-            })
+            && selects(&self.0["spec"]["selector"], &pod.0["metadata"]["labels"]) == Some(true)
     }
 
     /// Returns a decoded value of a Secret.
@@ -148,5 +141,21 @@ impl Object {
             .decode(self.0.get("data")?.get(key)?.as_str()?)
             .ok()
             .map(Zeroizing::new)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_workload_selects_by_labels_and_expressions() {
+        let canary = json!({ "key": "track", "operator": "NotIn", "values": ["canary"] });
+        let selector = json!({ "matchLabels": { "app": "web" }, "matchExpressions": [canary] });
+        let workload = Object(json!({ "spec": { "selector": selector } }));
+        for (track, is_selected) in [("stable", true), ("canary", false)] {
+            let pod = Object(json!({ "metadata": { "labels": { "app": "web", "track": track } } }));
+            assert_eq!(workload.selects(&pod), is_selected, "{track}");
+        }
     }
 }

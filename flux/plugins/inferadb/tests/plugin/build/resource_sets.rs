@@ -160,6 +160,18 @@ fn combines_inputs_and_resources_like_flux_operator() {
 
 #[test]
 #[ignore = "needs kustomize"]
+fn an_invalid_selector_fails_as_in_the_operator() {
+    let spec = "  inputsFrom: [{selector: {matchExpressions: [{key: team, operator: Absent}]}}]\n";
+    let ran = Repo::new(&[("clusters/one/all.yaml", &set("teams", spec))]).run(&["build"]);
+    assert!(
+        ran.err.contains("a selector in `inputsFrom` is invalid"),
+        "{}",
+        ran.err
+    );
+}
+
+#[test]
+#[ignore = "needs kustomize"]
 fn copies_data_of_other_objects() {
     let copy = "  resources:
     - apiVersion: v1

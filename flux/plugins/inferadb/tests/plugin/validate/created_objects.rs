@@ -67,6 +67,13 @@ spec: {containers: [{name: a, image: \"a:1\", envFrom: [{secretRef: {name: share
             ),
             false,
         ),
+        (
+            everywhere(
+                "shared",
+                "namespaces: [web], namespaceSelector: {matchExpressions: [{key: a, operator: Is}]}",
+            ),
+            false,
+        ),
         (everywhere("shared", "namespaces: [other]"), false),
         (everywhere("shared", ""), false),
         (

@@ -1,5 +1,6 @@
 //! Label selectors. As in Cilium, a pod's namespace, the labels of that namespace and its service
-//! account are labels too.
+//! account are labels too. The analysis takes selectors apart to find the peers that they name, so
+//! they are not those of `kube`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

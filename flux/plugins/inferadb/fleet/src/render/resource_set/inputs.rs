@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use inferadb_go_compat::labels::selects;
 use inferadb_go_compat::template::{Value, adler32};
 use serde_json::Value as Json;
 
@@ -51,11 +52,19 @@ pub(super) fn combine(set: &Object, providers: &Providers) -> Result<Vec<Value>>
     let mut selected: BTreeMap<&str, &Object> = BTreeMap::new();
     for reference in spec["inputsFrom"].as_array().into_iter().flatten() {
         let Some(name) = reference["name"].as_str().filter(|name| !name.is_empty()) else {
+            let matches = |labels: &Json| selects(&reference["selector"], labels);
+            if matches(&Json::Null).is_none() {
+                return Err(Error::ResourceSet(
+                    "a selector in `inputsFrom` is invalid. Use `In` or `NotIn` with values, or \
+                     `Exists` or `DoesNotExist` without values."
+                        .to_owned(),
+                ));
+            }
             let own = providers
                 .values()
                 .filter(|provider| provider.namespace() == set.namespace());
             selected.extend(
-                own.filter(|one| matches(&reference["selector"], one))
+                own.filter(|one| matches(&one.0["metadata"]["labels"]) == Some(true))
                     .map(|one| (one.name(), one)),
             );
             continue;
@@ -198,36 +207,4 @@ fn normalize(name: &str) -> String {
         .map(str::to_ascii_lowercase)
         .collect::<Vec<_>>()
         .join("_")
-}
-
-/// Whether a label selector matches an object.
-fn matches(selector: &Json, object: &Object) -> bool {
-    let labels = selector["matchLabels"].as_object().into_iter().flatten();
-    let expressions = selector["matchExpressions"]
-        .as_array()
-        .into_iter()
-        .flatten();
-    let holds = |expression: &Json| {
-        let label = object.label(expression["key"].as_str().unwrap_or_default());
-        let is_listed = || {
-            label.is_some_and(|label| {
-                expression["values"]
-                    .as_array()
-                    .into_iter()
-                    .flatten()
-                    .any(|value| value == label)
-            })
-        };
-        match expression["operator"].as_str().unwrap_or_default() {
-            "In" => is_listed(),
-            "NotIn" => !is_listed(),
-            "Exists" => label.is_some(),
-            _ => label.is_none(),
-        }
-    };
-    selector.is_object()
-        && labels
-            .into_iter()
-            .all(|(key, value)| value.as_str() == object.label(key))
-        && expressions.into_iter().all(holds)
 }
