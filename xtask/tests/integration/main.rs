@@ -8,8 +8,6 @@ mod github_settings;
 mod pins;
 mod provider_address;
 mod release;
-mod renovate;
 mod scan;
-mod self_contained;
 mod set_version;
 mod task;
