@@ -95,12 +95,13 @@ async fn run_checks(
     let mut cleanup_error = None;
     if target.inferadb.is_some() {
         let mut session = Session::new(target)?;
-        let serves = checks.run("tls", session.tls()).await
-            && checks.run("region", session.region()).await
-            && checks.run("token", session.token()).await
-            && checks.run("write", session.write()).await
-            && checks.run("allow", session.allow()).await
-            && checks.run("deny", session.deny()).await;
+        let [tls, region, token, write, allow, deny] = STEPS;
+        let serves = checks.run(tls, session.tls()).await
+            && checks.run(region, session.region()).await
+            && checks.run(token, session.token()).await
+            && checks.run(write, session.write()).await
+            && checks.run(allow, session.allow()).await
+            && checks.run(deny, session.deny()).await;
         if let Some(accepted) = accepted_bugs.filter(|_| serves) {
             for bug in known_bugs::ALL {
                 let check = known_bugs::check(&session, bug, accepted.contains(&bug));
