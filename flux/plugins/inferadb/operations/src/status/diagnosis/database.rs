@@ -198,3 +198,29 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         );
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn has_the_limits_of_the_alerts() {
+        let above = |metric: &str, limit: Duration| format!("({metric}) > {} ", limit.as_secs());
+        let disk = format!("(fdb_least_free_disk_ratio) < {MIN_FREE_DISK} ");
+        let sample = above("fdb_status_timestamp_seconds", MAX_SAMPLE_AGE);
+        let backup = above("fdb_backup_lag_seconds", MAX_BACKUP_LAG);
+        let replication = above("fdb_dr_lag_seconds", MAX_REPLICATION_LAG);
+        let heartbeat = above("fdb_heartbeat_age_seconds", MAX_REPLICATION_LAG);
+        for (file, comparison) in [
+            ("base/alerts", disk),
+            ("base/alerts", sample),
+            ("shared/backup-alerts", backup),
+            ("shared/alerts", replication),
+            ("roles/standby/alerts", heartbeat),
+        ] {
+            let path = test_support::repository().join(format!("flux/database/{file}.yaml"));
+            let alerts = std::fs::read_to_string(path).unwrap().replace('\n', " ");
+            assert!(alerts.contains(&comparison), "{file} lacks {comparison}");
+        }
+    }
+}
