@@ -56,7 +56,7 @@ lint: xtask ## Run the linters
 test-all: linux xtask ## Run the linters and all suites, or resume an interrupted run
 	@$(XTASK) test --all $(TEST)
 
-test-guide: linux xtask ## Follow the first guide on real Talos nodes in Docker; needs root (COMPONENTS=monitoring,canaries, MIRROR=host)
+test-guide: linux xtask ## Follow the first guide on real Talos nodes in Docker; needs root (COMPONENTS=monitoring,canaries, FROM_COMMIT=3a89cc514, MIRROR=host)
 	@$(XTASK) tools flux helm jq kubectl terraform
 	@acceptance-tests/tests/live/guide/run.sh
 

@@ -23,18 +23,15 @@ runs_only() { # IMAGE
     jq --exit-status --arg image "$1" '[.items[].spec.containers[].image | endswith($image)] | length > 0 and all'
 }
 
-check_requests() { # FILE
-  local all lost
-  all=$(wc -l <"$1")
-  lost=$(grep --count --invert-match --line-regexp 200 "$1" || true)
-  ((all > 0 && lost == 0)) || fail "$lost of $all requests failed in the release."
-  echo "None of $all requests failed."
+# Each change of the DaemonSet adds a revision.
+count_cilium_revisions() {
+  kubectl get controllerrevisions --namespace kube-system --selector k8s-app=cilium --output name | wc -l
 }
 
-# A changed DaemonSet has a second revision. The counters of drops start with the first agent of a node.
-check_cilium() {
+# The counters of drops start with the first agent of a node.
+check_cilium() { # REVISIONS
   local cilium=(--namespace kube-system --selector k8s-app=cilium) agents agent drops
-  (($(kubectl get controllerrevisions "${cilium[@]}" --output name | wc -l) == 1)) || fail "Flux has replaced Cilium's agents."
+  (($(count_cilium_revisions) == $1)) || fail "Flux has replaced Cilium's agents."
   kubectl get pods "${cilium[@]}" --output json | jq --exit-status '[.items[].status.containerStatuses[].restartCount] | add == 0' \
     >/dev/null || fail 'An agent of Cilium has restarted.'
   mapfile -t agents < <(kubectl get pods "${cilium[@]}" --output name)

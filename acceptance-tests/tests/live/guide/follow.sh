@@ -4,14 +4,21 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=acceptance-tests/tests/live/guide/checks.sh
 source "$here/checks.sh"
+# shellcheck source=acceptance-tests/tests/live/guide/upgrade.sh
+source "$here/upgrade.sh"
 
-mapfile -t lines < <(sed -n '/^## Run it on Docker/,/^## Run it on DigitalOcean/ s/^\$ //p' "$GUIDE")
-((${#lines[@]} == 7)) || fail "The guide has other commands: ${lines[*]}"
-init=${lines[0]} create=${lines[1]} bootstrap=${lines[2]} request=${lines[3]}
-release=${lines[4]} destroy=${lines[5]} delete_cache=${lines[6]}
+read_guide() { # CHECKOUT
+  local lines
+  mapfile -t lines < <(sed -n '/^## Run it on Docker/,/^## Run it on DigitalOcean/ s/^\$ //p' "$1/docs/deploy/your-app.md")
+  ((${#lines[@]} == 7)) || fail "The guide has other commands: ${lines[*]}"
+  init=${lines[0]} create=${lines[1]} bootstrap=${lines[2]} request=${lines[3]}
+  release=${lines[4]} destroy=${lines[5]} delete_cache=${lines[6]}
+}
 
 # The gateway of the region's network. Alertmanager may only connect to this port.
 export INFERADB_SECRET_WEBHOOK_URL=http://10.5.0.1:443/
+
+is_upgrade() { [ -n "${FROM_COMMIT:-}" ]; }
 
 has_component() { [[ ,${COMPONENTS:-}, == *,$1,* ]]; }
 
@@ -38,6 +45,7 @@ write_files() {
   fi
   type_line "$init" "${options[@]}"
   if has_component canaries; then type_line "$create" --canary; else type_line "$create"; fi
+  ! is_upgrade || create_app_with_volume
 }
 
 create_cluster() {
@@ -51,27 +59,36 @@ serves() { # VERSION
   [ "$(send_request | jq --raw-output .version)" = "$1" ]
 }
 
-send_requests() {
+# `check_requests` ends them.
+start_requests() { # FILE
+  touch "$WORK/sending"
   while [ -e "$WORK/sending" ]; do
     send_request --output /dev/null --write-out '%{http_code}\n' || true
     sleep 0.2
-  done
+  done >"$1" &
+  sender=$!
+}
+
+check_requests() { # FILE
+  local all lost
+  rm "$WORK/sending"
+  wait "$sender"
+  all=$(wc -l <"$1")
+  lost=$(grep --count --invert-match --line-regexp 200 "$1" || true)
+  ((all > 0 && lost == 0)) || fail "$lost of $all requests failed. See $1."
+  echo "None of $all requests failed."
 }
 
 release_next_version() {
-  touch "$WORK/sending"
-  send_requests >"$RESULTS/requests.txt" &
-  local sender=$!
+  start_requests "$RESULTS/requests.txt"
   sed -i 's/podinfo:6.9.0/podinfo:6.9.1/' apps/dev/hello/deployment.yaml
   type_line "$release" --yes
   if has_component canaries; then
     kubectl --namespace hello wait canary/hello --for=jsonpath='{.status.phase}'=Succeeded --timeout=20m
   fi
   await 'the old pods have ended' runs_only podinfo:6.9.1
-  rm "$WORK/sending"
-  wait $sender
-  serves 6.9.1 || fail 'The app does not serve the new version.'
   check_requests "$RESULTS/requests.txt"
+  serves 6.9.1 || fail 'The app does not serve the new version.'
 }
 
 kill_app() {
@@ -123,6 +140,8 @@ finish() {
   ((status == 0)) && echo 'The guide works.' || echo "The guide fails. See $RESULTS." >&2
 }
 
+checkout=$PWD
+if is_upgrade; then read_guide "$WORK/earlier"; else read_guide "$checkout"; fi
 git init --quiet "$WORK/app"
 cd "$WORK/app"
 trap finish EXIT
@@ -139,9 +158,20 @@ flux inferadb kubeconfig dev
 check_images_are_cached
 check_memory
 measure_idle >"$RESULTS/idle.txt"
+cilium_revisions=1
+if is_upgrade; then
+  check_cilium $cilium_revisions
+  write_file_to_volume
+  phase 'install the next release' install_next_release
+  phase 'upgrade under requests' upgrade_environment
+  read_guide "$checkout"
+  # A release may bring another version of Cilium.
+  cilium_revisions=$(count_cilium_revisions)
+fi
 phase 'release under requests' release_next_version
 ! has_component monitoring || phase 'page for a dead app' kill_app
-check_cilium
+check_cilium "$cilium_revisions"
 phase 'restart of the containers' restart_containers
 phase 'restart of the engine' restart_engine
+! is_upgrade || check_file_on_volume
 phase 'destroy' destroy_cluster

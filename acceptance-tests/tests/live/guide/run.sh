@@ -15,11 +15,24 @@ for program in containerd dockerd ip iptables python3 slirp4netns; do
   command -v $program >/dev/null || fail "$program is missing. Run \`apt-get install docker.io iproute2 iptables python3 slirp4netns\`."
 done
 [ -z "${CA_FILE:-}" ] || [ -f "$CA_FILE" ] || fail "CA_FILE is \`$CA_FILE\`, which is not a file. Use an absolute path."
+if [ -n "${FROM_COMMIT:-}" ]; then
+  earlier=$(git rev-parse --verify --quiet "$FROM_COMMIT^{commit}") ||
+    fail "FROM_COMMIT is \`$FROM_COMMIT\`, which is not a commit of this clone. Correct it, or fetch the history."
+  [ "$earlier" != "$(git rev-parse HEAD)" ] || fail 'FROM_COMMIT is the checked-out commit, which upgrades nothing. Use an earlier one.'
+fi
 
 # Prints the kernel's settings outside of the network, without those that change by themselves.
 kernel_settings() {
   find /proc/sys/{fs,kernel,vm} -type f -perm -u+rw -not -regex '.*\(last_pid\|next_id\|perf_.*\|refresh\|tainted\|cad_pid\)' \
     -exec grep --with-filename '' {} + 2>/dev/null | sort || true
+}
+
+# Cargo would mix up the crates of two checkouts in one target directory.
+install_earlier_commit() {
+  git clone --quiet --shared --no-checkout . "$work/earlier"
+  git -C "$work/earlier" checkout --quiet --detach "$earlier"
+  git -C "$work/earlier" remote set-url origin "$(git config --get remote.origin.url)"
+  CARGO_TARGET_DIR=$PWD/.build/guide-target FROM=source "$work/earlier/scripts/install.sh"
 }
 
 clean_up() {
@@ -42,7 +55,7 @@ work=$(mktemp -d /tmp/inferadb-guide-XXXXXX)
 kernel_settings >"$work/kernel-settings"
 trap clean_up EXIT
 
-export GUIDE=$PWD/docs/deploy/your-app.md ENGINE=$engine WORK=$work RESULTS=$PWD/.build/guide
+export ENGINE=$engine WORK=$work RESULTS=$PWD/.build/guide
 rm -rf "$RESULTS"
 mkdir -p "$RESULTS" "$work/bin" "$work/home"
 
@@ -54,14 +67,10 @@ export PATH=$work/bin:$PWD/.build/bin:$PATH
 export CARGO_HOME=${CARGO_HOME:-$HOME/.cargo} RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup}
 export HOME=$work/home DOCKER_HOST=unix://$work/engine/docker.sock
 unset DOCKER_CONTEXT FLUXCD_PLUGINS INFERADB_HOME KUBECONFIG "${!XDG_@}"
-if [ -n "${RELEASE:-}" ]; then
-  xtask/scripts/try-release.sh "$RELEASE"
-  # The release's artifact is only pushed after this test, so Flux reads the same files from the commit.
-  description=$(echo "$HOME"/.local/share/inferadb/releases/*/release.json)
-  jq '{version, git, commit}' "$description" >"$work/release.json"
-  mv "$work/release.json" "$description"
+if [ -n "${FROM_COMMIT:-}" ]; then
+  install_earlier_commit
 else
-  FROM=source scripts/install.sh
+  acceptance-tests/tests/live/guide/install.sh
 fi
 printf 'install\t%d\n' $SECONDS >"$RESULTS/times.tsv"
 
