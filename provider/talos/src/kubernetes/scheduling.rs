@@ -14,7 +14,7 @@ pub(super) const NAME_FIELD: &str = "metadata.name";
 pub struct Requirement {
     /// The key of the label.
     pub key: String,
-    operator: String,
+    pub(super) operator: String,
     /// The operands.
     pub values: Vec<String>,
 }

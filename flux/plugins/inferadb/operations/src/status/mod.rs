@@ -100,7 +100,7 @@ impl<'a> Monitor<'a> {
                 status.state = State::NotFound;
             }
             Err(Unobserved::Credentials(error)) => {
-                status.error(ProblemKind::Unknown, "Credentials", error.to_string())
+                status.error(ProblemKind::Unknown, "Credentials", error.to_string());
             }
             Err(Unobserved::Api(error)) => {
                 let advice =
