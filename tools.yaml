@@ -8,10 +8,12 @@
 #   go         a package of a Go module in acceptance-tests, whose go.sum has the checksums
 #   recipe     files that xtask/toolbox derives from Go modules
 #
-# Add a `sha256` only for a file that you have downloaded.
+# A program that we deploy, or that Flux links, has its version of versions.yaml. Any other has its latest release, unless a
+# comment says why not. Add a `sha256` only for a file that you have downloaded.
 
 # ── What `make test` uses
 
+# The oldest minor version that we support.
 terraform:
   version: 1.11.4
   installed: { arguments: [version], accepts: ">=1.11" }
@@ -62,25 +64,24 @@ helm:
       linux_amd64: { build: h519d9b9_0, sha256: 3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b }
 
 jq:
-  version: 1.8.1
+  version: 1.8.2
   installed: { arguments: [--version], accepts: ">=1.6" }
   release:
     url: https://github.com/jqlang/jq/releases/download/jq-{version}/jq-{os}-{arch}
     checksums: "sha256sum.txt"
     names: { darwin: macos }
   conda:
-    package: jq==1.8.1
+    package: jq==1.8.2
     pins:
-      linux_amd64: { build: h73b1eb8_0, sha256: ab26cb11ad0d10f5c6637d925b044c74a3eacb5825686d3720313b3cb6d40cef }
+      linux_amd64: { build: h280c20c_1, sha256: f14c52155ba14ccb41fdd6f71d74b21153c35e131185434da7334cf25b3eef46 }
 
 go:
-  version: 1.26.8
-  toolchain: go1.27.3 # Go downloads it for a module that needs a newer version
-  installed: { arguments: [version], accepts: ">=1.26" }
+  version: 1.27.5
+  installed: { arguments: [version], accepts: ">=1.27" }
   release:
     url: https://dl.google.com/go/go{version}.{os}-{arch}.tar.gz
     checksums: "{file}.sha256"
-  conda: { package: "go-nocgo=1.26" }
+  conda: { package: "go-nocgo=1.27" }
 
 charts:
   recipe: charts
@@ -91,7 +92,7 @@ cilium:
 
 # Installs the packages of conda-forge. Its users often call it through a shell function, and not from PATH.
 micromamba:
-  version: 2.3.3
+  version: 2.9.0
   installed: { arguments: [--version], accepts: ">=2", folders: [.local/bin, /usr/local/bin] }
   release:
     url: https://github.com/mamba-org/micromamba-releases/releases/download/{version}-0/micromamba-{platform}
@@ -218,6 +219,7 @@ tfplugindocs:
 
 # ── OpenTofu and the other clouds
 
+# The oldest minor version that we support.
 tofu:
   version: 1.12.6
   installed: { arguments: [version] }
@@ -269,8 +271,8 @@ terraform-provider-kubernetes:
       linux_amd64: { build: h520bb56_0, sha256: 5e1b98053e45a7c97ac5dbde1236309f6c07d01ecdae23a714491f76f4269b93 }
 
 python3:
-  installed: { arguments: [-c, "import ensurepip, sys; print(sys.version)"], accepts: ">=3.10" }
-  conda: { package: "python=3.12" }
+  installed: { arguments: [-c, "import ensurepip, sys; print(sys.version)"], accepts: ">=3.15" }
+  conda: { package: "python=3.15" }
 
 aws-cli:
   programs: [aws]
@@ -283,7 +285,8 @@ google-discovery:
 cloud-clients:
   go: { module: oracles/cloud-clients, package: ., tests: true }
 
-# The tests copy it into an empty image, so it must be built for Linux without C libraries.
+# The version of the provider's backup stores on Docker. The tests copy it into an empty image, so it must be built for Linux
+# without C libraries.
 versitygw:
   version: 1.8.0
   go: { module: tools/go-modules/versitygw, package: github.com/versity/versitygw/cmd/versitygw }
@@ -309,8 +312,8 @@ gpg:
 
 node:
   programs: [node, npm, npx]
-  installed: { arguments: [--version], accepts: ">=20" }
-  conda: { package: "nodejs=22" }
+  installed: { arguments: [--version], accepts: ">=26" }
+  conda: { package: "nodejs=26" }
 
 openssl:
   installed: { arguments: [version], accepts: ">=3" }
@@ -355,6 +358,7 @@ kube-scheduler:
     checksums: "{file}.sha256"
   go: { module: tools/go-modules/kubernetes, package: k8s.io/kubernetes/cmd/kube-scheduler }
 
+# The version that Kubernetes' module requires.
 etcd:
   version: 3.6.8
   installed: { arguments: [--version] }
@@ -545,6 +549,7 @@ prometheus-config-reloader:
   version: 0.93.0
   go: { module: tools/go-modules/pods, package: github.com/prometheus-operator/prometheus-operator/cmd/prometheus-config-reloader }
 
+# The modules of newer versions lack the web pages, and do not compile.
 alertmanager:
   version: 0.31.1
   go: { module: tools/go-modules/alertmanager, package: github.com/prometheus/alertmanager/cmd/alertmanager }

@@ -1,7 +1,7 @@
-// Builds crd-oracle, with which tests compare the plugin.
+// Builds crd-oracle, with which tests compare the plugin. Its libraries have the version of Kubernetes in versions.yaml.
 module inferadb.com/acceptance-tests/tools/crd-oracle
 
-go 1.26.6
+go 1.27.0
 
 require (
 	k8s.io/apiextensions-apiserver v0.36.8

@@ -1,7 +1,8 @@
-// Builds flux-oracle, with which tests compare the plugin.
+// Builds flux-oracle, with which tests compare the plugin. Its libraries stay at the versions of the Flux and the Kubernetes in
+// versions.yaml.
 module inferadb.com/acceptance-tests/tools/flux-oracle
 
-go 1.26.6
+go 1.27.0
 
 require (
 	github.com/cyphar/filepath-securejoin v0.6.1

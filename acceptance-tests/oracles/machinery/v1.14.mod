@@ -1,6 +1,6 @@
 module inferadb.com/acceptance-tests/tools/machinery
 
-go 1.26.6
+go 1.27.0
 
 require github.com/siderolabs/talos/pkg/machinery v1.14.1
 

@@ -1,7 +1,7 @@
 // Builds network-oracle for `make flux-network`.
 module inferadb.com/acceptance-tests/tools/network-oracle
 
-go 1.26.6
+go 1.27.0
 
 require github.com/cilium/cilium v1.20.6
 

@@ -23,8 +23,6 @@ pub(crate) struct Tool {
     /// The tools that it starts.
     #[serde(default)]
     pub(crate) needs: Vec<String>,
-    /// Only for Go: the value of `GOTOOLCHAIN` for modules that need a newer version.
-    pub(crate) toolchain: Option<String>,
     pub(crate) installed: Option<Installed>,
     pub(crate) release: Option<Release>,
     pub(crate) conda: Option<Conda>,

@@ -246,11 +246,9 @@ impl Toolbox {
 
     fn go(&self) -> Result<Go<'_>> {
         self.provide("go")?;
-        let toolchain = self.tool("go")?.toolchain.as_deref();
         Ok(Go {
             sh: &self.sh,
             program: self.program("go"),
-            newer_toolchain: toolchain.context("`go` needs a `toolchain`")?,
             cache: self.package("go").exists().then(|| self.folder.join("go")),
             optimize: self.optimize,
         })

@@ -21,7 +21,7 @@ func preferredVersion(name string) string {
 // users of their makers' Dockerfiles. `app` is the program of the image `notes`.
 func (c *cluster) databaseImages(app string) map[string]image {
 	version, library := preferredVersion("foundationdb"), suppliedFile("libfdb_c.so")
-	minor := version[:strings.LastIndex(version, ".")]
+	minor, _, _ := strings.CutLast(version, ".")
 	foundationDB := map[string]string{
 		"/usr/lib/libfdb_c.so":                                library,
 		"/usr/lib/fdb/multiversion/libfdb_c_" + minor + ".so": library,

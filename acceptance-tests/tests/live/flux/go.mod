@@ -1,8 +1,9 @@
 // Builds the test of `cargo xtask test --suite flux-live`, and the controllers that it runs. Update it with `go mod tidy -e`:
 // some Go proxies lack a module that only the tests of source-controller use.
+// A library that the controllers use too stays at their version.
 module inferadb.com/acceptance-tests/tools/flux-live
 
-go 1.26.6
+go 1.27.0
 
 tool (
 	github.com/fluxcd/kustomize-controller
@@ -13,16 +14,15 @@ tool (
 require (
 	github.com/fluxcd/cli-utils v1.2.3
 	github.com/google/go-containerregistry v0.21.6
-	github.com/hashicorp/hcl/v2 v2.24.0
-	github.com/zclconf/go-cty v1.18.1
+	github.com/hashicorp/hcl/v2 v2.25.0
+	github.com/zclconf/go-cty v1.20.1
+	golang.org/x/net v0.62.0
 	k8s.io/api v0.36.8
 	k8s.io/apimachinery v0.36.8
 	k8s.io/client-go v0.36.8
 	k8s.io/klog/v2 v2.140.0
 	sigs.k8s.io/kwok v0.8.0
 )
-
-require github.com/fluxcd/pkg/lockedfile v0.8.0 // indirect
 
 require (
 	cel.dev/expr v0.25.1 // indirect
@@ -84,6 +84,7 @@ require (
 	github.com/aliyun/credentials-go v1.3.2 // indirect
 	github.com/antlr4-go/antlr/v4 v4.13.0 // indirect
 	github.com/apparentlymart/go-textseg/v15 v15.0.0 // indirect
+	github.com/apparentlymart/go-textseg/v17 v17.0.1 // indirect
 	github.com/asaskevich/govalidator v0.0.0-20230301143203-a9d515a09cc2 // indirect
 	github.com/aws/aws-sdk-go-v2 v1.45.1 // indirect
 	github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream v1.7.20 // indirect
@@ -159,6 +160,7 @@ require (
 	github.com/fluxcd/pkg/http/fetch v0.25.0 // indirect
 	github.com/fluxcd/pkg/http/transport v0.8.0 // indirect
 	github.com/fluxcd/pkg/kustomize v1.35.6 // indirect
+	github.com/fluxcd/pkg/lockedfile v0.8.0 // indirect
 	github.com/fluxcd/pkg/masktoken v0.9.0 // indirect
 	github.com/fluxcd/pkg/oci v0.68.1 // indirect
 	github.com/fluxcd/pkg/runtime v0.110.3 // indirect
@@ -383,7 +385,6 @@ require (
 	golang.org/x/crypto v0.58.0 // indirect
 	golang.org/x/exp v0.0.0-20260410095643-746e56fc9e2f // indirect
 	golang.org/x/mod v0.41.0 // indirect
-	golang.org/x/net v0.62.0
 	golang.org/x/oauth2 v0.36.0 // indirect
 	golang.org/x/sync v0.24.0 // indirect
 	golang.org/x/sys v0.49.0 // indirect
@@ -440,14 +441,11 @@ exclude (
 	github.com/fxamacker/cbor/v2 v2.9.2
 	github.com/google/cel-go v0.27.0
 	github.com/json-iterator/go v1.1.13-0.20220915233716-71ac16282d12
+	go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.68.0
+	go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.69.0
 	go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp v0.69.0
 	go.yaml.in/yaml/v2 v2.4.4
 	go.yaml.in/yaml/v3 v3.0.5
-	google.golang.org/grpc v1.82.1
-	k8s.io/kube-openapi v0.0.0-20260603220949-865597e52e25
-	sigs.k8s.io/structured-merge-diff/v6 v6.4.0
-	go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.68.0
-	go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.69.0
 	google.golang.org/genproto/googleapis/api v0.0.0-20260615183401-62b3387ff324
 	google.golang.org/genproto/googleapis/api v0.0.0-20260618152121-87f3d3e198d3
 	google.golang.org/genproto/googleapis/api v0.0.0-20260622175928-b703f567277d
@@ -456,4 +454,7 @@ exclude (
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260615183401-62b3387ff324
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260618152121-87f3d3e198d3
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260622175928-b703f567277d
+	google.golang.org/grpc v1.82.1
+	k8s.io/kube-openapi v0.0.0-20260603220949-865597e52e25
+	sigs.k8s.io/structured-merge-diff/v6 v6.4.0
 )

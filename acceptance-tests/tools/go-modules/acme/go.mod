@@ -1,7 +1,7 @@
 // Builds cert-manager's controllers and the ACME server of `cargo xtask test --suite traffic`.
 module inferadb.com/acceptance-tests/tools/go-modules/acme
 
-go 1.26.7
+go 1.27.0
 
 tool github.com/letsencrypt/pebble/v2/cmd/pebble
 

@@ -1,7 +1,7 @@
 // Builds the last Alertmanager whose module contains its web pages. Newer ones do not compile without them.
 module inferadb.com/acceptance-tests/tools/go-modules/alertmanager
 
-go 1.26.6
+go 1.27.0
 
 tool github.com/prometheus/alertmanager/cmd/alertmanager
 

@@ -2,7 +2,7 @@
 // (xtask/toolbox/src/recipes/charts.rs).
 module inferadb.com/acceptance-tests/tools/go-modules/charts
 
-go 1.26.7
+go 1.27.0
 
 require (
 	github.com/cert-manager/cert-manager v1.21.3

@@ -1,7 +1,7 @@
 // Builds the control plane and kubectl for the live checks.
 module inferadb.com/acceptance-tests/tools/go-modules/kubernetes
 
-go 1.26.6
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/server/v3

@@ -1,7 +1,7 @@
 // Builds the controllers that run as real pods in `cargo xtask test --suite traffic`. Update it with `go mod tidy -e`.
 module inferadb.com/acceptance-tests/tools/go-modules/pods
 
-go 1.26.7
+go 1.27.0
 
 tool (
 	github.com/envoyproxy/gateway/cmd/envoy-gateway

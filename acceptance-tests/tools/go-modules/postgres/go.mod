@@ -1,7 +1,7 @@
 // Builds CloudNativePG and its Barman Cloud plugin, in the versions of their charts in versions.yaml.
 module inferadb.com/acceptance-tests/tools/go-modules/postgres
 
-go 1.26.7
+go 1.27.0
 
 tool (
 	github.com/cloudnative-pg/cloudnative-pg/cmd/manager

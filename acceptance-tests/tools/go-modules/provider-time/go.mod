@@ -1,7 +1,7 @@
 // Builds terraform-provider-time. `make bench` compares how fast it starts with our provider.
 module inferadb.com/acceptance-tests/tools/go-modules/provider-time
 
-go 1.26.8
+go 1.27.0
 
 tool github.com/hashicorp/terraform-provider-time
 

@@ -1,7 +1,7 @@
 // Builds the rate limit service. It does not compile with the version of otelgrpc in ../pods.
 module inferadb.com/acceptance-tests/tools/go-modules/ratelimit
 
-go 1.26.7
+go 1.27.0
 
 tool github.com/envoyproxy/ratelimit/src/service_cmd
 

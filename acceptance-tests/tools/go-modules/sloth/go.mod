@@ -1,7 +1,7 @@
 // Builds Sloth, which needs an older library of Prometheus than tests/live/observability.
 module inferadb.com/acceptance-tests/tools/go-modules/sloth
 
-go 1.26.6
+go 1.27.0
 
 tool github.com/slok/sloth/cmd/sloth
 

@@ -1,7 +1,7 @@
 // Builds Tailscale's programs in the version of versions.yaml, and a stand-in for its service.
 module inferadb.com/acceptance-tests/tools/go-modules/tailnet
 
-go 1.26.6
+go 1.27.0
 
 tool (
 	tailscale.com/cmd/containerboot

@@ -1,7 +1,7 @@
 // Builds terraform-docs for `cargo xtask tools`.
 module inferadb.com/acceptance-tests/tools/go-modules/terraform-docs
 
-go 1.26.6
+go 1.27.0
 
 tool github.com/terraform-docs/terraform-docs
 

@@ -1,7 +1,7 @@
 // Builds tfplugindocs, which generates the provider's documentation: `make docs`.
 module inferadb.com/acceptance-tests/tools/go-modules/tfplugindocs
 
-go 1.26.6
+go 1.27.0
 
 tool github.com/hashicorp/terraform-plugin-docs/cmd/tfplugindocs
 

@@ -1,7 +1,7 @@
-// Builds OpenTofu for `cargo xtask tools`.
+// Builds the oldest minor version of OpenTofu that we support, for `cargo xtask tools`.
 module inferadb.com/acceptance-tests/tools/go-modules/tofu
 
-go 1.26.6
+go 1.27.0
 
 require (
 	cel.dev/expr v0.25.1 // indirect

@@ -1,7 +1,8 @@
-// Versity's S3 gateway, for the image of backup stores in the Docker tests.
+// Versity's S3 gateway, for the image of backup stores in the Docker tests. It has the version that the provider runs
+// (provider/clouds/src/docker/images.rs).
 module inferadb.com/acceptance-tests/tools/go-modules/versitygw
 
-go 1.26.6
+go 1.27.0
 
 tool github.com/versity/versitygw/cmd/versitygw
 

@@ -6,7 +6,6 @@ use anyhow::{Context as _, Result};
 use serde::Deserialize;
 use xshell::{Cmd, Shell, cmd};
 
-use super::installed::first_version;
 use crate::command::run_quietly;
 use crate::manifest::GoPackage;
 
@@ -31,25 +30,16 @@ const COMPILER_WRAPPER: &str = "env GOMAXPROCS=1 GODEBUG=gcstoptheworld=1";
 pub(crate) struct Go<'s> {
     pub(crate) sh: &'s Shell,
     pub(crate) program: PathBuf,
-    /// The toolchain for modules that need a newer version than that of `program`.
-    pub(crate) newer_toolchain: &'s str,
     /// The folder for downloads and build results. An installed Go keeps its own.
     pub(crate) cache: Option<PathBuf>,
     pub(crate) optimize: bool,
 }
 
 impl<'s> Go<'s> {
-    fn command(&self, module: &str) -> Result<Cmd<'s>> {
+    fn command(&self, module: &str) -> Cmd<'s> {
         let Self { sh, program, .. } = self;
         let folder = folder(module);
         let mut command = cmd!(sh, "nice {program} -C {folder}");
-
-        let go_mod = sh.read_file(folder.join("go.mod"))?;
-        let required = go_mod.lines().find_map(|line| line.strip_prefix("go "));
-        let own = first_version(&run_quietly(cmd!(sh, "{program} version"))?);
-        if own < required.and_then(first_version) {
-            command = command.env("GOTOOLCHAIN", self.newer_toolchain);
-        }
         if let Some(cache) = &self.cache {
             command = command
                 .env("GOPATH", cache)
@@ -58,7 +48,7 @@ impl<'s> Go<'s> {
                 .env("GOFLAGS", "-modcacherw")
                 .env_remove("GOROOT");
         }
-        Ok(command)
+        command
     }
 
     /// Downloads a dependency of a module, and returns its folder and version. Go verifies it
@@ -71,7 +61,7 @@ impl<'s> Go<'s> {
             version: String,
         }
         let download = self
-            .command(module)?
+            .command(module)
             .args(["mod", "download", "-json", dependency]);
         let Downloaded { dir, version } = serde_json::from_str(&run_quietly(download)?)
             .with_context(|| format!("cannot read the output of `go mod download {dependency}`"))?;
@@ -95,7 +85,7 @@ impl<'s> Go<'s> {
         };
         let linker = format!("-s -w {}", version_flags(package, version));
         let compile = self
-            .command(module)?
+            .command(module)
             .args(action)
             .args(["-modfile", mod_file, "-trimpath", "-buildvcs=false"])
             .args(self.compiler_flags())

@@ -66,7 +66,7 @@ pub(crate) fn fitting(sh: &Shell, tool: &Tool, programs: &[&str]) -> Result<Opti
 }
 
 /// Returns the first version of two or three numbers in a text.
-pub(crate) fn first_version(text: &str) -> Option<Version> {
+fn first_version(text: &str) -> Option<Version> {
     let mut words = text.split(|character: char| !character.is_ascii_digit() && character != '.');
     words.find_map(|word| {
         let numbers: Result<Vec<u64>, _> = word.split('.').map(str::parse).collect();
