@@ -60,16 +60,9 @@ pub fn schemas() -> PathBuf {
 /// Returns a program of this workspace, such as `flux-inferadb`, from the folder that the running
 /// test was built in.
 pub fn built(name: &str) -> PathBuf {
-    let path = std::env::current_exe()
-        .unwrap()
-        .ancestors()
-        .nth(2)
-        .unwrap()
-        .join(name);
-    assert!(
-        path.is_file(),
-        "{} is missing. Run `make build`.",
-        path.display()
-    );
-    path
+    // Cargo puts a test some folders below the programs.
+    let test = std::env::current_exe().unwrap();
+    let mut paths = test.ancestors().skip(2).map(|folder| folder.join(name));
+    let found = paths.find(|path| path.is_file());
+    found.unwrap_or_else(|| panic!("the program {name} is missing. Run `make build`."))
 }
