@@ -1,6 +1,8 @@
 //! Checks the machine before a long build. Without enough memory, the compiler is killed after
 //! minutes, and does not say why.
 
+use std::path::PathBuf;
+
 use anyhow::{Result, bail};
 use sysinfo::System;
 use xshell::Shell;
@@ -21,17 +23,17 @@ pub(crate) enum Profile {
 pub(crate) fn memory(sh: &Shell, profile: Profile) -> Result<()> {
     let (folder, needed, duration) = match profile {
         // The compiler's peak for `aws-sdk-ec2` is 7.3 GB.
-        Profile::Debug => ("debug/deps", 8 * GB, "ten minutes"),
-        Profile::Release => ("release/deps", 12 * GB, "half an hour"),
+        Profile::Debug => ("debug", 8 * GB, "ten minutes"),
+        Profile::Release => ("release", 12 * GB, "half an hour"),
     };
-    let compiled = sh.read_dir(target_dir(sh).join(folder)).unwrap_or_default();
-    let is_sdk =
-        |name: &str| name.starts_with("libaws_sdk_ec2-") && name.rsplit('.').next() == Some("rlib");
-    if compiled
-        .iter()
-        .filter_map(|file| file.file_name()?.to_str())
-        .any(is_sdk)
-    {
+    let builds = sh.read_dir(target_dir(sh).join(folder).join("build/aws-sdk-ec2"));
+    let is_complete = |build: &PathBuf| {
+        let files = sh.read_dir(build.join("out")).unwrap_or_default();
+        files
+            .iter()
+            .any(|file| file.extension() == Some("rlib".as_ref()))
+    };
+    if builds.is_ok_and(|builds| builds.iter().any(is_complete)) {
         return Ok(());
     }
     let mut system = System::new()?;

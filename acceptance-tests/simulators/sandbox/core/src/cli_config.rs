@@ -55,11 +55,11 @@ pub fn provider() -> Result<PathBuf> {
         return Ok(PathBuf::from(path));
     }
     let program = env::current_exe().map_err(Error::io("find the running program".to_owned()))?;
-    // target/debug/quickstart, or target/debug/deps/acceptance-0123456789abcdef
+    // target/debug/quickstart, or target/debug/build/acceptance-tests/HASH/out/acceptance-HASH
     program
         .ancestors()
         .skip(1)
-        .take(2)
+        .take(5)
         .map(|folder| folder.join(PROVIDER))
         .find(|provider| provider.is_file())
         .ok_or(Error::NoProvider(program))

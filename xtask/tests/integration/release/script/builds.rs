@@ -121,8 +121,8 @@ fn checks_the_memory_unless_the_same_profile_has_the_sdk() {
         let output = preflight.env("CARGO_TARGET_DIR", target.path()).output();
         String::from_utf8_lossy(&output.unwrap().stderr).contains("the AWS SDK")
     };
-    for (compiled, expected) in [("debug/deps", true), ("release/deps", false)] {
-        let folder = target.path().join(compiled);
+    for (compiled, expected) in [("debug", true), ("release", false)] {
+        let folder = target.path().join(compiled).join("build/aws-sdk-ec2/0/out");
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join("libaws_sdk_ec2-0.rlib"), "").unwrap();
         assert_eq!(checks_memory(), expected, "{compiled}");
