@@ -1,7 +1,7 @@
 //! Clusters whose pods use AWS.
 
 use acceptance_macros::acceptance;
-use sandbox::ledger::Matcher;
+use sandbox::ledger::{Fault, Injection, Matcher};
 use serde_json::Value as Json;
 use terraform_driver::Kind;
 
@@ -127,6 +127,27 @@ async fn pods_assume_roles(kind: Kind) {
     world.aws().set_policy(Some(documented_policy()));
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
+}
+
+#[acceptance(aws)]
+async fn the_plan_reads_each_answer_about_public_buckets(kind: Kind) {
+    const UNCHECKED: &str = "Cannot check whether the account allows public buckets";
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &configuration(&world, ""));
+    // An account with default settings answers with an error: it has no block.
+    let plan = workspace.plan().await.unwrap().has_changes();
+    assert!(!plan.stdout.contains(UNCHECKED), "{}", plan.report());
+
+    let denied = Fault::Refuse {
+        code: "AccessDenied".to_owned(),
+        message: "An organization's policy denies it.".to_owned(),
+    };
+    let request = Matcher::cloud("s3", "GetAccountPublicAccessBlock");
+    world
+        .ledger()
+        .inject(request, Injection::Fault(denied), None);
+    let plan = workspace.plan().await.unwrap().has_changes();
+    plan.warns(&[UNCHECKED, "An organization's policy denies it."]);
 }
 
 #[acceptance(aws, slow)]

@@ -150,7 +150,7 @@ impl<'a> Call<'a> {
                 Class::Throttled => throttled,
                 _ => usual,
             }?;
-            let pause = pause.max(failure.retry_after.unwrap_or_default());
+            let pause = pause.max(failure.headers.retry_after.unwrap_or_default());
             tracing::debug!(operation = self.operation, object = %self.object, code = %failure.code,
                 message = %failure.message, attempts, ?pause, "retrying an AWS call");
             Some(pause)

@@ -6,9 +6,10 @@ use std::time::Duration;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use aws_smithy_runtime_api::client::result::SdkError;
-use aws_smithy_types::error::metadata::ProvideErrorMetadata;
+use aws_smithy_types::error::metadata::{ErrorMetadata, ProvideErrorMetadata};
 use clouds::{Error, Result};
 use error_causes::with_causes;
+use serde::Deserialize;
 
 use crate::error_codes::{
     CAPACITY, DENIED, REJECTED_CREDENTIALS, THROTTLING, TRANSIENT, advice, is_quota,
@@ -39,11 +40,62 @@ pub(crate) struct Failure {
     pub(crate) code: String,
     pub(crate) message: String,
     pub(crate) class: Class,
+    /// Boxed, because every result of a call has the size of its failure.
+    pub(crate) headers: Box<Headers>,
+}
+
+/// What the headers of a failed response say.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Headers {
     /// Pause that AWS requested.
     pub(crate) retry_after: Option<Duration>,
     /// Region of the bucket, if S3 named it.
     pub(crate) bucket_region: Option<String>,
-    pub(crate) request_id: Option<String>,
+    request_id: Option<String>,
+}
+
+impl Headers {
+    fn of(response: &HttpResponse) -> Self {
+        let header = |name| response.headers().get(name);
+        let pause = header("retry-after").and_then(|seconds| seconds.parse().ok());
+        let request_id = header("x-amzn-requestid").or_else(|| header("x-amz-request-id"));
+        Self {
+            retry_after: pause
+                .map(|seconds| Duration::from_secs(seconds).min(Duration::from_mins(1))),
+            bucket_region: header("x-amz-bucket-region").map(str::to_owned),
+            request_id: request_id.map(str::to_owned),
+        }
+    }
+}
+
+/// The error code and the message of a response. Either is empty if the response lacks it.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Reason {
+    code: String,
+    message: String,
+}
+
+impl Reason {
+    /// S3 Control wraps its `Error` in an `ErrorResponse`, in which the client of S3 finds no code.
+    fn of(parsed: &ErrorMetadata, response: &HttpResponse) -> Self {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "PascalCase")]
+        struct ErrorResponse {
+            error: Reason,
+        }
+
+        if parsed.code().is_none()
+            && let Some(body) = response.body().bytes()
+            && let Ok(ErrorResponse { error }) = quick_xml::de::from_reader(body)
+        {
+            return error;
+        }
+        Self {
+            code: parsed.code().unwrap_or_default().to_owned(),
+            message: parsed.message().unwrap_or_default().to_owned(),
+        }
+    }
 }
 
 impl Failure {
@@ -57,12 +109,12 @@ impl Failure {
     {
         let (class, code, message) = match error {
             SdkError::ServiceError(response) => {
-                let code = response.err().code().unwrap_or_default().to_owned();
+                let Reason { code, mut message } =
+                    Reason::of(response.err().meta(), response.raw());
                 let status = response.raw().status().as_u16();
-                let message = match response.err().message() {
-                    Some(message) if !message.is_empty() => message.to_owned(),
-                    _ => format!("HTTP status {status}: {}", with_causes(error)),
-                };
+                if message.is_empty() {
+                    message = format!("HTTP status {status}: {}", with_causes(error));
+                }
                 (classify(&code, status), code, message)
             }
             SdkError::DispatchFailure(failure) => {
@@ -92,22 +144,6 @@ impl Failure {
             }
             _ => (Class::Rejected, String::new(), with_causes(error)),
         };
-        let retry_after = error.raw_response().and_then(|response| {
-            let seconds = response.headers().get("retry-after")?.parse().ok()?;
-            Some(Duration::from_secs(seconds).min(Duration::from_mins(1)))
-        });
-        let bucket_region = error
-            .raw_response()
-            .and_then(|response| response.headers().get("x-amz-bucket-region"))
-            .map(str::to_owned);
-        let request_id = error.raw_response().and_then(|response| {
-            let mut names = ["x-amzn-requestid", "x-amz-request-id"].into_iter();
-            Some(
-                names
-                    .find_map(|name| response.headers().get(name))?
-                    .to_owned(),
-            )
-        });
         let object = object.to_owned();
         Self {
             operation,
@@ -115,9 +151,7 @@ impl Failure {
             code,
             message,
             class,
-            retry_after,
-            bucket_region,
-            request_id,
+            headers: Box::new(error.raw_response().map_or_default(Headers::of)),
         }
     }
 
@@ -173,10 +207,9 @@ impl From<Failure> for Error {
             code,
             message,
             class,
-            request_id,
-            ..
+            headers,
         } = failure;
-        let message = clouds::with_request_id(message, request_id.as_deref());
+        let message = clouds::with_request_id(message, headers.request_id.as_deref());
         if class == Class::MissingCredentials {
             return Self::MissingCredentials {
                 cloud: "AWS",
@@ -282,9 +315,7 @@ mod tests {
             message: "You have requested more vCPU capacity than your current limit of 8"
                 .to_owned(),
             class: classify(code, 400),
-            retry_after: None,
-            bucket_region: None,
-            request_id: None,
+            headers: Box::default(),
         };
         failure.into()
     }

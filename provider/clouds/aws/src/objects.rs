@@ -77,7 +77,7 @@ pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S
                 });
             }
             Err(failure) => {
-                let other = match &failure.bucket_region {
+                let other = match &failure.headers.bucket_region {
                     None if failure.is(OTHER_REGION) => find_region(aws, &client, name).await,
                     known => known.clone(),
                 };
@@ -114,7 +114,7 @@ async fn find_region(aws: &Aws, client: &Client, name: &str) -> Option<String> {
     let call = aws.call(Api::S3, "s3:ListBucket", format!("bucket `{name}`"));
     match call.send(|| client.head_bucket().bucket(name).send()).await {
         Ok(response) => response.bucket_region,
-        Err(failure) => failure.bucket_region,
+        Err(failure) => failure.headers.bucket_region,
     }
 }
 

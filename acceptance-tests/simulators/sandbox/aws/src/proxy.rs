@@ -48,6 +48,9 @@ async fn handle(cloud: Arc<Cloud>, request: http::Request<Incoming>) -> Result<H
     // A separate task, so that the request completes even if the client disconnects.
     let work = tokio::spawn(async move {
         let service = request.service;
+        // Requests to S3 Control are signed for S3, but its errors have the form of other services
+        // (getmoto/moto#9716 has a real answer).
+        let is_s3_control = request.target.starts_with("/v20180820/");
         let is_json = request.headers.contains_key("x-amz-target");
         let ticket = cloud.ledger.begin(
             Plane::Cloud,
@@ -63,6 +66,8 @@ async fn handle(cloud: Arc<Cloud>, request: http::Request<Incoming>) -> Result<H
         let response = result.unwrap_or_else(|error| {
             if is_json {
                 error.json()
+            } else if is_s3_control {
+                error.response(Service::Other)
             } else {
                 error.response(service)
             }

@@ -13,8 +13,9 @@ const PATH: &str = "v20180820/configuration/publicAccessBlock";
 
 /// Returns whether the account allows public bucket policies.
 ///
-/// `GetPublicAccessBlock` of S3 Control has the same signature and the same response as that of S3.
-/// So this changes the address of a request to S3, which saves the SDK of another service.
+/// `GetPublicAccessBlock` of S3 Control has the same signature and the same successful response as
+/// that of S3. So this changes the address of a request to S3, which saves the SDK of another
+/// service. Only its errors have another form, which `Failure` reads too.
 pub(crate) async fn allows_public_buckets(aws: &Aws) -> Result<bool> {
     let account = aws.identity().await?.account.clone();
     let url = match custom_endpoint(aws) {

@@ -14,7 +14,6 @@ use crate::cluster::model::{ClusterModel, ImageChoice};
 use crate::cluster::spec::cloud_controller::of_cloud;
 use crate::cluster::spec::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
 use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
-use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::provider_data::ProviderData;
 use crate::values::string_set;
@@ -520,8 +519,10 @@ pub(super) async fn check_public_buckets(context: Context<'_>, errors: &mut Diag
                 )
                 .at(path!("cloud_integration")),
         ),
-        // Without the permission, the apply finds out before it creates a node.
-        Err(clouds::Error::Denied { message, .. }) => tracing::info!(message, "cannot check whether the account allows public buckets"),
-        Err(error) => errors.push(diagnostics::read_error("Cannot check whether the account allows public buckets", &error)),
+        Err(error) => context.cx.warn(
+            Diagnostic::warning("Cannot check whether the account allows public buckets")
+                .detail(format!("{error}\n\nIf the account blocks them, the apply fails before it creates a node."))
+                .at(path!("cloud_integration")),
+        ),
     }
 }
