@@ -58,7 +58,7 @@ pub(crate) const REJECTED_CREDENTIALS: &[(&[&str], &str)] = &[
     ),
     (
         &["ExpiredToken", "ExpiredTokenException"],
-        "The session has expired: log in again (for SSO with `aws sso login`), or extend the \
+        "The session has expired: log in again with `aws login` or `aws sso login`, or extend the \
          session of the role.",
     ),
     (

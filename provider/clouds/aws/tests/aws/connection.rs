@@ -8,6 +8,7 @@ use std::sync::mpsc::{self, Receiver};
 
 use clouds::Error;
 use clouds::aws::AwsSettings;
+use sha2::{Digest as _, Sha256};
 use test_server::{Request, Response};
 
 const STS: &str = "https://sts.us-east-1.amazonaws.com";
@@ -166,6 +167,42 @@ fn a_configured_profile_overrides_keys_in_the_environment() {
         message.contains("- the profile `absent` in ~/.aws/config and ~/.aws/credentials"),
         "{message}"
     );
+}
+
+#[test]
+fn a_profile_of_aws_login_has_credentials() {
+    const SESSION: &str = "arn:aws:iam::333333333333:user/ops";
+    let folder = tempfile::tempdir().unwrap();
+    let config = folder.path().join("config");
+    std::fs::write(
+        &config,
+        format!("[profile ops]\nlogin_session = {SESSION}\n"),
+    )
+    .unwrap();
+    let token = serde_json::json!({
+        "accessToken": {
+            "accessKeyId": "a",
+            "secretAccessKey": "b",
+            "sessionToken": "c",
+            "accountId": "333333333333",
+            "expiresAt": "2999-01-01T00:00:00Z",
+        },
+        "tokenType": "aws_sigv4",
+        "refreshToken": "only read after the expiry",
+        "clientId": "arn:aws:signin:::devtools/same-device",
+        "dpopKey": "only read after the expiry",
+    });
+    let cached = format!("{}.json", hex::encode(Sha256::digest(SESSION)));
+    std::fs::write(folder.path().join(cached), token.to_string()).unwrap();
+    let message = read_account(
+        "a_profile_of_aws_login_has_credentials",
+        &[
+            ("PROFILE_OF_THE_SETTINGS", "ops"),
+            ("AWS_CONFIG_FILE", config.to_str().unwrap()),
+            ("AWS_LOGIN_CACHE_DIRECTORY", folder.path().to_str().unwrap()),
+        ],
+    );
+    assert!(message.contains("account 333333333333"), "{message}");
 }
 
 #[tokio::test]
